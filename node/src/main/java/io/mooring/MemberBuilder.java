@@ -404,7 +404,7 @@ public final class MemberBuilder {
     return copy.memoryBudget(memoryBytes).eventLoops(eventLoops).onRemoved(onRemoved);
   }
 
-  boolean handlesFaults() {
+  boolean hasFatalErrorHandler() {
     return onFatal != null;
   }
 

@@ -11,13 +11,13 @@ import io.mooring.member.EmbeddedMember;
  */
 public final class MemberConfig {
 
-  private final MemberBuilder given;
+  private final MemberBuilder builder;
   private final EmbeddedSettings settings;
   private final Resources resources;
 
   /** Takes ownership of the builder, which must not be shared. */
-  MemberConfig(MemberBuilder given, EmbeddedSettings settings, Resources resources) {
-    this.given = given;
+  MemberConfig(MemberBuilder builder, EmbeddedSettings settings, Resources resources) {
+    this.builder = builder;
     this.settings = settings;
     this.resources = resources;
   }
@@ -58,15 +58,15 @@ public final class MemberConfig {
    * @return a new builder with everything that was set on the builder that created this config
    */
   public MemberBuilder toBuilder() {
-    return given.copy();
+    return builder.copy();
   }
 
-  boolean handlesFaults() {
-    return given.handlesFaults();
+  boolean hasFatalErrorHandler() {
+    return builder.hasFatalErrorHandler();
   }
 
   EmbeddedMember newMember() {
-    return new EmbeddedMember(settings, resources, given.listener());
+    return new EmbeddedMember(settings, resources, builder.listener());
   }
 
   /** Returns a description with only the member's name, because some settings are secrets. */

@@ -224,7 +224,7 @@ public final class MooringMember implements AutoCloseable {
       failure = e;
     }
     EmbeddedMember.Fault fault = member.fault();
-    boolean unreported = failure != null || !config.handlesFaults();
+    boolean unreported = failure != null || !config.hasFatalErrorHandler();
     if (fault != null && unreported && faultThrown.compareAndSet(false, true)) {
       throw MemberException.of(fault);
     }

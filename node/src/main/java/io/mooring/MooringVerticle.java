@@ -97,7 +97,7 @@ public final class MooringVerticle extends VerticleBase {
     MemberBuilder builder = base.copy();
     for (Map.Entry<String, Object> setting : config()) {
       String flag = setting.getKey();
-      builder.set(flag, CommandLineParser.list(flag, items(flag, setting.getValue())));
+      builder.set(flag, CommandLineParser.joinItems(flag, items(flag, setting.getValue())));
     }
     return builder.build();
   }

@@ -27,7 +27,7 @@ public final class Benchmark {
   private final HostApplication program;
   private final PrintStream out;
   private final ProgressDisplay progress;
-  private final InterruptHandler interruption;
+  private final InterruptHandler interruptHandler;
   private final Results results;
 
   private Benchmark(
@@ -41,7 +41,7 @@ public final class Benchmark {
     this.out = out;
     this.progress = progress;
     this.results = new Results(plan, commandLine, program.commit());
-    this.interruption = InterruptHandler.install(out, progress);
+    this.interruptHandler = InterruptHandler.install(out, progress);
   }
 
   /**
@@ -54,19 +54,19 @@ public final class Benchmark {
    * @throws IOException if every target has failed; the report then contains the results so far
    */
   public static void run(
-      List<String> loads,
+      List<String> workloads,
       RawOptions arguments,
-      CredentialSource login,
+      CredentialSource credentialSource,
       String commandLine,
       HostApplication program,
       PrintStream out,
       BiConsumer<String, String> ignored)
       throws IOException {
     ProgressDisplay progress = new ProgressDisplay(out);
-    Plan plan = new Plan(loads, arguments, login, program, progress);
+    Plan plan = new Plan(workloads, arguments, credentialSource, program, progress);
     plan.ignored.forEach(ignored);
     Benchmark benchmark = new Benchmark(plan, commandLine, program, out, progress);
-    try (benchmark.interruption) {
+    try (benchmark.interruptHandler) {
       benchmark.run();
     }
   }
@@ -81,14 +81,14 @@ public final class Benchmark {
       }
     } catch (IOException e) {
       progress.end();
-      Report part = results.partialReport();
-      if (part.hasResults()) {
-        interruption.write(() -> publish(part));
+      Report partial = results.partialReport();
+      if (partial.hasResults()) {
+        interruptHandler.write(() -> publish(partial));
       }
       throw e;
     }
     progress.end();
-    interruption.write(() -> publish(results.report()));
+    interruptHandler.write(() -> publish(results.report()));
   }
 
   private void printPlan() {
@@ -97,15 +97,16 @@ public final class Benchmark {
       out.printf(
           Locale.ROOT,
           "%s has served %,d operations since startup. Equivalent workload:%n",
-          plan.run.like(),
+          plan.run.mixSource(),
           observed.operations());
       out.printf("%n    mooring bench %s%n%n%s%n%n", observed.mix(), ObservedMix.LIMITS);
     }
     plan.warnings.forEach(warning -> out.println("! " + warning));
     double seconds = CEILING_SECONDS;
     for (Step step : plan.steps) {
-      double ofLoads = step.workloads().stream().mapToDouble(Workload::expectedSeconds).sum();
-      seconds += plan.targetCount() * (step.setup().startSeconds() + ofLoads);
+      double workloadSeconds =
+          step.workloads().stream().mapToDouble(Workload::expectedSeconds).sum();
+      seconds += plan.targetCount() * (step.context().startSeconds() + workloadSeconds);
     }
     String time =
         seconds < 90
@@ -125,11 +126,11 @@ public final class Benchmark {
   /** Warms up the load generator and measures its maximum throughput on this machine. */
   private void calibrateLoadGenerator(GrpcConnector connector) throws IOException {
     progress.step("calibrating the load generator");
-    WorkloadContext setup = plan.steps.get(0).setup();
-    Mix put = Mix.parse("put", setup.space());
+    WorkloadContext context = plan.steps.get(0).context();
+    Mix put = Mix.parse("put", context.keySpace());
     double half = CEILING_SECONDS / 2;
     try (NullServer server = new NullServer();
-        ClientPool load = setup.connect(connector, List.of(server.endpoint()))) {
+        ClientPool load = context.connect(connector, List.of(server.endpoint()))) {
       load.run(put, 0, half, ClientPool.PhaseListener.NONE);
       results.ceilingPerSecond =
           load.run(put, 0, half, ClientPool.PhaseListener.NONE).succeededCalls() / half;
@@ -137,24 +138,24 @@ public final class Benchmark {
   }
 
   private void measure(Step step, GrpcConnector connector) throws IOException {
-    List<Workload> loads = step.workloads();
+    List<Workload> workloads = step.workloads();
     try (Targets targets =
-        new Targets(plan, step.setup(), program, connector, interruption, results)) {
-      for (int i = 0; i < loads.size(); i++) {
-        Workload load = loads.get(i);
+        new Targets(plan, step.context(), program, connector, interruptHandler, results)) {
+      for (int i = 0; i < workloads.size(); i++) {
+        Workload load = workloads.get(i);
         if (i == 0) {
           targets.start(load);
         } else {
-          Rounds.runOnce(targets.subjects(), loads.get(i - 1)::restore);
-          Rounds.runOnce(targets.subjects(), load::warmUp);
+          Rounds.runOnce(targets.connectedTargets(), workloads.get(i - 1)::restore);
+          Rounds.runOnce(targets.connectedTargets(), load::warmUp);
         }
         results.begin(step, load);
-        load.measure(targets.subjects());
+        load.measure(targets.connectedTargets());
         results.finish();
         savePartialReport();
       }
     }
-    interruption.clearCleanups();
+    interruptHandler.clearCleanups();
   }
 
   /**
@@ -162,9 +163,9 @@ public final class Benchmark {
    * the hook runs.
    */
   private void savePartialReport() {
-    Report part = results.partialReport();
-    if (part.hasResults()) {
-      interruption.setPartialReport(() -> publish(part));
+    Report partial = results.partialReport();
+    if (partial.hasResults()) {
+      interruptHandler.setPartialReport(() -> publish(partial));
     }
   }
 

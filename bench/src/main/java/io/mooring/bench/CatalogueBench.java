@@ -53,7 +53,7 @@ final class CatalogueBench extends Workload {
   private final Metric toDns = p99Metric("Change to DNS", "until a DNS response includes it");
   private final Metric toStream =
       p99Metric("Change to stream", "until a JSON API watch delivers it");
-  private final Metric heap =
+  private final Metric heapPerInstance =
       Metric.bytes(
           "Heap for an instance",
           "extra live heap compared with a member without a catalog, including DNS records");
@@ -62,9 +62,9 @@ final class CatalogueBench extends Workload {
   private final Metric putsOff =
       Metric.rate("Puts without catalogue", "alternating with the puts that have a catalog");
 
-  CatalogueBench(WorkloadContext setup) {
-    super(setup, Scope.OWN_MEMBERS);
-    uses(store, clients, compaction, turns, warmUp);
+  CatalogueBench(WorkloadContext context) {
+    super(context, Scope.OWN_MEMBERS);
+    uses(store, clients, compaction, roundRunner, warmUp);
   }
 
   private static Metric p99Metric(String title, String explanation) {
@@ -76,18 +76,20 @@ final class CatalogueBench extends Workload {
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    String target = subject.name();
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    String target = connectedTarget.name();
     progress.step(target + ": starting with and without the catalog");
     InetSocketAddress address = LocalServers.freeDnsAddress();
-    try (ConnectedTarget on = start(subject, "on", DnsLoad.serverFlags(address));
-        ConnectedTarget off = start(subject, "off", List.of("--catalogue=false"));
+    try (ConnectedTarget withCatalog = start(connectedTarget, "on", DnsLoad.serverFlags(address));
+        ConnectedTarget withoutCatalog =
+            start(connectedTarget, "off", List.of("--catalogue=false"));
         DnsLoad dns = new DnsLoad(address, instances())) {
       dns.awaitAll(LOADING_SECONDS);
-      measureHeap(target, on, off);
-      measurePuts(target, on, off);
-      measureResponses(target, on, dns);
-      measureChanges(target, on, dns);
+      measureHeap(target, withCatalog, withoutCatalog);
+      measurePuts(target, withCatalog, withoutCatalog);
+      measureResponses(target, withCatalog, dns);
+      measureChanges(target, withCatalog, dns);
     }
   }
 
@@ -111,62 +113,71 @@ final class CatalogueBench extends Workload {
                 "as a percentage of the puts without a catalog", Unit.COUNT, true)
             .addQuotients(100, putsOn, putsOff);
     List<Metric> metrics =
-        List.of(addresses, services, gets, toDns, toStream, heap, putsOn, putsOff, putsKept);
+        List.of(
+            addresses, services, gets, toDns, toStream, heapPerInstance, putsOn, putsOff, putsKept);
     return section(description, metrics).withLatencies(latenciesToDns);
   }
 
-  private ConnectedTarget start(ConnectedTarget model, String suffix, List<String> flags)
+  private ConnectedTarget start(ConnectedTarget baseTarget, String suffix, List<String> flags)
       throws IOException {
-    ConnectedTarget subject = model.startVariant(suffix, List.of(flags));
-    subject.fill();
-    subject.load().register(instances());
-    return subject;
+    ConnectedTarget connectedTarget = baseTarget.startVariant(suffix, List.of(flags));
+    connectedTarget.fill();
+    connectedTarget.load().register(instances());
+    return connectedTarget;
   }
 
-  private void measureHeap(String target, ConnectedTarget on, ConnectedTarget off) {
+  private void measureHeap(
+      String target, ConnectedTarget withCatalog, ConnectedTarget withoutCatalog) {
     progress.step("catalogue: heap, " + target);
-    double with = LiveHeap.bytes(on.target.processes().get(0), warnings);
-    double without = LiveHeap.bytes(off.target.processes().get(0), warnings);
-    heap.add(target, Math.max(0, with - without) / instanceCount);
+    double with = LiveHeap.bytes(withCatalog.target.processes().get(0), warnings);
+    double without = LiveHeap.bytes(withoutCatalog.target.processes().get(0), warnings);
+    heapPerInstance.add(target, Math.max(0, with - without) / instanceCount);
   }
 
-  private void measurePuts(String target, ConnectedTarget on, ConnectedTarget off)
+  private void measurePuts(
+      String target, ConnectedTarget withCatalog, ConnectedTarget withoutCatalog)
       throws IOException {
-    List<ConnectedTarget> both = List.of(on, off);
-    for (ConnectedTarget subject : both) {
+    List<ConnectedTarget> both = List.of(withCatalog, withoutCatalog);
+    for (ConnectedTarget connectedTarget : both) {
       // Warm up both for the same time, because a store with more history is slower.
-      progress.step(subject.name() + ": warming up");
-      subject.put(warmUp.mostSeconds(), ClientPool.PhaseListener.NONE);
-      subject.takeCompactionWarnings(); // discard warnings from the warm-up
+      progress.step(connectedTarget.name() + ": warming up");
+      connectedTarget.put(warmUp.maxSeconds(), ClientPool.PhaseListener.NONE);
+      connectedTarget.takeCompactionWarnings(); // discard warnings from the warm-up
     }
-    for (int round = 0; round < turns.rounds(); round++) {
-      turns.announce("catalogue: puts", round, target);
-      for (ConnectedTarget subject : Rounds.order(round, both)) {
+    for (int round = 0; round < roundRunner.rounds(); round++) {
+      roundRunner.announce("catalogue: puts", round, target);
+      for (ConnectedTarget connectedTarget : Rounds.order(round, both)) {
         ConnectedTarget.awaitIdle(both);
-        (subject.equals(on) ? putsOn : putsOff).add(target, perSecond(subject, "put"));
+        (connectedTarget.equals(withCatalog) ? putsOn : putsOff)
+            .add(target, perSecond(connectedTarget, "put"));
       }
     }
   }
 
-  private void measureResponses(String target, ConnectedTarget on, DnsLoad dns) throws IOException {
-    Mix get = Mix.parse("get", on.space);
-    warmUp.run(on.target, watcher -> on.load().run(get, 0, warmUp.mostSeconds(), watcher));
+  private void measureResponses(String target, ConnectedTarget withCatalog, DnsLoad dns)
+      throws IOException {
+    Mix get = Mix.parse("get", withCatalog.keySpace);
+    warmUp.run(
+        withCatalog.target,
+        listener -> withCatalog.load().run(get, 0, warmUp.maxSeconds(), listener));
     for (DnsLoad.Type type : DnsLoad.Type.values()) {
-      dns.run(type, Math.min(SHORT_WARM_UP_SECONDS, warmUp.mostSeconds()));
+      dns.run(type, Math.min(SHORT_WARM_UP_SECONDS, warmUp.maxSeconds()));
     }
-    for (int round = 0; round < turns.rounds(); round++) {
-      turns.announce("catalogue: DNS and gets", round, target);
+    for (int round = 0; round < roundRunner.rounds(); round++) {
+      roundRunner.announce("catalogue: DNS and gets", round, target);
       addresses.add(target, perSecond(target, dns, DnsLoad.Type.A));
       services.add(target, perSecond(target, dns, DnsLoad.Type.SRV));
-      gets.add(target, perSecond(on, "get"));
+      gets.add(target, perSecond(withCatalog, "get"));
     }
   }
 
-  private void measureChanges(String target, ConnectedTarget on, DnsLoad dns) throws IOException {
-    try (ChangeProbe probe = new ChangeProbe(on.connector, on.endpoint(), instances(), dns)) {
-      probe.run(Math.min(SHORT_WARM_UP_SECONDS, warmUp.mostSeconds()));
-      for (int round = 0; round < turns.rounds(); round++) {
-        turns.announce("catalogue: changes", round, target);
+  private void measureChanges(String target, ConnectedTarget withCatalog, DnsLoad dns)
+      throws IOException {
+    try (ChangeProbe probe =
+        new ChangeProbe(withCatalog.connector, withCatalog.endpoint(), instances(), dns)) {
+      probe.run(Math.min(SHORT_WARM_UP_SECONDS, warmUp.maxSeconds()));
+      for (int round = 0; round < roundRunner.rounds(); round++) {
+        roundRunner.announce("catalogue: changes", round, target);
         ChangeProbe.Latencies latencies = probe.run(seconds);
         latenciesToDns.add(target, latencies.dns());
         toDns.add(target, (double) latencies.dns().getValueAtPercentile(99));
@@ -175,10 +186,10 @@ final class CatalogueBench extends Workload {
     }
   }
 
-  private double perSecond(ConnectedTarget subject, String operation) throws IOException {
-    Mix mix = Mix.parse(operation, subject.space);
-    Recorder phase = subject.run(mix, 0, seconds, ClientPool.PhaseListener.NONE);
-    warnings.addAll(subject.failureWarnings(phase));
+  private double perSecond(ConnectedTarget connectedTarget, String operation) throws IOException {
+    Mix mix = Mix.parse(operation, connectedTarget.keySpace);
+    Recorder phase = connectedTarget.run(mix, 0, seconds, ClientPool.PhaseListener.NONE);
+    warnings.addAll(connectedTarget.failureWarnings(phase));
     return phase.succeededCalls() / seconds;
   }
 

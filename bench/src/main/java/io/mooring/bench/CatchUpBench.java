@@ -33,41 +33,42 @@ final class CatchUpBench extends RoundsWorkload {
   @Option(names = "--seconds", description = "Duration of each of the two phases of a round [3s]")
   private double seconds = 3;
 
-  private final Metric disturbed = Metric.rate("Puts beside the watcher", "");
-  private final Metric alone = Metric.rate("Puts alone", "");
+  private final Metric putsWithWatcher = Metric.rate("Puts beside the watcher", "");
+  private final Metric putsWithoutWatcher = Metric.rate("Puts alone", "");
   private final Metric events = Metric.rate("Events to the watcher", "");
 
-  CatchUpBench(WorkloadContext setup) {
-    super(setup, Scope.ANY_SERVER);
-    uses(store, clients, cluster, turns, warmUp);
+  CatchUpBench(WorkloadContext context) {
+    super(context, Scope.ANY_SERVER);
+    uses(store, clients, cluster, roundRunner, warmUp);
   }
 
   @Override
-  void warmUp(ConnectedTarget subject) throws IOException {
-    String target = subject.name();
-    long firstRevision = subject.revision();
+  void warmUp(ConnectedTarget connectedTarget) throws IOException {
+    String target = connectedTarget.name();
+    long firstRevision = connectedTarget.revision();
     progress.step(target + ": writing history");
-    while (subject.revision() - firstRevision < behind) {
-      Recorder puts = put(subject, seconds, ClientPool.PhaseListener.NONE);
+    while (connectedTarget.revision() - firstRevision < behind) {
+      Recorder puts = put(connectedTarget, seconds, ClientPool.PhaseListener.NONE);
       if (puts.succeededCalls() == 0) {
         throw new IOException(target + " rejected all puts: " + puts.failures().keySet());
       }
     }
     // Include the watcher in the warm-up. Otherwise its code path would be JIT-compiled during the
     // rounds and counted as the watcher's cost.
-    try (KeyWatchers unused = watch(subject)) {
-      warmUp.run(subject.target, trend -> put(subject, warmUp.mostSeconds(), trend));
+    try (KeyWatchers unused = watch(connectedTarget)) {
+      warmUp.run(connectedTarget.target, trend -> put(connectedTarget, warmUp.maxSeconds(), trend));
     }
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    String target = subject.name();
-    ConnectedTarget.awaitIdle(all);
-    alone.add(target, putRate(subject));
-    ConnectedTarget.awaitIdle(all); // don't charge the first phase's writes to the second
-    try (KeyWatchers watch = watch(subject)) {
-      disturbed.add(target, putRate(subject));
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    String target = connectedTarget.name();
+    ConnectedTarget.awaitIdle(allTargets);
+    putsWithoutWatcher.add(target, putRate(connectedTarget));
+    ConnectedTarget.awaitIdle(allTargets); // don't charge the first phase's writes to the second
+    try (KeyWatchers watch = watch(connectedTarget)) {
+      putsWithWatcher.add(target, putRate(connectedTarget));
       events.add(target, watch.events() / seconds);
     }
   }
@@ -80,26 +81,32 @@ final class CatchUpBench extends RoundsWorkload {
             clients.describe(), store.data().describe(), behind, cluster.describe());
     Metric kept =
         new Metric("Share that writers keep", "", Unit.COUNT, true)
-            .addQuotients(1, disturbed, alone);
-    return section(description, List.of(disturbed, alone, kept, events))
+            .addQuotients(1, putsWithWatcher, putsWithoutWatcher);
+    return section(description, List.of(putsWithWatcher, putsWithoutWatcher, kept, events))
         .withCurves(warmUp.curves());
   }
 
-  private KeyWatchers watch(ConnectedTarget subject) throws IOException {
+  private KeyWatchers watch(ConnectedTarget connectedTarget) throws IOException {
     return new KeyWatchers(
-        subject.connector, subject.recipients(), subject.space, 1, subject.revision() - behind);
+        connectedTarget.connector,
+        connectedTarget.recipients(),
+        connectedTarget.keySpace,
+        1,
+        connectedTarget.revision() - behind);
   }
 
-  private double putRate(ConnectedTarget subject) throws IOException {
-    Recorder puts = put(subject, seconds, new Timeline(progress));
-    warnings.addAll(subject.failureWarnings(puts));
+  private double putRate(ConnectedTarget connectedTarget) throws IOException {
+    Recorder puts = put(connectedTarget, seconds, new Timeline(progress));
+    warnings.addAll(connectedTarget.failureWarnings(puts));
     return puts.succeededCalls() / seconds;
   }
 
   /** Sends puts without compacting, because the watcher needs the history. */
   private static Recorder put(
-      ConnectedTarget subject, double seconds, ClientPool.PhaseListener listener)
+      ConnectedTarget connectedTarget, double seconds, ClientPool.PhaseListener listener)
       throws IOException {
-    return subject.load().run(Mix.parse("put", subject.space), 0, seconds, listener);
+    return connectedTarget
+        .load()
+        .run(Mix.parse("put", connectedTarget.keySpace), 0, seconds, listener);
   }
 }

@@ -46,22 +46,23 @@ final class ChecksBench extends Workload {
   private final Metric toDns =
       Metric.time("Death to DNS", "worst case among instances that fail right after a check");
 
-  ChecksBench(WorkloadContext setup) {
-    super(setup, Scope.OWN_MEMBERS);
-    uses(turns);
+  ChecksBench(WorkloadContext context) {
+    super(context, Scope.OWN_MEMBERS);
+    uses(roundRunner);
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
     InetSocketAddress dns = LocalServers.freeDnsAddress();
     String probesLoopback = "--health-check-networks=127.0.0.1";
     List<List<String>> flags =
         new ArrayList<>(Collections.nCopies(MEMBERS, List.of(probesLoopback)));
     flags.set(0, new ArrayList<>(DnsLoad.serverFlags(dns)));
     flags.get(0).add(probesLoopback);
-    try (ConnectedTarget cluster = subject.startVariant(name(), flags);
+    try (ConnectedTarget cluster = connectedTarget.startVariant(name(), flags);
         CheckedInstances instances = new CheckedInstances(cluster.endpoint(), dns)) {
-      measure(subject.name(), cluster.target.processes(), instances);
+      measure(connectedTarget.name(), cluster.target.processes(), instances);
     }
   }
 
@@ -70,8 +71,8 @@ final class ChecksBench extends Workload {
     progress.step("checks: registering instances, " + target);
     instances.register(instanceCount);
     Waits.pause((long) (1_000 * warmUpSeconds));
-    for (int round = 0; round < turns.rounds(); round++) {
-      turns.announce("checks:", round, target);
+    for (int round = 0; round < roundRunner.rounds(); round++) {
+      roundRunner.announce("checks:", round, target);
       double cpuMs = ProcessUsage.of(members).cpuMs();
       long count = instances.probes();
       Waits.pause(1_000L * CheckedInstances.INTERVAL_SECONDS);

@@ -29,33 +29,35 @@ final class ColdBench extends RoundsWorkload {
   @Option(names = "--seconds", description = "Time spent warming up the load generator [3s]")
   private double seconds = 3;
 
-  private final Metric first = Metric.rate("First ten seconds", "puts");
-  private final Metric start = Metric.rate("First two seconds", "puts");
-  private final Metric then = Metric.rate("After ten seconds", "puts in the following two seconds");
+  private final Metric firstTenSecondsRate = Metric.rate("First ten seconds", "puts");
+  private final Metric firstTwoSecondsRate = Metric.rate("First two seconds", "puts");
+  private final Metric afterTenSecondsRate =
+      Metric.rate("After ten seconds", "puts in the following two seconds");
   private final Map<String, List<Double>> curves = new LinkedHashMap<>();
 
-  ColdBench(WorkloadContext setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS);
-    uses(store.keys(), clients, cluster, compaction, turns);
+  ColdBench(WorkloadContext context) {
+    super(context, Scope.DISPOSABLE_SERVERS);
+    uses(store.keys(), clients, cluster, compaction, roundRunner);
     roundName = "cold start";
   }
 
   /** Warms up the load generator, which would otherwise be cold for the first target. */
   @Override
-  void warmUp(ConnectedTarget subject) throws IOException {
-    subject.put(seconds, ClientPool.PhaseListener.NONE);
+  void warmUp(ConnectedTarget connectedTarget) throws IOException {
+    connectedTarget.put(seconds, ClientPool.PhaseListener.NONE);
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    String target = subject.name();
-    ConnectedTarget.awaitIdle(all);
-    subject.startEmpty();
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    String target = connectedTarget.name();
+    ConnectedTarget.awaitIdle(allTargets);
+    connectedTarget.startEmpty();
     Timeline puts = new Timeline(progress);
-    warnings.addAll(subject.failureWarnings(subject.put(ROUND_SECONDS, puts)));
-    first.add(target, puts.rate(0, FIRST_SECONDS));
-    start.add(target, puts.rate(0, 2));
-    then.add(target, puts.rate(FIRST_SECONDS, ROUND_SECONDS));
+    warnings.addAll(connectedTarget.failureWarnings(connectedTarget.put(ROUND_SECONDS, puts)));
+    firstTenSecondsRate.add(target, puts.rate(0, FIRST_SECONDS));
+    firstTwoSecondsRate.add(target, puts.rate(0, 2));
+    afterTenSecondsRate.add(target, puts.rate(FIRST_SECONDS, ROUND_SECONDS));
     curves.put(target, puts.curve(ROUND_SECONDS));
   }
 
@@ -64,7 +66,8 @@ final class ColdBench extends RoundsWorkload {
     String description =
         "New members with empty data directories receive puts from %s, on %s.%s"
             .formatted(clients.describe(), store.data().describe(), cluster.describe());
-    return section(description, List.of(first, start, then))
+    return section(
+            description, List.of(firstTenSecondsRate, firstTwoSecondsRate, afterTenSecondsRate))
         .withCurves(new Section.Curves(curves, List.of(), TargetWarmUp.STEP_MS));
   }
 }

@@ -78,27 +78,27 @@ public final class CommandSyntax {
           + ", on keys that have leases and watchers.";
 
   private final HostApplication program;
-  private final RawOptions none;
+  private final RawOptions emptyOptions;
   private final Workload mix;
-  private final List<Workload> others;
+  private final List<Workload> namedWorkloads;
 
   public CommandSyntax(HostApplication program) {
     this.program = program;
-    this.none = new RawOptions(Map.of(), program);
+    this.emptyOptions = new RawOptions(Map.of(), program);
     ProgressDisplay silent =
         new ProgressDisplay(
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
     WorkloadContext defaults =
         WorkloadContext.of(program, new RunOptions(), new HashMap<>(), false, silent);
     this.mix = new MixBench(MixBench.REGISTRY_CALLS, defaults);
-    this.others = Workloads.all(defaults);
+    this.namedWorkloads = Workloads.all(defaults);
   }
 
   /** Adds the options of all workloads to the model that parses the command. */
   public void declare(CommandSpec command) {
     List<OptionSpec> options = new ArrayList<>(runOptions());
-    options.addAll(Workloads.optionsOf(mix, none));
-    others.forEach(load -> options.addAll(Workloads.optionsOf(load, none)));
+    options.addAll(Workloads.optionsOf(mix, emptyOptions));
+    namedWorkloads.forEach(workload -> options.addAll(Workloads.optionsOf(workload, emptyOptions)));
     for (OptionSpec option : options) {
       if (command.findOption(option.longestName()) == null) {
         command.addOption(asText(option).build());
@@ -112,9 +112,9 @@ public final class CommandSyntax {
    */
   public CommandSpec help(List<String> words) {
     for (String word : words) {
-      for (Workload load : others) {
-        if (load.name().equals(word)) {
-          return helpOf(load, word, List.of(annotation(load).description()));
+      for (Workload workload : namedWorkloads) {
+        if (workload.name().equals(word)) {
+          return helpOf(workload, word, List.of(annotation(workload).description()));
         }
       }
       if (OPERATION.matcher(word).matches()) {
@@ -127,9 +127,9 @@ public final class CommandSyntax {
   private CommandSpec overview(boolean complete) {
     List<String> text = new ArrayList<>(List.of(INTRODUCTION));
     text.addAll(complete ? List.of(operations(), "", "Scenarios:") : List.of(SIMPLE_MIXES));
-    for (Workload load : others) {
-      if (complete || ESSENTIALS.contains(load.name())) {
-        text.add("  %-15s%s".formatted(load.name(), annotation(load).header()[0]));
+    for (Workload workload : namedWorkloads) {
+      if (complete || ESSENTIALS.contains(workload.name())) {
+        text.add("  %-15s%s".formatted(workload.name(), annotation(workload).header()[0]));
       }
     }
     CommandSpec help = CommandSpec.create().name("mooring bench");
@@ -149,11 +149,14 @@ public final class CommandSyntax {
     return help;
   }
 
-  private CommandSpec helpOf(Workload load, String name, List<String> description) {
+  private CommandSpec helpOf(Workload workload, String name, List<String> description) {
     CommandSpec help = CommandSpec.create().name("mooring bench " + name);
-    Workloads.optionsOf(load, none).forEach(option -> help.addOption(asText(option).build()));
+    Workloads.optionsOf(workload, emptyOptions)
+        .forEach(option -> help.addOption(asText(option).build()));
     List<String> growing =
-        RawOptions.GROWING.stream().filter(option -> help.findOption(option) != null).toList();
+        RawOptions.MULTI_VALUE_OPTIONS.stream()
+            .filter(option -> help.findOption(option) != null)
+            .toList();
     List<String> footer = new ArrayList<>();
     if (!growing.isEmpty()) {
       footer.add(
@@ -161,7 +164,7 @@ public final class CommandSyntax {
                   + " %s. Each value gets new members.%s")
               .formatted(
                   Text.join(growing, "or"),
-                  load instanceof TwoPhaseWorkload
+                  workload instanceof TwoPhaseWorkload
                       ? " Set --rate to measure latency at the same rate for all values."
                       : ""));
     }
@@ -179,7 +182,7 @@ public final class CommandSyntax {
   }
 
   private List<OptionSpec> runOptions() {
-    return none.declaredBy(new RunOptions());
+    return emptyOptions.declaredBy(new RunOptions());
   }
 
   /**
@@ -197,8 +200,8 @@ public final class CommandSyntax {
     return new RawOptions(texts, program);
   }
 
-  private static Command annotation(Workload load) {
-    return load.getClass().getAnnotation(Command.class);
+  private static Command annotation(Workload workload) {
+    return workload.getClass().getAnnotation(Command.class);
   }
 
   private static OptionSpec.Builder asText(OptionSpec option) {

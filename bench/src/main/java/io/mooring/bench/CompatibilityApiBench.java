@@ -78,9 +78,9 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
   private final Metric lists = Metric.rate("Lists", "64 connections, accepting gzip");
   private final Metric memory = Metric.bytes("Memory", "after each round");
 
-  CompatibilityApiBench(RegistryProtocol protocol, WorkloadContext setup) {
-    super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
-    uses(turns, warmUp);
+  CompatibilityApiBench(RegistryProtocol protocol, WorkloadContext context) {
+    super(context, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
+    uses(roundRunner, warmUp);
     this.protocol = protocol;
   }
 
@@ -95,19 +95,19 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
   /** Measures one round of writes on a warm server. */
   abstract void measureWrites(HttpCalls calls, Server server) throws IOException;
 
-  final boolean has(Job job) {
+  final boolean isSelected(Job job) {
     return jobs.isEmpty() || jobs.contains(job);
   }
 
   @Override
-  void measure(List<ConnectedTarget> subjects) throws IOException {
-    ConnectedTarget subject = subjects.get(0);
+  void measure(List<ConnectedTarget> targets) throws IOException {
+    ConnectedTarget connectedTarget = targets.get(0);
     int port = RegistryServer.freePort();
     try (HttpCalls calls = new HttpCalls(CONCURRENCY);
-        ConnectedTarget member = startMember(subject, port);
+        ConnectedTarget member = startMember(connectedTarget, port);
         RegistryServer peer = startPeerIfConfigured()) {
       List<Server> servers = new ArrayList<>();
-      servers.add(new Server(subject.name(), port, member.target.processes()));
+      servers.add(new Server(connectedTarget.name(), port, member.target.processes()));
       if (peer != null) {
         servers.add(serverOf(peer));
         additionalTargets.add(
@@ -117,12 +117,12 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
         progress.step(protocol.lowerCaseName() + ": registering instances, " + server.name);
         fill(calls, server.port);
       }
-      if (has(Job.HEARTBEATS) || has(Job.LISTS)) {
+      if (isSelected(Job.HEARTBEATS) || isSelected(Job.LISTS)) {
         compare(servers, this::warmUpHeartbeatsAndLists, this::measureHeartbeatsAndLists);
       }
       measureApiSpecificReads(calls, servers.get(0));
       // Writes run last, because they grow the servers' heaps.
-      if (has(Job.WRITES)) {
+      if (isSelected(Job.WRITES)) {
         compare(servers, this::warmUpWrites, server -> measureWrites(calls, server));
       }
     }
@@ -139,9 +139,9 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
     return section(description, metrics).withCurves(warmUp.curves());
   }
 
-  final ConnectedTarget startMember(ConnectedTarget subject, int port) throws IOException {
+  final ConnectedTarget startMember(ConnectedTarget connectedTarget, int port) throws IOException {
     List<String> flags = List.of("--listen-" + protocol.lowerCaseName() + "=127.0.0.1:" + port);
-    return subject.startVariant(protocol.lowerCaseName(), List.of(flags));
+    return connectedTarget.startVariant(protocol.lowerCaseName(), List.of(flags));
   }
 
   final @Nullable RegistryServer startPeerIfConfigured() throws IOException {
@@ -159,29 +159,29 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
     for (Server server : servers) {
       prepare.run(server);
     }
-    for (int round = 0; round < turns.rounds(); round++) {
+    for (int round = 0; round < roundRunner.rounds(); round++) {
       for (Server server : Rounds.order(round, servers)) {
-        turns.announce(protocol.lowerCaseName() + ":", round, server.name);
+        roundRunner.announce(protocol.lowerCaseName() + ":", round, server.name);
         measure.run(server);
       }
     }
   }
 
   private void warmUpHeartbeatsAndLists(Server server) throws IOException {
-    if (has(Job.HEARTBEATS)) {
+    if (isSelected(Job.HEARTBEATS)) {
       warmUp(server, "heartbeats", i -> protocol.heartbeat(server.port, i));
     }
-    if (has(Job.LISTS)) {
+    if (isSelected(Job.LISTS)) {
       warmUp(server, "lists", i -> protocol.list(server.port, i));
     }
   }
 
   private void measureHeartbeatsAndLists(Server server) throws IOException {
     ClientPool.PhaseListener timed = (elapsed, replies) -> elapsed >= seconds;
-    if (has(Job.HEARTBEATS)) {
+    if (isSelected(Job.HEARTBEATS)) {
       heartbeats.add(server.name, rate(server, i -> protocol.heartbeat(server.port, i), timed));
     }
-    if (has(Job.LISTS)) {
+    if (isSelected(Job.LISTS)) {
       lists.add(server.name, rate(server, i -> protocol.list(server.port, i), timed));
     }
     memory.add(server.name, ProcessUsage.of(server.processes).anonymousKib() * 1024.0);
@@ -206,7 +206,7 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
     until(calls, protocol.list(port, instance), body -> protocol.count(body) == expected);
   }
 
-  private static void until(HttpCalls calls, Call call, Predicate<Buffer> wanted)
+  private static void until(HttpCalls calls, Call call, Predicate<Buffer> acceptsBody)
       throws IOException {
     Waits.Condition isExpected =
         () ->
@@ -214,7 +214,7 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
                 () ->
                     calls
                         .sendExpectingSuccess(call)
-                        .map(it -> wanted.test(it.body()))
+                        .map(it -> acceptsBody.test(it.body()))
                         .otherwise(false));
     Waits.until(
         isExpected, POLL_MS, READY_SECONDS, call.path() + " did not return the expected response");
@@ -229,7 +229,7 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
 
   /** Stops a phase when {@code trend} allows it, or at the maximum warm-up time. */
   final ClientPool.PhaseListener untilWarm(ClientPool.PhaseListener trend) {
-    return (elapsed, count) -> trend.mayStop(elapsed, count) || elapsed >= warmUp.mostSeconds();
+    return (elapsed, count) -> trend.mayStop(elapsed, count) || elapsed >= warmUp.maxSeconds();
   }
 
   /** Cycles through one request per instance, and returns the responses per second. */

@@ -46,13 +46,13 @@ final class ConnectedTarget implements AutoCloseable {
 
   final Target target;
   final String version;
-  final KeySpace space;
+  final KeySpace keySpace;
   final GrpcConnector connector;
 
   /** Connects as {@code root}, for operations that require it. */
   final GrpcConnector admin;
 
-  private final WorkloadContext setup;
+  private final WorkloadContext context;
   private PeriodicCompactor compaction;
   private List<Endpoint> recipients;
   private ClientPool load;
@@ -66,7 +66,7 @@ final class ConnectedTarget implements AutoCloseable {
    * Disk usage right after the keys were first loaded; null for an external server. Later sizes are
    * not comparable, because a faster target accumulates more history.
    */
-  @Nullable DiskUsage loadedFiles;
+  @Nullable DiskUsage diskUsageAfterLoad;
 
   /** Records a failure of this target and converts it into an explanation for the user. */
   UnaryOperator<IOException> failureHandler = UnaryOperator.identity();
@@ -77,10 +77,10 @@ final class ConnectedTarget implements AutoCloseable {
    * @throws IOException if it is not ready within a minute; if a member exited, the message
    *     includes the end of its log
    */
-  ConnectedTarget(Target target, GrpcConnector shared, WorkloadContext setup) throws IOException {
+  ConnectedTarget(Target target, GrpcConnector shared, WorkloadContext context) throws IOException {
     this.target = target;
-    this.setup = setup;
-    this.space = setup.space();
+    this.context = context;
+    this.keySpace = context.keySpace();
     ProductionSettings production = production();
     this.connector = production == null ? shared : shared.with(production.user());
     this.admin = production == null ? shared : shared.with(production.root());
@@ -91,7 +91,7 @@ final class ConnectedTarget implements AutoCloseable {
     this.version = Recipients.status(endpoint(), admin).getVersion();
     this.compaction = newCompaction();
     this.recipients = recipients();
-    this.load = setup.connect(connector, recipients);
+    this.load = context.connect(connector, recipients);
   }
 
   private @Nullable ProductionSettings production() {
@@ -102,7 +102,7 @@ final class ConnectedTarget implements AutoCloseable {
    * Each new store needs a new {@link PeriodicCompactor}, because that object remembers revisions.
    */
   private PeriodicCompactor newCompaction() {
-    return new PeriodicCompactor(admin, setup.compaction().seconds());
+    return new PeriodicCompactor(admin, context.compaction().seconds());
   }
 
   String name() {
@@ -123,7 +123,7 @@ final class ConnectedTarget implements AutoCloseable {
   ConnectedTarget startVariant(String suffix, List<List<String>> flagsByMember) throws IOException {
     LocalServers variant = servers().variant(suffix);
     variant.start(flagsByMember);
-    return new ConnectedTarget(variant, connector, setup);
+    return new ConnectedTarget(variant, connector, context);
   }
 
   /**
@@ -136,24 +136,24 @@ final class ConnectedTarget implements AutoCloseable {
     load.grantLeases();
     compaction = newCompaction();
     long startNs = System.nanoTime();
-    load.putKeys(setup.store().versions(), setup.store().order());
+    load.putKeys(context.store().versions(), context.store().order());
     long tookNs = System.nanoTime() - startNs;
 
-    if (loadedFiles == null && target instanceof LocalServers servers) {
-      loadedFiles = settledFiles(servers);
+    if (diskUsageAfterLoad == null && target instanceof LocalServers servers) {
+      diskUsageAfterLoad = awaitStableDiskUsage(servers);
     }
     return tookNs;
   }
 
   /** Measures the files once they stop changing. An engine flushes only after an idle period. */
-  private DiskUsage settledFiles(LocalServers servers) throws IOException {
-    long dataBytes = setup.store().totalBytes();
-    DiskUsage files = servers.diskUse(dataBytes);
+  private DiskUsage awaitStableDiskUsage(LocalServers servers) throws IOException {
+    long dataBytes = context.store().totalBytes();
+    DiskUsage files = servers.diskUsage(dataBytes);
     for (int i = 0; i < MAX_FLUSH_WAITS; i++) {
       double before = files.engineBytes();
       Waits.pause(FLUSH_DELAY_MS);
       awaitIdle(List.of(this));
-      files = servers.diskUse(dataBytes);
+      files = servers.diskUsage(dataBytes);
       if (Double.compare(files.engineBytes(), before) == 0) {
         break;
       }
@@ -192,17 +192,18 @@ final class ConnectedTarget implements AutoCloseable {
 
   /** Puts random keys in a closed loop. */
   Recorder put(double seconds, ClientPool.PhaseListener listener) throws IOException {
-    return run(Mix.parse("put", space), 0, seconds, listener);
+    return run(Mix.parse("put", keySpace), 0, seconds, listener);
   }
 
   /** Runs one phase like {@link ClientPool#run}, with periodic compaction. */
   Recorder run(Mix mix, double perSecond, double seconds, ClientPool.PhaseListener listener)
       throws IOException {
-    return load.run(mix, perSecond, seconds, compacting(seconds, listener));
+    return load.run(mix, perSecond, seconds, withPeriodicCompaction(seconds, listener));
   }
 
   /** Wraps a phase's progress listener so that it also compacts the target periodically. */
-  ClientPool.PhaseListener compacting(double seconds, ClientPool.PhaseListener listener) {
+  ClientPool.PhaseListener withPeriodicCompaction(
+      double seconds, ClientPool.PhaseListener listener) {
     return compaction.during(seconds, recipients, listener);
   }
 
@@ -263,7 +264,7 @@ final class ConnectedTarget implements AutoCloseable {
 
   /** Reconnects the clients as if the cluster had only these members. */
   void connectAmong(List<Endpoint> members) throws IOException {
-    reconnect(setup.cluster().recipients().among(members, admin));
+    reconnect(context.cluster().recipients().among(members, admin));
   }
 
   /** Returns the simulated clients. */
@@ -273,7 +274,7 @@ final class ConnectedTarget implements AutoCloseable {
 
   /** Returns the members that the clients should currently send requests to. */
   List<Endpoint> recipients() throws IOException {
-    return setup.cluster().recipients().among(target.endpoints(), admin);
+    return context.cluster().recipients().among(target.endpoints(), admin);
   }
 
   /**
@@ -281,11 +282,11 @@ final class ConnectedTarget implements AutoCloseable {
    * whether it did.
    */
   boolean followLeader() throws IOException {
-    List<Endpoint> now = recipients();
-    if (now.equals(recipients)) {
+    List<Endpoint> currentRecipients = recipients();
+    if (currentRecipients.equals(recipients)) {
       return false;
     }
-    reconnect(now);
+    reconnect(currentRecipients);
     return true;
   }
 
@@ -307,7 +308,7 @@ final class ConnectedTarget implements AutoCloseable {
   private void reconnect(List<Endpoint> members) throws IOException {
     load.close();
     recipients = members;
-    load = setup.connect(connector, recipients);
+    load = context.connect(connector, recipients);
   }
 
   /** Waits until every member responds and knows a leader. */
@@ -348,16 +349,18 @@ final class ConnectedTarget implements AutoCloseable {
     }
   }
 
-  static List<Long> processes(List<ConnectedTarget> subjects) {
-    return subjects.stream().flatMap(subject -> subject.target.processes().stream()).toList();
+  static List<Long> processes(List<ConnectedTarget> targets) {
+    return targets.stream()
+        .flatMap(connectedTarget -> connectedTarget.target.processes().stream())
+        .toList();
   }
 
   /**
    * Waits until the targets are idle, so that background work such as JIT compilation and flushing
    * does not slow down the next measurement. Gives up after a few seconds.
    */
-  static void awaitIdle(List<ConnectedTarget> subjects) throws IOException {
-    List<Long> processes = processes(subjects);
+  static void awaitIdle(List<ConnectedTarget> targets) throws IOException {
+    List<Long> processes = processes(targets);
     for (int i = 0; i < MAX_IDLE_WAIT_MS / IDLE_POLL_MS; i++) {
       double beforeMs = ProcessUsage.of(processes).cpuMs();
       Waits.pause(IDLE_POLL_MS);

@@ -53,13 +53,13 @@ final class ConsulBench extends CompatibilityApiBench {
           "Last lock free",
           "after one lock-holding session per instance has expired, all at the same time");
 
-  ConsulBench(WorkloadContext setup) {
-    super(CONSUL, setup);
+  ConsulBench(WorkloadContext context) {
+    super(CONSUL, context);
   }
 
   @Override
-  void check() {
-    if (!has(Job.LISTS)) {
+  void validateOptions() {
+    if (!isSelected(Job.LISTS)) {
       unusedOptions.add("--watchers");
     }
   }
@@ -73,7 +73,7 @@ final class ConsulBench extends CompatibilityApiBench {
 
   @Override
   void measureApiSpecificReads(HttpCalls calls, Server member) throws IOException {
-    if (has(Job.LISTS)) {
+    if (isSelected(Job.LISTS)) {
       measureBlockingQueries(calls, member);
     }
   }
@@ -88,7 +88,7 @@ final class ConsulBench extends CompatibilityApiBench {
     try (Http1Connections connections = new Http1Connections(server.port())) {
       calls.run(
           () -> calls.sendExpectingSuccess(CONSUL.register(server.port(), number, TTL_SECONDS)));
-      for (int round = -WAKE_WARM_UPS; round < turns.rounds(); round++) {
+      for (int round = -WAKE_WARM_UPS; round < roundRunner.rounds(); round++) {
         progress.step(Text.format("consul: %,d blocking queries, %s", queries, server.name()));
         String index = calls.run(() -> calls.sendExpectingSuccess(list)).index();
         byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index, "");

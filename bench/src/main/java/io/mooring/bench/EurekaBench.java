@@ -30,8 +30,8 @@ final class EurekaBench extends CompatibilityApiBench {
   private final Metric registrations =
       Metric.rate("Registrations", "new instances, on a warm server");
 
-  EurekaBench(WorkloadContext setup) {
-    super(EUREKA, setup);
+  EurekaBench(WorkloadContext context) {
+    super(EUREKA, context);
   }
 
   private int batchSize() {
@@ -44,23 +44,24 @@ final class EurekaBench extends CompatibilityApiBench {
   }
 
   @Override
-  void measure(List<ConnectedTarget> subjects) throws IOException {
-    super.measure(subjects);
-    if (has(Job.WRITES)) {
+  void measure(List<ConnectedTarget> targets) throws IOException {
+    super.measure(targets);
+    if (isSelected(Job.WRITES)) {
       try (HttpCalls calls = new HttpCalls(1)) {
-        for (int round = 1; round <= turns.rounds(); round++) {
-          progress.step("eureka: new servers, %s of %s".formatted(round, turns.rounds()));
-          measureNewServers(calls, subjects.get(0));
+        for (int round = 1; round <= roundRunner.rounds(); round++) {
+          progress.step("eureka: new servers, %s of %s".formatted(round, roundRunner.rounds()));
+          measureNewServers(calls, targets.get(0));
         }
       }
     }
   }
 
   /** Starts one server at a time, and measures it as soon as it has accepted one registration. */
-  private void measureNewServers(HttpCalls calls, ConnectedTarget subject) throws IOException {
+  private void measureNewServers(HttpCalls calls, ConnectedTarget connectedTarget)
+      throws IOException {
     int port = RegistryServer.freePort();
-    try (ConnectedTarget member = startMember(subject, port)) {
-      measureNew(calls, new Server(subject.name(), port, member.target.processes()));
+    try (ConnectedTarget member = startMember(connectedTarget, port)) {
+      measureNew(calls, new Server(connectedTarget.name(), port, member.target.processes()));
     }
     try (RegistryServer peer = startPeerIfConfigured()) {
       if (peer != null) {

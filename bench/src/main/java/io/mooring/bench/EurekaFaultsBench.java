@@ -51,21 +51,21 @@ final class EurekaFaultsBench extends Workload {
   private final AtomicInteger notFoundCount = new AtomicInteger();
   private volatile boolean stopped;
 
-  EurekaFaultsBench(WorkloadContext setup) {
-    super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
+  EurekaFaultsBench(WorkloadContext context) {
+    super(context, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
   }
 
   @Override
-  void measure(List<ConnectedTarget> subjects) throws IOException {
-    ConnectedTarget subject = subjects.get(0);
+  void measure(List<ConnectedTarget> targets) throws IOException {
+    ConnectedTarget connectedTarget = targets.get(0);
     List<List<String>> flags = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
       ports.add(RegistryServer.freePort());
       flags.add(List.of("--listen-eureka=127.0.0.1:" + ports.get(i)));
     }
-    try (ConnectedTarget cluster = subject.startVariant(name(), flags);
+    try (ConnectedTarget cluster = connectedTarget.startVariant(name(), flags);
         HttpCalls calls = new HttpCalls(2 * CONCURRENCY)) {
-      run(subject.name(), cluster, calls);
+      run(connectedTarget.name(), cluster, calls);
     }
   }
 
@@ -118,7 +118,8 @@ final class EurekaFaultsBench extends Workload {
         i -> {
           long dueMs = (long) INTERVAL_MS * i / count - (System.nanoTime() - startNs) / 1_000_000;
           Future<Void> due = dueMs > 0 ? calls.delay(dueMs) : Future.succeededFuture();
-          return due.compose(now -> sendWithFailover(calls, i, port -> EUREKA.heartbeat(port, i)))
+          return due.compose(
+                  ignored -> sendWithFailover(calls, i, port -> EUREKA.heartbeat(port, i)))
               .onSuccess(status -> notFoundCount.addAndGet(status == 404 ? 1 : 0));
         };
     return count == 0
@@ -128,9 +129,9 @@ final class EurekaFaultsBench extends Workload {
 
   /** Sends a request, failing over from one member to the next as Eureka's client does. */
   private Future<Integer> sendWithFailover(
-      HttpCalls calls, int turn, IntFunction<HttpCalls.Call> call) {
+      HttpCalls calls, int memberIndex, IntFunction<HttpCalls.Call> call) {
     return calls
-        .send(call.apply(ports.get(turn % MEMBERS)))
+        .send(call.apply(ports.get(memberIndex % MEMBERS)))
         .map(HttpCalls.Reply::status)
         .otherwise(0)
         .compose(
@@ -139,7 +140,7 @@ final class EurekaFaultsBench extends Workload {
                 return Future.succeededFuture(status);
               }
               Future<Void> pause = status == 0 ? Future.succeededFuture() : calls.delay(RETRY_MS);
-              return pause.compose(now -> sendWithFailover(calls, turn + 1, call));
+              return pause.compose(ignored -> sendWithFailover(calls, memberIndex + 1, call));
             });
   }
 }

@@ -30,17 +30,17 @@ final class FailoverBench extends RoundsWorkload {
 
   private final Metric outage =
       Metric.time("Without writes", "from SIGKILL to the first successful put");
-  private final Metric before = Metric.rate("Old leader", "puts");
-  private final Metric after =
+  private final Metric oldLeaderRate = Metric.rate("Old leader", "puts");
+  private final Metric newLeaderRate =
       Metric.rate("New leader", "puts, one to two seconds after the first successful put");
 
-  FailoverBench(WorkloadContext setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS);
-    uses(store, clients, cluster, compaction, turns);
+  FailoverBench(WorkloadContext context) {
+    super(context, Scope.DISPOSABLE_SERVERS);
+    uses(store, clients, cluster, compaction, roundRunner);
   }
 
   @Override
-  void check() {
+  void validateOptions() {
     cluster.members().requireCluster(name());
   }
 
@@ -54,31 +54,33 @@ final class FailoverBench extends RoundsWorkload {
                 clients.describe(),
                 store.data().describe(),
                 cluster.describe());
-    return section(description, List.of(outage, before, after));
+    return section(description, List.of(outage, oldLeaderRate, newLeaderRate));
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    ConnectedTarget.awaitIdle(all);
-    LocalServers servers = subject.servers();
-    before.add(servers.name(), rateInLastSecond(subject, warmUpSeconds));
-    int leader = subject.leader();
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    ConnectedTarget.awaitIdle(allTargets);
+    LocalServers servers = connectedTarget.servers();
+    oldLeaderRate.add(servers.name(), rateInLastSecond(connectedTarget, warmUpSeconds));
+    int leader = connectedTarget.leader();
     List<Endpoint> survivors = new ArrayList<>(servers.endpoints());
     survivors.remove(leader);
     long killedNs = System.nanoTime();
     servers.kill(leader);
-    subject.awaitWrite(survivors.get(0));
+    connectedTarget.awaitWrite(survivors.get(0));
     outage.add(servers.name(), (System.nanoTime() - killedNs) / 1_000.0);
-    subject.connectAmong(survivors);
-    after.add(servers.name(), rateInLastSecond(subject, AFTER_SECONDS));
+    connectedTarget.connectAmong(survivors);
+    newLeaderRate.add(servers.name(), rateInLastSecond(connectedTarget, AFTER_SECONDS));
     servers.startMember(leader);
-    subject.awaitRestart();
-    subject.awaitWrite(servers.endpoints().get(leader)); // wait until it has caught up
+    connectedTarget.awaitRestart();
+    connectedTarget.awaitWrite(servers.endpoints().get(leader)); // wait until it has caught up
   }
 
-  private double rateInLastSecond(ConnectedTarget subject, double seconds) throws IOException {
+  private double rateInLastSecond(ConnectedTarget connectedTarget, double seconds)
+      throws IOException {
     Timeline puts = new Timeline(progress);
-    warnings.addAll(subject.failureWarnings(subject.put(seconds, puts)));
+    warnings.addAll(connectedTarget.failureWarnings(connectedTarget.put(seconds, puts)));
     return puts.rate(Math.max(0, seconds - 1), seconds);
   }
 }

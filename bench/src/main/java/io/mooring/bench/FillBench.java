@@ -21,29 +21,34 @@ final class FillBench extends RoundsWorkload {
 
   private final Metric rate =
       Metric.rate("Keys loaded", "into new members").forCriterion(Criterion.SPEED);
-  private final ResourceMeter cost = new ResourceMeter("key", setup.run());
+  private final ResourceMeter resourceMeter = new ResourceMeter("key", context.run());
 
-  FillBench(WorkloadContext setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS);
-    uses(store, clients, cluster, turns);
+  FillBench(WorkloadContext context) {
+    super(context, Scope.DISPOSABLE_SERVERS);
+    uses(store, clients, cluster, roundRunner);
     unusedOptions.addAll(List.of("--leases", "--distribution"));
     loadsKeys = true;
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    if (subject.filled) {
-      subject.startEmpty();
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    if (connectedTarget.filled) {
+      connectedTarget.startEmpty();
     }
-    ConnectedTarget.awaitIdle(all);
+    ConnectedTarget.awaitIdle(allTargets);
     double keys = (double) store.data().count() * store.versions();
     rate.add(
-        subject.name(), keys * 1e9 / cost.runAndMeasureInterference(subject, all, subject::fill));
+        connectedTarget.name(),
+        keys
+            * 1e9
+            / resourceMeter.runAndMeasureInterference(
+                connectedTarget, allTargets, connectedTarget::fill));
   }
 
   @Override
-  Map<ReliabilityIssue, String> doubts() {
-    return cost.doubts(turns.rounds());
+  Map<ReliabilityIssue, String> reliabilityWarnings() {
+    return resourceMeter.reliabilityWarnings(roundRunner.rounds());
   }
 
   @Override

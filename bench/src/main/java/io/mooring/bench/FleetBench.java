@@ -44,12 +44,12 @@ final class FleetBench extends RegistryPreset {
   private double seconds;
 
   private final NormalLoad normal = new NormalLoad(this);
-  private final Job deploy = job("Instances replaced", "including event delivery");
+  private final Job replacements = job("Instances replaced", "including event delivery");
   private final Job lists = job("Lists of a service", "linearizable");
   private final Job starts =
       job("Programs started", "connect, authenticate, list and watch five services");
-  private final Job laterClients = job("Connections, warm members", "each with five watches");
-  private final Job firstClients = job("Connections, new members", "each with five watches");
+  private final Job warmConnections = job("Connections, warm members", "each with five watches");
+  private final Job coldConnections = job("Connections, new members", "each with five watches");
   private final Job registration = job("Registrations, new members", "including event delivery");
 
   private record Job(Metric rate, Metric cpuTime) {}
@@ -57,9 +57,9 @@ final class FleetBench extends RegistryPreset {
   /** Starts an asynchronous phase, whose future yields the number of operations completed. */
   private interface Work extends Supplier<CompletableFuture<? extends Number>> {}
 
-  FleetBench(WorkloadContext setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS, 10_000);
-    uses(normal, members, turns);
+  FleetBench(WorkloadContext context) {
+    super(context, Scope.DISPOSABLE_SERVERS, 10_000);
+    uses(normal, members, roundRunner);
     defaultMembers = 3;
     loadsKeys = true;
   }
@@ -77,47 +77,55 @@ final class FleetBench extends RegistryPreset {
   }
 
   @Override
-  void check() {
+  void validateOptions() {
     if (seconds == 0) {
       seconds = normal.isEnabled() ? NormalLoad.DEFAULT_SECONDS : DEFAULT_SECONDS;
     }
     if (normal.isEnabled()) {
-      normal.check();
+      normal.validateOptions();
     } else {
       unusedOptions.addAll(NormalLoad.OPTIONS);
     }
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
     if (normal.isEnabled()) {
-      normal.turn(subject, all, (int) Math.ceil(seconds));
+      normal.measureTarget(connectedTarget, allTargets, (int) Math.ceil(seconds));
     } else {
-      saturate(subject, all);
+      saturate(connectedTarget, allTargets);
     }
   }
 
   /** Starts new members and returns a scenario whose clients have not connected yet. */
-  RegistryScenario start(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    all.forEach(one -> one.servers().killAndForget());
-    subject.startEmpty();
-    ConnectedTarget.awaitIdle(List.of(subject));
-    ProductionSettings production = subject.servers().production();
+  RegistryScenario start(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    allTargets.forEach(one -> one.servers().killAndForget());
+    connectedTarget.startEmpty();
+    ConnectedTarget.awaitIdle(List.of(connectedTarget));
+    ProductionSettings production = connectedTarget.servers().production();
     GrpcConnector connector =
-        production == null ? subject.connector : production.forManyClients(subject.connector);
-    return new RegistryScenario(this, subject, connector, shape());
+        production == null
+            ? connectedTarget.connector
+            : production.forManyClients(connectedTarget.connector);
+    return new RegistryScenario(this, connectedTarget, connector, shape());
   }
 
-  private void saturate(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+  private void saturate(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
     RegistryShape shape = shape();
-    try (RegistryScenario scenario = start(subject, all);
+    try (RegistryScenario scenario = start(connectedTarget, allTargets);
         TransientClients transientClients =
             new TransientClients(
-                scenario.connector, subject.target.endpoints(), shape, CONCURRENT_CONNECTS)) {
+                scenario.connector,
+                connectedTarget.target.endpoints(),
+                shape,
+                CONCURRENT_CONNECTS)) {
       RegistryClients registry = scenario.clients;
       measure(
-          firstClients,
-          subject,
+          coldConnections,
+          connectedTarget,
           () ->
               registry
                   .connect(CONCURRENT_CONNECTS)
@@ -125,20 +133,20 @@ final class FleetBench extends RegistryPreset {
                   .thenApply(watching -> shape.clients()));
       measure(
           registration,
-          subject,
+          connectedTarget,
           withEvents(registry, () -> registry.register().thenApply(done -> instances)));
 
       Map<Job, Work> warmJobs = new LinkedHashMap<>();
       warmJobs.put(
-          deploy, withEvents(registry, () -> registry.replaceAtFullSpeed(during(seconds))));
+          replacements, withEvents(registry, () -> registry.replaceAtFullSpeed(during(seconds))));
       warmJobs.put(lists, () -> registry.list(during(seconds)));
-      warmJobs.put(laterClients, () -> transientClients.connect(during(seconds)));
+      warmJobs.put(warmConnections, () -> transientClients.connect(during(seconds)));
       warmJobs.put(starts, () -> transientClients.start(during(seconds)));
-      warmUp(subject, warmJobs.values());
+      warmUp(connectedTarget, warmJobs.values());
       for (Map.Entry<Job, Work> job : warmJobs.entrySet()) {
-        measure(job.getKey(), subject, job.getValue());
+        measure(job.getKey(), connectedTarget, job.getValue());
       }
-      scenario.verify(subject.name());
+      scenario.verify(connectedTarget.name());
     }
   }
 
@@ -153,8 +161,8 @@ final class FleetBench extends RegistryPreset {
    * Repeats all jobs until the JIT compilers are idle, up to {@link #MAX_WARM_UP_PASSES} times. The
    * jobs share code, so a member's first run of one job makes it recompile code for the others.
    */
-  private void warmUp(ConnectedTarget subject, Collection<Work> jobs) throws IOException {
-    List<Long> members = subject.target.processes();
+  private void warmUp(ConnectedTarget connectedTarget, Collection<Work> jobs) throws IOException {
+    List<Long> members = connectedTarget.target.processes();
     double idleCompilerMs =
         TargetWarmUp.IDLE_COMPILER_MS_PER_SECOND * members.size() * seconds * jobs.size();
     for (int pass = 0; pass < MAX_WARM_UP_PASSES; pass++) {
@@ -168,13 +176,14 @@ final class FleetBench extends RegistryPreset {
     }
   }
 
-  private void measure(Job job, ConnectedTarget subject, Work work) throws IOException {
-    List<Long> processes = subject.target.processes();
+  private void measure(Job job, ConnectedTarget connectedTarget, Work work) throws IOException {
+    List<Long> processes = connectedTarget.target.processes();
     double cpuMs = ProcessUsage.of(processes).cpuMs();
     long beganNs = System.nanoTime();
     double count = await(work.get(), seconds + TIMEOUT_SECONDS).doubleValue();
-    job.rate.add(subject.name(), count * 1e9 / (System.nanoTime() - beganNs));
-    job.cpuTime.add(subject.name(), 1e3 * (ProcessUsage.of(processes).cpuMs() - cpuMs) / count);
+    job.rate.add(connectedTarget.name(), count * 1e9 / (System.nanoTime() - beganNs));
+    job.cpuTime.add(
+        connectedTarget.name(), 1e3 * (ProcessUsage.of(processes).cpuMs() - cpuMs) / count);
   }
 
   @Override

@@ -33,33 +33,34 @@ final class HistoryBench extends RegistryPreset {
 
   private int round;
 
-  HistoryBench(WorkloadContext setup) {
-    super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE, 10_000);
-    uses(turns);
+  HistoryBench(WorkloadContext context) {
+    super(context, Scope.OWN_MEMBERS_OF_ONE_ENGINE, 10_000);
+    uses(roundRunner);
     loadsKeys = true;
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
     List<String> forSpace = List.of("--quota-backend-bytes=" + shape().smallQuotaBytes());
     List<String> forAge =
         List.of(
             "--auto-compaction-by-space=false",
             "--auto-compaction-retention=" + RETENTION_SECONDS + "s");
     if (round++ % 2 == 0) {
-      measure(subject, BY_SPACE, forSpace);
-      measure(subject, BY_AGE, forAge);
+      measure(connectedTarget, BY_SPACE, forSpace);
+      measure(connectedTarget, BY_AGE, forAge);
     } else {
-      measure(subject, BY_AGE, forAge);
-      measure(subject, BY_SPACE, forSpace);
+      measure(connectedTarget, BY_AGE, forAge);
+      measure(connectedTarget, BY_SPACE, forSpace);
     }
   }
 
-  private void measure(ConnectedTarget subject, String name, List<String> flags)
+  private void measure(ConnectedTarget connectedTarget, String name, List<String> flags)
       throws IOException {
     progress.showStatus(name);
     try (RegistryScenario scenario =
-        RegistryScenario.production(this, subject, EACH_ENGINE, flags)) {
+        RegistryScenario.production(this, connectedTarget, EACH_ENGINE, flags)) {
       scenario.addToReportAs(name);
       replaced.add(name, scenario.peakRate(seconds));
       scenario.verify(name);

@@ -48,7 +48,7 @@ final class HistoryFiller {
   /** A round writes at most the quota divided by this, because nothing is compacted during it. */
   private static final int ROUND_QUOTA_DIVISOR = 64;
 
-  private final MaintenanceOperations work;
+  private final MaintenanceOperations maintenance;
   private final RegistryScenario registry;
   private final ConnectedTarget members;
   private final ProgressDisplay progress;
@@ -63,7 +63,7 @@ final class HistoryFiller {
   HistoryFiller(RegistryScenario registry, ProgressDisplay progress) {
     this.registry = registry;
     this.members = registry.cluster;
-    this.work = new MaintenanceOperations(members);
+    this.maintenance = new MaintenanceOperations(members);
     this.progress = progress;
   }
 
@@ -73,14 +73,16 @@ final class HistoryFiller {
 
   void fill() throws IOException {
     firstRevision = members.revision();
-    work.compact(firstRevision);
-    try (HistoryWriter past = new HistoryWriter(members.connector, members.endpoint())) {
-      for (QuotaUsage use = fullest(); use.fraction() < FULL_FRACTION; use = fullest()) {
+    maintenance.compact(firstRevision);
+    try (HistoryWriter writer = new HistoryWriter(members.connector, members.endpoint())) {
+      for (QuotaUsage use = highestQuotaUsage();
+          use.fraction() < FULL_FRACTION;
+          use = highestQuotaUsage()) {
         progress.showStatus(Text.format("filling, %.0f %%", 100 * use.fraction()));
         // Write at most a quarter of the remaining space, because a record uses more than its size,
         // especially on the heap.
         long bytes = (long) (use.limitBytes * Math.min(0.1, (1 - use.fraction()) / 4));
-        await(past.write(bytes));
+        await(writer.write(bytes));
         filledBytes += bytes;
       }
     }
@@ -112,7 +114,7 @@ final class HistoryFiller {
 
   private void compactBytes(long bytes) throws IOException {
     compactedBytes = Math.min(filledBytes, compactedBytes + bytes);
-    work.compact(
+    maintenance.compact(
         firstRevision
             + (long) ((double) compactedBytes / filledBytes * (lastRevision - firstRevision)));
   }
@@ -124,12 +126,13 @@ final class HistoryFiller {
    */
   List<Double> peakRates(int seconds) throws IOException {
     progress.showStatus("measuring peak throughput");
-    double mostInstances = fullest().limitBytes / ROUND_QUOTA_DIVISOR / registry.shape.valueBytes();
+    double maxInstances =
+        highestQuotaUsage().limitBytes / ROUND_QUOTA_DIVISOR / registry.shape.valueBytes();
     List<Double> rates = new ArrayList<>();
     while (rates.size() < WARM_UP_ROUNDS + ROUNDS) {
       long beganNs = System.nanoTime();
-      IntPredicate more = Waits.during(seconds).and(number -> number < mostInstances);
-      long replaced = await(registry.clients.reregisterAtFullSpeed(more));
+      IntPredicate shouldContinue = Waits.during(seconds).and(number -> number < maxInstances);
+      long replaced = await(registry.clients.reregisterAtFullSpeed(shouldContinue));
       if (filledBytes > 0) {
         compactBytes(replaced * registry.shape.valueBytes());
       }
@@ -149,10 +152,10 @@ final class HistoryFiller {
   void compactForDefragmentation() throws IOException {
     long newest = members.revision();
     long revision = (long) registry.metrics(0).applyAsDouble(COMPACT_REVISION);
-    while (revision < newest && fullest().fraction() > DEFRAGMENTATION_FRACTION) {
+    while (revision < newest && highestQuotaUsage().fraction() > DEFRAGMENTATION_FRACTION) {
       long span = revision < lastRevision ? lastRevision - firstRevision : newest - lastRevision;
       revision = Math.min(newest, revision + span / COMPACTION_STEPS + 1);
-      work.compact(revision);
+      maintenance.compact(revision);
     }
   }
 
@@ -163,7 +166,7 @@ final class HistoryFiller {
     }
   }
 
-  private QuotaUsage fullest() throws IOException {
+  private QuotaUsage highestQuotaUsage() throws IOException {
     QuotaUsage fullest = new QuotaUsage(0, 1);
     for (int member = 0; member < members.target.endpoints().size(); member++) {
       members.awaitWrite(members.target.endpoints().get(member)); // wait for it to catch up

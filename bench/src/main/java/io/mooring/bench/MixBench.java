@@ -74,8 +74,8 @@ final class MixBench extends TwoPhaseWorkload {
    *
    * @param operations the mix, in the syntax of {@link Mix#parse}
    */
-  MixBench(String operations, WorkloadContext setup) {
-    super(setup, Metric.rate("Throughput", ""), "request");
+  MixBench(String operations, WorkloadContext context) {
+    super(context, Metric.rate("Throughput", ""), "request");
     uses(clients);
     roundName = "round";
     this.operations = operations;
@@ -91,53 +91,62 @@ final class MixBench extends TwoPhaseWorkload {
   }
 
   @Override
-  void check() {
-    super.check();
+  void validateOptions() {
+    super.validateOptions();
     var unused = mix();
   }
 
   private Mix mix() {
-    return Mix.parse(operations, setup.space());
+    return Mix.parse(operations, context.keySpace());
   }
 
   /** Runs the mix until the target reaches its full throughput, and records the warm-up curve. */
   @Override
-  void warmUp(ConnectedTarget subject) throws IOException {
-    subject.followLeader();
-    try (KeyWatchers unused = watch(subject)) {
+  void warmUp(ConnectedTarget connectedTarget) throws IOException {
+    connectedTarget.followLeader();
+    try (KeyWatchers unused = watch(connectedTarget)) {
       warmUp.run(
-          subject.target,
-          watcher -> {
-            Recorder phase = subject.run(mix(), 0, warmUp.mostSeconds(), watcher);
-            subject.takeCompactionWarnings(); // discard warnings from the warm-up
-            warnings.addAll(subject.failureWarnings(phase));
+          connectedTarget.target,
+          listener -> {
+            Recorder phase = connectedTarget.run(mix(), 0, warmUp.maxSeconds(), listener);
+            connectedTarget.takeCompactionWarnings(); // discard warnings from the warm-up
+            warnings.addAll(connectedTarget.failureWarnings(phase));
           });
     }
   }
 
   private int watchers() {
-    return setup.isRegistry() ? Math.min(WATCHERS, store.data().count()) : 0;
+    return context.isRegistry() ? Math.min(WATCHERS, store.data().count()) : 0;
   }
 
-  private KeyWatchers watch(ConnectedTarget subject) throws IOException {
-    return new KeyWatchers(subject.connector, subject.recipients(), subject.space, watchers(), 0);
+  private KeyWatchers watch(ConnectedTarget connectedTarget) throws IOException {
+    return new KeyWatchers(
+        connectedTarget.connector,
+        connectedTarget.recipients(),
+        connectedTarget.keySpace,
+        watchers(),
+        0);
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    String target = subject.name();
-    subject.followLeader();
-    try (KeyWatchers unused = watch(subject)) {
-      fixedLoad(subject);
-      subject.compactAll();
-      ResourceMeter.FullLoad full = () -> run(subject, 0, seconds).succeededCalls();
-      throughput.add(target, cost.measureThroughput(subject, all, seconds, mix().writes(), full));
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    String target = connectedTarget.name();
+    connectedTarget.followLeader();
+    try (KeyWatchers unused = watch(connectedTarget)) {
+      measureFixedRatePhase(connectedTarget);
+      connectedTarget.compactAll();
+      ResourceMeter.FullLoad full = () -> run(connectedTarget, 0, seconds).succeededCalls();
+      throughput.add(
+          target,
+          resourceMeter.measureThroughput(
+              connectedTarget, allTargets, seconds, mix().writes(), full));
     }
-    if (subject.followLeader()) {
+    if (connectedTarget.followLeader()) {
       warnings.add(
           target + " changed leader under load, so some requests went to the wrong member.");
     }
-    @Nullable DiskUsage files = subject.loadedFiles;
+    @Nullable DiskUsage files = connectedTarget.diskUsageAfterLoad;
     if (files != null && engineFiles.values(target).isEmpty()) {
       engineFiles.add(target, files.engineBytes());
     }
@@ -147,12 +156,12 @@ final class MixBench extends TwoPhaseWorkload {
     return rate > 0 ? rate : warmUp.commonRate(1);
   }
 
-  private void fixedLoad(ConnectedTarget subject) throws IOException {
-    String target = subject.name();
+  private void measureFixedRatePhase(ConnectedTarget connectedTarget) throws IOException {
+    String target = connectedTarget.name();
     // Halve the default one-second phase if that gives enough samples, leaving time for more
     // rounds.
     double length = seconds == 1 && fixedRate() / 2 >= MIN_SAMPLES ? 0.5 : seconds;
-    Recorder recorder = run(subject, fixedRate(), length);
+    Recorder recorder = run(connectedTarget, fixedRate(), length);
     Histogram samples = recorder.allLatencies();
     median.add(target, (double) samples.getValueAtPercentile(50));
     p99.add(target, (double) samples.getValueAtPercentile(99));
@@ -172,10 +181,10 @@ final class MixBench extends TwoPhaseWorkload {
     }
   }
 
-  private Recorder run(ConnectedTarget subject, double perSecond, double length)
+  private Recorder run(ConnectedTarget connectedTarget, double perSecond, double length)
       throws IOException {
-    Recorder recorder = subject.run(mix(), perSecond, length, new Timeline(progress));
-    warnings.addAll(subject.failureWarnings(recorder));
+    Recorder recorder = connectedTarget.run(mix(), perSecond, length, new Timeline(progress));
+    warnings.addAll(connectedTarget.failureWarnings(recorder));
     return recorder;
   }
 
@@ -201,24 +210,24 @@ final class MixBench extends TwoPhaseWorkload {
     Mix mix = mix();
     String registry =
         Text.format(
-            ", attached to %,d leases, with %,d watchers", setup.space().leases(), watchers());
+            ", attached to %,d leases, with %,d watchers", context.keySpace().leases(), watchers());
     String description =
         ("%s. The store holds %s. Throughput is measured with %s, each with one request in flight,"
                 + " and latency at %s for all targets.%s")
             .formatted(
                 mix.describe(),
-                store.data().describe() + (setup.isRegistry() ? registry : ""),
+                store.data().describe() + (context.isRegistry() ? registry : ""),
                 clients.describe(),
                 Unit.PER_SECOND.format(fixedRate()),
                 cluster.describe());
     throughput.withRequiredRate(rate > 0 ? rate : observedRate);
     List<Metric> metrics = new ArrayList<>(List.of(throughput, median, p99, p999));
-    metrics.addAll(cost.metrics());
+    metrics.addAll(resourceMeter.metrics());
     metrics.add(engineFiles);
     return section(description, metrics)
         .withDetails(details.list())
         .withLatencies(latencies)
         .withCurves(warmUp.curves())
-        .withWarnings(cost.warnings());
+        .withWarnings(resourceMeter.warnings());
   }
 }

@@ -73,10 +73,10 @@ final class NormalLoad {
       description =
           "Measure CPU time and latency at a fixed request rate instead of peak throughput. Runs"
               + " one round by default")
-  void enable(boolean given) {
-    enabled = given;
-    if (given) {
-      fleet.turns.setDefault(1);
+  void enable(boolean value) {
+    enabled = value;
+    if (value) {
+      fleet.roundRunner.setDefault(1);
     }
   }
 
@@ -84,27 +84,28 @@ final class NormalLoad {
     return enabled;
   }
 
-  void check() {
+  void validateOptions() {
     if (restartsMember) {
       fleet.members.requireCluster("--restart-member");
     }
   }
 
   /** Starts new members and measures the warm-up, the warm period and optionally a restart. */
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all, int seconds) throws IOException {
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> all, int seconds)
+      throws IOException {
     if (!generatorWarmedUp) {
-      warmUpLoadGenerator(subject, all);
+      warmUpLoadGenerator(connectedTarget, all);
     }
-    String target = subject.name();
+    String target = connectedTarget.name();
     int stepSeconds = stepSeconds(seconds);
     int warmUpSteps = warmUpSeconds / stepSeconds;
     int steps = warmUpSteps + seconds / stepSeconds;
     fleet.stepSeconds = stepSeconds;
-    try (RegistryScenario scenario = fleet.start(subject, all)) {
+    try (RegistryScenario scenario = fleet.start(connectedTarget, all)) {
       populate(scenario);
       Sampler sampler = new Sampler(scenario, fleet.progress);
       scenario.traffic.start(rate, Integer.MAX_VALUE);
-      Period run = sampler.run(steps, stepSeconds, Sampler.Faults.NONE, fleet.cost);
+      Period run = sampler.run(steps, stepSeconds, Sampler.Faults.NONE, fleet.resourceMeter);
       Map<String, Period> periods = new LinkedHashMap<>();
       periods.put("Warm", run.slice(warmUpSteps, steps));
       periods.put("First minute", run.slice(0, firstSeconds() / stepSeconds));
@@ -122,9 +123,9 @@ final class NormalLoad {
   }
 
   /** Warms up the load generator's JIT against a throwaway cluster. */
-  private void warmUpLoadGenerator(ConnectedTarget subject, List<ConnectedTarget> all)
+  private void warmUpLoadGenerator(ConnectedTarget connectedTarget, List<ConnectedTarget> all)
       throws IOException {
-    try (RegistryScenario scenario = fleet.start(subject, all)) {
+    try (RegistryScenario scenario = fleet.start(connectedTarget, all)) {
       populate(scenario);
       fleet.progress.showStatus("warming up the load generator");
       scenario.traffic.start(GENERATOR_WARM_UP_RATE_FACTOR * rate, GENERATOR_WARM_UP_IN_FLIGHT);

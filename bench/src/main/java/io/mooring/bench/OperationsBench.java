@@ -54,15 +54,15 @@ final class OperationsBench extends Workload {
   private final Map<String, Metric> latencies = new LinkedHashMap<>();
   private final Map<String, Metric> cpuTimes = new LinkedHashMap<>();
 
-  OperationsBench(WorkloadContext setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS);
-    uses(members, turns);
+  OperationsBench(WorkloadContext context) {
+    super(context, Scope.DISPOSABLE_SERVERS);
+    uses(members, roundRunner);
     loadsKeys = true;
     supportsProduction = false; // this workload toggles authentication itself
   }
 
   @Override
-  void check() {
+  void validateOptions() {
     List<String> names = ApiScenarios.all().stream().map(Scenario::name).toList();
     for (String text : only) {
       if (names.stream().noneMatch(name -> matches(name, text))) {
@@ -85,64 +85,75 @@ final class OperationsBench extends Workload {
 
   @Override
   double expectedSeconds() {
-    return turns.rounds() * seconds * selected().stream().mapToInt(Scenario::weight).sum();
+    return roundRunner.rounds() * seconds * selected().stream().mapToInt(Scenario::weight).sum();
   }
 
   @Override
-  void warmUp(ConnectedTarget subject) throws IOException {
-    if (subject.filled) {
-      subject.startEmpty();
+  void warmUp(ConnectedTarget connectedTarget) throws IOException {
+    if (connectedTarget.filled) {
+      connectedTarget.startEmpty();
     }
-    progress.step(subject.name() + ": loading keys");
+    progress.step(connectedTarget.name() + ": loading keys");
     GeneratedData data = new GeneratedData(keys, VALUE_BYTES, Values.RECORDS);
-    stores.put(subject, ApiSession.load(subject.connector, subject.endpoint(), data));
+    stores.put(
+        connectedTarget,
+        ApiSession.load(connectedTarget.connector, connectedTarget.endpoint(), data));
   }
 
   @Override
-  void restore(ConnectedTarget subject) throws IOException {
-    subject.startEmpty();
-    super.restore(subject);
+  void restore(ConnectedTarget connectedTarget) throws IOException {
+    connectedTarget.startEmpty();
+    super.restore(connectedTarget);
   }
 
   /** Runs all read rounds before any writes, so that every read round sees the same history. */
   @Override
-  void measure(List<ConnectedTarget> subjects) throws IOException {
+  void measure(List<ConnectedTarget> targets) throws IOException {
     try (HttpCalls http = new HttpCalls(1)) {
       for (boolean writes : List.of(false, true)) {
         List<Scenario> phase = selected().stream().filter(it -> it.writes() == writes).toList();
         if (!phase.isEmpty()) {
-          turns.runAll(writes ? "writes" : "reads", subjects, it -> run(phase, it, subjects, http));
+          roundRunner.runAll(
+              writes ? "writes" : "reads", targets, it -> run(phase, it, targets, http));
         }
       }
     }
   }
 
   private void run(
-      List<Scenario> phase, ConnectedTarget subject, List<ConnectedTarget> all, HttpCalls http)
+      List<Scenario> phase,
+      ConnectedTarget connectedTarget,
+      List<ConnectedTarget> allTargets,
+      HttpCalls http)
       throws IOException {
-    ConnectedTarget.awaitIdle(all);
-    ApiSession.Store store = Objects.requireNonNull(stores.get(subject));
-    try (ApiSession session = new ApiSession(subject.connector, subject.endpoint(), http, store)) {
+    ConnectedTarget.awaitIdle(allTargets);
+    ApiSession.Store store = Objects.requireNonNull(stores.get(connectedTarget));
+    try (ApiSession session =
+        new ApiSession(connectedTarget.connector, connectedTarget.endpoint(), http, store)) {
       for (Scenario scenario : phase) {
         progress.showStatus(scenario.name());
         if (scenario.writes()) {
           session.compact();
         }
         repeat(scenario, session); // warm-up
-        ThreadTimes before = ThreadTimes.of(subject.target.processes());
+        ThreadTimes before = ThreadTimes.of(connectedTarget.target.processes());
         int runs = repeat(scenario, session);
         long cpuMs =
-            ThreadTimes.of(subject.target.processes()).since(before).sum(ThreadUsage::workMs);
+            ThreadTimes.of(connectedTarget.target.processes())
+                .since(before)
+                .sum(ThreadUsage::workMs);
         if (!before.threads().isEmpty()) {
-          add(cpuTimes, scenario.name() + ": CPU time", subject, 1e3 * cpuMs / runs);
+          add(cpuTimes, scenario.name() + ": CPU time", connectedTarget, 1e3 * cpuMs / runs);
         }
         session
             .percentilesUs(50)
-            .forEach((step, us) -> add(latencies, scenario.name() + step, subject, us));
+            .forEach((step, us) -> add(latencies, scenario.name() + step, connectedTarget, us));
         if (scenario.hasTail()) {
           session
               .percentilesUs(99)
-              .forEach((step, us) -> add(latencies, scenario.name() + step + ", p99", subject, us));
+              .forEach(
+                  (step, us) ->
+                      add(latencies, scenario.name() + step + ", p99", connectedTarget, us));
         }
       }
     }
@@ -160,8 +171,10 @@ final class OperationsBench extends Workload {
   }
 
   private static void add(
-      Map<String, Metric> table, String title, ConnectedTarget subject, double us) {
-    table.computeIfAbsent(title, it -> Metric.time(it, "one client")).add(subject.name(), us);
+      Map<String, Metric> table, String title, ConnectedTarget connectedTarget, double us) {
+    table
+        .computeIfAbsent(title, it -> Metric.time(it, "one client"))
+        .add(connectedTarget.name(), us);
   }
 
   @Override

@@ -52,66 +52,76 @@ final class OverloadBench extends RoundsWorkload {
   private final Metric elections = Metric.count("Elections", "must be 0");
   private final Metric expired = Metric.count("Expired leases", "must be 0");
 
-  OverloadBench(WorkloadContext setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS);
-    uses(store, cluster, compaction, turns);
+  OverloadBench(WorkloadContext context) {
+    super(context, Scope.DISPOSABLE_SERVERS);
+    uses(store, cluster, compaction, roundRunner);
     defaultMembers = 3;
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    ConnectedTarget.awaitIdle(all);
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    ConnectedTarget.awaitIdle(allTargets);
     try (RegistryScenario scenario =
-        new RegistryScenario(this, subject, subject.connector, INSTANCES)) {
+        new RegistryScenario(this, connectedTarget, connectedTarget.connector, INSTANCES)) {
       scenario.populate();
-      overload(subject);
-      expired.add(subject.name(), (double) await(scenario.clients.outcome(1)).expired());
+      overload(connectedTarget);
+      expired.add(connectedTarget.name(), (double) await(scenario.clients.outcome(1)).expired());
       await(scenario.clients.finish());
     }
   }
 
-  private void overload(ConnectedTarget subject) throws IOException {
+  private void overload(ConnectedTarget connectedTarget) throws IOException {
     Timeline puts = new Timeline(progress);
     try (ClientPool load =
         ClientPool.connect(
-            subject.connector, subject.recipients(), subject.space, SATURATING_CLIENTS, 1)) {
-      load.run(Mix.parse("put", subject.space), 0, seconds, subject.compacting(seconds, puts));
+            connectedTarget.connector,
+            connectedTarget.recipients(),
+            connectedTarget.keySpace,
+            SATURATING_CLIENTS,
+            1)) {
+      load.run(
+          Mix.parse("put", connectedTarget.keySpace),
+          0,
+          seconds,
+          connectedTarget.withPeriodicCompaction(seconds, puts));
     }
     double bestRate = puts.rate(seconds / 2.0, seconds);
     double[] rates =
         IntStream.range(0, seconds + RECOVERY_SECONDS)
             .mapToDouble(second -> second < seconds ? 2 * bestRate : bestRate / 2)
             .toArray();
-    long termBefore = term(subject);
+    long termBefore = term(connectedTarget);
 
     RetryStorm.Outcome storm =
         RetryStorm.run(
-            subject.connector,
-            subject.recipients(),
-            Mix.parse("put", subject.space),
+            connectedTarget.connector,
+            connectedTarget.recipients(),
+            Mix.parse("put", connectedTarget.keySpace),
             rates,
             retriesRefused,
-            subject.compacting(rates.length, ClientPool.PhaseListener.NONE));
+            connectedTarget.withPeriodicCompaction(rates.length, ClientPool.PhaseListener.NONE));
     int normalFrom =
         IntStream.range(seconds, rates.length)
                 .filter(second -> storm.failed()[second] > 0)
                 .max()
                 .orElse(seconds - 1)
             + 1;
-    String target = subject.name();
+    String target = connectedTarget.name();
     peak.add(target, bestRate);
     offered.add(target, percentOf(bestRate, storm.sent()));
     goodput.add(target, percentOf(bestRate, storm.succeeded()));
     recovery.add(target, 1e6 * (normalFrom - seconds));
-    elections.add(target, (double) (term(subject) - termBefore));
+    elections.add(target, (double) (term(connectedTarget) - termBefore));
   }
 
   private double percentOf(double rate, long[] countsBySecond) {
     return 100.0 * Arrays.stream(countsBySecond, 0, seconds).sum() / Math.max(1, seconds * rate);
   }
 
-  private static long term(ConnectedTarget subject) throws IOException {
-    return Recipients.status(subject.recipients().get(0), subject.admin).getRaftTerm();
+  private static long term(ConnectedTarget connectedTarget) throws IOException {
+    return Recipients.status(connectedTarget.recipients().get(0), connectedTarget.admin)
+        .getRaftTerm();
   }
 
   @Override

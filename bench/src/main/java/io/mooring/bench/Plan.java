@@ -38,7 +38,7 @@ final class Plan {
    *
    * @param arguments the options, with a single value for each
    */
-  record Step(RawOptions arguments, WorkloadContext setup, List<Workload> workloads) {}
+  record Step(RawOptions arguments, WorkloadContext context, List<Workload> workloads) {}
 
   /**
    * The default store: large enough to tell the engines apart, yet all three fit in 8 GB of RAM.
@@ -91,7 +91,7 @@ final class Plan {
   Plan(
       List<String> named,
       RawOptions arguments,
-      CredentialSource login,
+      CredentialSource credentialSource,
       HostApplication program,
       ProgressDisplay progress) {
     this.arguments = arguments;
@@ -107,7 +107,8 @@ final class Plan {
       warnings.add(QUICK_LIMITS.formatted(bias));
     }
     boolean logsIn = !run.endpoints().isEmpty();
-    credentials = logsIn || run.like() != null ? login.credentials(logsIn) : Credentials.NONE;
+    credentials =
+        logsIn || run.mixSource() != null ? credentialSource.credentials(logsIn) : Credentials.NONE;
     workloadNames = new ArrayList<>(named);
     addObservedMix();
     if (workloadNames.isEmpty()) {
@@ -123,8 +124,8 @@ final class Plan {
             .withDefaults(run.isProduction() ? PRODUCTION_DEFAULTS : Map.of())
             .withDefaults(isRegistry ? REGISTRY_DEFAULTS : Map.of());
     Map<Path, Dataset> backups = new HashMap<>();
-    for (RawOptions ofStep : complete.steps()) {
-      steps.add(step(ofStep, WorkloadContext.of(program, run, backups, isRegistry, progress)));
+    for (RawOptions stepOptions : complete.steps()) {
+      steps.add(step(stepOptions, WorkloadContext.of(program, run, backups, isRegistry, progress)));
     }
     engines = chooseEngines();
     // Check these last, because a mistyped workload would make all of its options appear unused.
@@ -134,7 +135,7 @@ final class Plan {
   }
 
   private void addObservedMix() {
-    @Nullable Endpoint server = run.like();
+    @Nullable Endpoint server = run.mixSource();
     if (server == null) {
       return;
     }
@@ -150,58 +151,58 @@ final class Plan {
     }
   }
 
-  private Step step(RawOptions ofStep, WorkloadContext setup) {
-    ofStep.applyTo(setup.cluster().members());
+  private Step step(RawOptions stepOptions, WorkloadContext context) {
+    stepOptions.applyTo(context.cluster().members());
     List<Workload> workloads =
-        workloadNames.stream().map(word -> Workloads.named(word, setup)).toList();
-    for (Workload load : workloads) {
-      load.optionHolders().forEach(ofStep::applyTo);
-      setup.cluster().members().raiseDefault(load.defaultMembers);
+        workloadNames.stream().map(word -> Workloads.named(word, context)).toList();
+    for (Workload workload : workloads) {
+      workload.optionHolders().forEach(stepOptions::applyTo);
+      context.cluster().members().raiseDefault(workload.defaultMembers);
     }
-    for (Workload load : workloads) {
-      checkScope(load, setup);
-      load.check();
+    for (Workload workload : workloads) {
+      checkScope(workload, context);
+      workload.validateOptions();
     }
     if (observed != null && workloads.get(workloads.size() - 1) instanceof MixBench mix) {
       mix.observedRate = observed.perSecond();
     }
-    if (setup.cluster().recipients() == Recipients.FOLLOWERS && setup.cluster().size() == 1) {
+    if (context.cluster().recipients() == Recipients.FOLLOWERS && context.cluster().size() == 1) {
       throw new IllegalArgumentException(
           "--to followers requires a cluster; use --members 3 or several --endpoints");
     }
-    return new Step(ofStep, setup, workloads);
+    return new Step(stepOptions, context, workloads);
   }
 
-  private void checkScope(Workload load, WorkloadContext setup) {
-    if (run.isProduction() && !load.supportsProduction) {
-      throw new IllegalArgumentException(load.name() + " does not support --production");
+  private void checkScope(Workload workload, WorkloadContext context) {
+    if (run.isProduction() && !workload.supportsProduction) {
+      throw new IllegalArgumentException(workload.name() + " does not support --production");
     }
-    if (run.isQuick() && !load.supportsQuick) {
+    if (run.isQuick() && !workload.supportsQuick) {
       throw new IllegalArgumentException(
           ("--quick supports only request mixes, watch and size; for the options that shorten %s,"
                   + " see `mooring help bench %s`")
-              .formatted(load.name(), load.name()));
+              .formatted(workload.name(), workload.name()));
     }
     boolean hasRunningServer = !run.endpoints().isEmpty();
-    if (load.scope.startsOwnMembers()
-        && (hasRunningServer || run.etcd() != null || setup.cluster().size() > 1)) {
+    if (workload.scope.startsOwnMembers()
+        && (hasRunningServer || run.etcd() != null || context.cluster().size() > 1)) {
       throw new IllegalArgumentException(
-          load.name()
+          workload.name()
               + " starts its own Mooring members and cannot be used with --endpoints, --against or"
               + " --members");
     }
     if (hasRunningServer) {
-      List<String> unfit =
+      List<String> incompatible =
           new ArrayList<>(
               Stream.of("--members", "--leases", "--production", "--compaction", "--peer-delay")
                   .filter(this::isGiven)
                   .toList());
-      if (load.scope == Scope.DISPOSABLE_SERVERS) {
-        unfit.add(load.name());
+      if (workload.scope == Scope.DISPOSABLE_SERVERS) {
+        incompatible.add(workload.name());
       }
-      if (!unfit.isEmpty()) {
+      if (!incompatible.isEmpty()) {
         throw new IllegalArgumentException(
-            unfit.get(0)
+            incompatible.get(0)
                 + " cannot be used with --endpoints, because it requires members that the benchmark"
                 + " starts");
       }
@@ -249,8 +250,8 @@ final class Plan {
     Set<String> used = new HashSet<>(CredentialSource.USER_OPTIONS);
     used.addAll(CredentialSource.TLS_OPTIONS);
     arguments.declaredBy(run).forEach(option -> used.add(option.longestName()));
-    for (Workload load : steps.get(0).workloads()) {
-      Workloads.optionsOf(load, arguments).forEach(option -> used.add(option.longestName()));
+    for (Workload workload : steps.get(0).workloads()) {
+      Workloads.optionsOf(workload, arguments).forEach(option -> used.add(option.longestName()));
     }
     if (allScopesMatch(scope -> scope != Scope.ANY_SERVER)) {
       used.remove("--endpoints");
@@ -260,14 +261,14 @@ final class Plan {
         ignore(option, "it is not used by " + describeWorkloads());
       }
     }
-    if (steps.get(0).setup().store().keys().isFromBackup()) {
+    if (steps.get(0).context().store().keys().isFromBackup()) {
       KeyOptions.GENERATED_DATA_OPTIONS.forEach(
           option -> ignore(option, "the data comes from --from"));
     }
   }
 
   private void findUnusedConnectionOptions() {
-    if (steps.stream().allMatch(step -> step.setup().cluster().size() == 1)) {
+    if (steps.stream().allMatch(step -> step.context().cluster().size() == 1)) {
       ignore("--to", "there is only one member");
       if (!allScopesMatch(Scope::startsOwnMembers)) {
         ignore("--peer-delay", "there is only one member");
@@ -277,7 +278,7 @@ final class Plan {
       CredentialSource.USER_OPTIONS.forEach(
           option -> ignore(option, "it applies only to --endpoints"));
     }
-    if (Stream.concat(run.endpoints().stream(), Stream.ofNullable(run.like()))
+    if (Stream.concat(run.endpoints().stream(), Stream.ofNullable(run.mixSource()))
         .noneMatch(Endpoint::tls)) {
       for (String option : CredentialSource.TLS_OPTIONS) {
         ignore(option, "no URL in --endpoints or --like uses https");
@@ -311,7 +312,8 @@ final class Plan {
     }
     // A warning isn't enough here: a growth curve would present noise as growth, and the requested
     // server or backup would have no results.
-    if (option.equals(arguments.growing()) || List.of("--endpoints", "--from").contains(option)) {
+    if (option.equals(arguments.multiValueOption())
+        || List.of("--endpoints", "--from").contains(option)) {
       throw new IllegalArgumentException(option + " has no effect: " + reason);
     }
     ignored.putIfAbsent(option, reason);
@@ -322,7 +324,7 @@ final class Plan {
   }
 
   private boolean allScopesMatch(Predicate<Scope> test) {
-    return steps.get(0).workloads().stream().map(load -> load.scope).allMatch(test);
+    return steps.get(0).workloads().stream().map(workload -> workload.scope).allMatch(test);
   }
 
   private String describeWorkloads() {

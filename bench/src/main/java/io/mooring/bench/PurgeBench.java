@@ -43,7 +43,7 @@ final class PurgeBench extends RoundsWorkload {
   private double warmUpSeconds = 15;
 
   private final Latencies latencies = new Latencies("Puts during the delete and the compaction");
-  private final Metric alone = Metric.time("Slowest put alone", "");
+  private final Metric slowestBaselinePut = Metric.time("Slowest put alone", "");
   private final Phase delete = Phase.of("delete");
   private final Phase compact = Phase.of("compaction");
 
@@ -58,29 +58,37 @@ final class PurgeBench extends RoundsWorkload {
     }
   }
 
-  PurgeBench(WorkloadContext setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS);
-    uses(store, clients, cluster, turns);
+  PurgeBench(WorkloadContext context) {
+    super(context, Scope.DISPOSABLE_SERVERS);
+    uses(store, clients, cluster, roundRunner);
   }
 
   @Override
-  void warmUp(ConnectedTarget subject) throws IOException {
-    subject
+  void warmUp(ConnectedTarget connectedTarget) throws IOException {
+    connectedTarget
         .load()
-        .run(Mix.parse("put", subject.space), 0, warmUpSeconds, ClientPool.PhaseListener.NONE);
+        .run(
+            Mix.parse("put", connectedTarget.keySpace),
+            0,
+            warmUpSeconds,
+            ClientPool.PhaseListener.NONE);
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    String target = subject.name();
-    ConnectedTarget.awaitIdle(all);
-    Recorder puts = put(subject, seconds, ClientPool.PhaseListener.NONE);
-    alone.add(target, (double) puts.allLatencies().getMaxValue());
-    measurePutsDuring(subject, delete, "DeleteRange", KeySpace.deleteAll());
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    String target = connectedTarget.name();
+    ConnectedTarget.awaitIdle(allTargets);
+    Recorder puts = put(connectedTarget, seconds, ClientPool.PhaseListener.NONE);
+    slowestBaselinePut.add(target, (double) puts.allLatencies().getMaxValue());
+    measurePutsDuring(connectedTarget, delete, "DeleteRange", KeySpace.deleteAll());
     CompactionRequest physical =
-        CompactionRequest.newBuilder().setRevision(subject.revision()).setPhysical(true).build();
-    measurePutsDuring(subject, compact, "Compact", physical);
-    subject.fill();
+        CompactionRequest.newBuilder()
+            .setRevision(connectedTarget.revision())
+            .setPhysical(true)
+            .build();
+    measurePutsDuring(connectedTarget, compact, "Compact", physical);
+    connectedTarget.fill();
   }
 
   @Override
@@ -98,7 +106,7 @@ final class PurgeBench extends RoundsWorkload {
             compact.slowestPut,
             compact.medianPut,
             compact.duration,
-            alone);
+            slowestBaselinePut);
     return section(description, metrics).withLatencies(latencies);
   }
 
@@ -107,11 +115,13 @@ final class PurgeBench extends RoundsWorkload {
    * finishes the work in the background.
    */
   private void measurePutsDuring(
-      ConnectedTarget subject, Phase phase, String method, MessageLite request) throws IOException {
-    String target = subject.name();
-    Endpoint member = subject.recipients().get(0);
-    Call call = new Call(() -> subject.admin.send(member, "/etcdserverpb.KV/" + method, request));
-    Recorder puts = put(subject, MAX_SECONDS, call);
+      ConnectedTarget connectedTarget, Phase phase, String method, MessageLite request)
+      throws IOException {
+    String target = connectedTarget.name();
+    Endpoint member = connectedTarget.recipients().get(0);
+    Call call =
+        new Call(() -> connectedTarget.admin.send(member, "/etcdserverpb.KV/" + method, request));
+    Recorder puts = put(connectedTarget, MAX_SECONDS, call);
     latencies.add(target, puts.allLatencies());
     phase.slowestPut.add(target, (double) puts.allLatencies().getMaxValue());
     phase.medianPut.add(target, (double) puts.allLatencies().getValueAtPercentile(50));
@@ -122,10 +132,14 @@ final class PurgeBench extends RoundsWorkload {
     }
   }
 
-  private Recorder put(ConnectedTarget subject, double seconds, ClientPool.PhaseListener listener)
+  private Recorder put(
+      ConnectedTarget connectedTarget, double seconds, ClientPool.PhaseListener listener)
       throws IOException {
-    Recorder puts = subject.load().run(Mix.parse("put", subject.space), rate, seconds, listener);
-    warnings.addAll(subject.failureWarnings(puts));
+    Recorder puts =
+        connectedTarget
+            .load()
+            .run(Mix.parse("put", connectedTarget.keySpace), rate, seconds, listener);
+    warnings.addAll(connectedTarget.failureWarnings(puts));
     return puts;
   }
 

@@ -40,13 +40,13 @@ sealed class QuietBench extends RegistryPreset {
           "Runs the quiet workload. The leader is killed and restarted a third of the way through,"
               + " and all clients reconnect at the same time after two thirds.")
   static final class WithFaults extends QuietBench {
-    WithFaults(WorkloadContext setup) {
-      super(setup);
+    WithFaults(WorkloadContext context) {
+      super(context);
       supportsProduction = false;
     }
 
     @Override
-    void check() {
+    void validateOptions() {
       members.requireCluster(name());
     }
   }
@@ -119,12 +119,12 @@ sealed class QuietBench extends RegistryPreset {
     }
   }
 
-  QuietBench(WorkloadContext setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS, 5_000);
+  QuietBench(WorkloadContext context) {
+    super(context, Scope.DISPOSABLE_SERVERS, 5_000);
     latencies = new Latencies("Event delivery to each watcher");
-    uses(members, turns);
+    uses(members, roundRunner);
     defaultMembers = 3;
-    turns.setDefault(1);
+    roundRunner.setDefault(1);
   }
 
   @Override
@@ -137,9 +137,9 @@ sealed class QuietBench extends RegistryPreset {
   }
 
   @Override
-  void restore(ConnectedTarget subject) throws IOException {
-    subject.startEmpty();
-    subject.fill();
+  void restore(ConnectedTarget connectedTarget) throws IOException {
+    connectedTarget.startEmpty();
+    connectedTarget.fill();
   }
 
   @Override
@@ -172,19 +172,20 @@ sealed class QuietBench extends RegistryPreset {
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> all)
+      throws IOException {
     // Kill the other targets, because even idle members use significant CPU relative to this
     // workload.
     all.forEach(one -> one.servers().killAll());
-    subject.startEmpty();
-    String target = subject.name();
-    try (RegistryScenario scenario = new RegistryScenario(this, subject)) {
+    connectedTarget.startEmpty();
+    String target = connectedTarget.name();
+    try (RegistryScenario scenario = new RegistryScenario(this, connectedTarget)) {
       List<Period> idle = idle(scenario);
       await(scenario.clients.connect(scenario.shape.concurrency()));
       double registrationUs = scenario.populate();
       Period run = serve(scenario);
       RegistryClients.Outcome outcome = scenario.verify(target);
-      reportLoad(target, run, subject.leader());
+      reportLoad(target, run, connectedTarget.leader());
       reportIdle(target, "first", idle.get(0));
       reportIdle(target, "last", idle.get(2));
       metrics
@@ -196,7 +197,7 @@ sealed class QuietBench extends RegistryPreset {
           .add(target, (double) outcome.expired());
       await(scenario.clients.finish());
     }
-    try (RegistryScenario again = new RegistryScenario(this, subject)) {
+    try (RegistryScenario again = new RegistryScenario(this, connectedTarget)) {
       await(again.clients.connect(again.shape.concurrency()));
       metrics
           .of(Metric.time("Registration, warm members", "repeated after the workload"))
@@ -214,15 +215,15 @@ sealed class QuietBench extends RegistryPreset {
   }
 
   private Period serve(RegistryScenario scenario) throws IOException {
-    ConnectedTarget subject = scenario.cluster;
+    ConnectedTarget connectedTarget = scenario.cluster;
     Schedule schedule = Schedule.of(seconds);
     stepSeconds = schedule.stepSeconds;
     Sampler.Faults faults =
         step -> {
           if (hasFaults && step == schedule.steps / 3) {
-            int leader = subject.leader();
-            subject.servers().kill(leader);
-            subject.servers().startMember(leader);
+            int leader = connectedTarget.leader();
+            connectedTarget.servers().kill(leader);
+            connectedTarget.servers().startMember(leader);
           }
           if (hasFaults && step == 2 * schedule.steps / 3) {
             scenario.clients.reconnect();
@@ -230,10 +231,10 @@ sealed class QuietBench extends RegistryPreset {
         };
     Sampler sampler = new Sampler(scenario, progress);
     CompletableFuture<Void> restarts = scenario.clients.reregister(rate, schedule.seconds());
-    Period run = sampler.run(schedule.steps, stepSeconds, faults, cost);
+    Period run = sampler.run(schedule.steps, stepSeconds, faults, resourceMeter);
     await(restarts);
     if (hasFaults) {
-      subject.awaitRestart();
+      connectedTarget.awaitRestart();
     }
     return run;
   }

@@ -35,9 +35,9 @@ final class RegisterBench extends RegistryPreset {
   @Option(names = "--seconds", description = "Duration of the updates after registration [3s]")
   private double seconds = 3;
 
-  RegisterBench(WorkloadContext setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS, 1_000);
-    uses(members, turns);
+  RegisterBench(WorkloadContext context) {
+    super(context, Scope.DISPOSABLE_SERVERS, 1_000);
+    uses(members, roundRunner);
   }
 
   @Override
@@ -55,11 +55,12 @@ final class RegisterBench extends RegistryPreset {
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    ConnectedTarget.awaitIdle(all);
-    subject.startEmpty();
-    String target = subject.name();
-    try (RegistryScenario scenario = new RegistryScenario(this, subject)) {
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    ConnectedTarget.awaitIdle(allTargets);
+    connectedTarget.startEmpty();
+    String target = connectedTarget.name();
+    try (RegistryScenario scenario = new RegistryScenario(this, connectedTarget)) {
       RegistryClients registry = scenario.clients;
       await(registry.connect(scenario.shape.concurrency()));
       await(registry.watch());

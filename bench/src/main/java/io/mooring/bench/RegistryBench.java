@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
 final class RegistryBench extends RegistryPreset {
 
   private static final int CHANGES_PER_SECOND = 50;
-  private static final int PART_SECONDS = 6;
+  private static final int UPDATE_PHASE_SECONDS = 6;
 
   /** Caps the size of the deploy, whose puts are all in flight on one connection. */
   private static final int MAX_DEPLOYED = 8_000;
@@ -43,15 +43,15 @@ final class RegistryBench extends RegistryPreset {
       description = "Number of watchers, each following all instances [200]")
   private int watchers = 200;
 
-  private final Metric last = metrics.of(Metric.time("Change to last watcher", "median"));
-  private final Metric slowest =
+  private final Metric medianDelivery = metrics.of(Metric.time("Change to last watcher", "median"));
+  private final Metric p99Delivery =
       metrics.of(
           Metric.time("Slowest 1 % of changes", "until the last watcher receives the event"));
   private final Metric register =
       metrics.of(Metric.time("All instances register", "one lease and one key each"));
   private final Metric renewals =
       metrics.of(Metric.rate("Renewals", "successful, from the deploy onward"));
-  private final Metric late =
+  private final Metric p99ExpiryDelay =
       metrics.of(
           Metric.time(
               "Slowest 1 % of expiries",
@@ -62,9 +62,9 @@ final class RegistryBench extends RegistryPreset {
   private final Metric expired =
       details.of(Metric.count("Instances that vanished although renewed", ""));
 
-  RegistryBench(WorkloadContext setup) {
-    super(setup, Scope.ANY_SERVER, 1_000);
-    uses(store, members, turns);
+  RegistryBench(WorkloadContext context) {
+    super(context, Scope.ANY_SERVER, 1_000);
+    uses(store, members, roundRunner);
   }
 
   @Override
@@ -98,45 +98,47 @@ final class RegistryBench extends RegistryPreset {
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    String target = subject.name();
-    try (RegistryScenario scenario = new RegistryScenario(this, subject)) {
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    String target = connectedTarget.name();
+    try (RegistryScenario scenario = new RegistryScenario(this, connectedTarget)) {
       RegistryClients registry = scenario.clients;
-      UsageMeter meter = new UsageMeter(subject.target.processes());
+      UsageMeter meter = new UsageMeter(connectedTarget.target.processes());
       register.add(target, scenario.populate());
-      await(registry.change(CHANGES_PER_SECOND, PART_SECONDS));
+      await(registry.change(CHANGES_PER_SECOND, UPDATE_PHASE_SECONDS));
       registry.deploy(deployedCount());
       int killed = -1;
       double cpuMs = 0;
-      if (members.count() > 2 && subject.target instanceof LocalServers servers) {
-        killed = subject.leader();
+      if (members.count() > 2 && connectedTarget.target instanceof LocalServers servers) {
+        killed = connectedTarget.leader();
         cpuMs = meter.read(servers.processes()).totalCpuMs(); // read before the leader is killed
         servers.kill(killed);
       }
       long renewedBefore = registry.renewed();
-      long releasedNs = System.nanoTime();
+      long deployedAtNs = System.nanoTime();
       // Run for longer than the TTL, since a lease lost to the deploy or the failover expires only
       // then.
       int seconds = scenario.shape.ttlSeconds() * 3 / 2;
       await(registry.change(CHANGES_PER_SECOND, seconds));
-      renewals.add(target, (registry.renewed() - renewedBefore) * 1e6 / microsSince(releasedNs));
+      renewals.add(target, (registry.renewed() - renewedBefore) * 1e6 / microsSince(deployedAtNs));
       RegistryClients.Outcome outcome = scenario.verify(target);
       Histogram expiries =
           await(registry.stopRenewing(expiringCount(), RegistryScenario.LOSS_TIMEOUT_SECONDS));
       if (expiries.getTotalCount() > 0) {
-        late.add(target, (double) expiries.getValueAtPercentile(99));
+        p99ExpiryDelay.add(target, (double) expiries.getValueAtPercentile(99));
       }
       await(registry.finish());
-      if (!subject.target.processes().isEmpty()) {
-        cpu.add(target, 1_000 * (cpuMs + meter.read(subject.target.processes()).totalCpuMs()));
+      if (!connectedTarget.target.processes().isEmpty()) {
+        cpu.add(
+            target, 1_000 * (cpuMs + meter.read(connectedTarget.target.processes()).totalCpuMs()));
       }
       if (killed >= 0) {
-        subject.servers().startMember(killed);
-        subject.awaitRestart();
+        connectedTarget.servers().startMember(killed);
+        connectedTarget.awaitRestart();
       }
       latencies.add(target, outcome.latencies());
-      last.add(target, (double) outcome.latencies().getValueAtPercentile(50));
-      slowest.add(target, (double) outcome.latencies().getValueAtPercentile(99));
+      medianDelivery.add(target, (double) outcome.latencies().getValueAtPercentile(50));
+      p99Delivery.add(target, (double) outcome.latencies().getValueAtPercentile(99));
       missed.add(target, (double) outcome.missed());
       expired.add(target, (double) outcome.expired());
     }

@@ -47,16 +47,16 @@ abstract class RegistryPreset extends RoundsWorkload {
   final MetricTable metrics = new MetricTable();
   final MetricTable details = new MetricTable();
   final MetricTable timelines = new MetricTable();
-  final ResourceMeter cost;
+  final ResourceMeter resourceMeter;
   Latencies latencies = new Latencies("Event delivery to the last watcher");
 
   /** Interval between the points of the timelines. */
   int stepSeconds;
 
-  RegistryPreset(WorkloadContext setup, Scope scope, int defaultInstances) {
-    super(setup, scope);
+  RegistryPreset(WorkloadContext context, Scope scope, int defaultInstances) {
+    super(context, scope);
     instances = defaultInstances;
-    cost = new ResourceMeter("request", setup.run());
+    resourceMeter = new ResourceMeter("request", context.run());
   }
 
   abstract RegistryShape shape();
@@ -87,6 +87,6 @@ abstract class RegistryPreset extends RoundsWorkload {
         .withDetails(details.list())
         .withLatencies(latencies)
         .withCurves(new Section.Curves(Map.of(), timelines.list(), 1_000L * stepSeconds))
-        .withWarnings(cost.interference());
+        .withWarnings(resourceMeter.interference());
   }
 }

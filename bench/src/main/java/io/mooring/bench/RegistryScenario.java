@@ -70,18 +70,19 @@ final class RegistryScenario implements AutoCloseable {
       throws IOException {
     target.servers().killAndForget();
     LocalServers servers = target.servers().variant("registry");
-    servers.enableTls(preset.setup.program()::makeCertificates);
+    servers.enableTls(preset.context.program()::makeCertificates);
     List<List<String>> flagsByMember = new ArrayList<>();
     for (String engine : engines) {
-      List<String> own = new ArrayList<>(ProductionSettings.registryFlags());
-      own.add("--audit-log=" + servers.file("audit-" + flagsByMember.size() + ".log"));
-      own.add("--storage-engine=" + engine);
-      own.addAll(flags);
-      flagsByMember.add(own);
+      List<String> memberFlags = new ArrayList<>(ProductionSettings.registryFlags());
+      memberFlags.add("--audit-log=" + servers.file("audit-" + flagsByMember.size() + ".log"));
+      memberFlags.add("--storage-engine=" + engine);
+      memberFlags.addAll(flags);
+      flagsByMember.add(memberFlags);
     }
     servers.start(flagsByMember);
     RegistryScenario scenario =
-        new RegistryScenario(preset, new ConnectedTarget(servers, target.connector, preset.setup));
+        new RegistryScenario(
+            preset, new ConnectedTarget(servers, target.connector, preset.context));
     scenario.ownsCluster = true;
     try {
       scenario.populate();
@@ -157,7 +158,7 @@ final class RegistryScenario implements AutoCloseable {
   ToDoubleFunction<String> metrics(int member) throws IOException {
     Endpoint endpoint = cluster.target.endpoints().get(member);
     ProductionSettings production = Objects.requireNonNull(cluster.servers().production());
-    String page = workload.setup.program().readMetrics(endpoint, production.user());
+    String page = workload.context.program().readMetrics(endpoint, production.user());
     return name -> {
       Matcher line = Pattern.compile("(?m)^" + name + " (\\S+)$").matcher(page);
       return line.find() ? Double.parseDouble(line.group(1)) : Double.NaN;
@@ -166,7 +167,7 @@ final class RegistryScenario implements AutoCloseable {
 
   /** Lists this cluster among the report's targets, under the given name. */
   void addToReportAs(String name) {
-    String version = "Mooring " + workload.setup.program().version();
+    String version = "Mooring " + workload.context.program().version();
     workload.additionalTargets.add(new Report.TargetInfo(name, version, cluster.target.command()));
   }
 

@@ -46,11 +46,11 @@ final class ResourceMeter {
     final ThreadTimes threads;
     final double benchmarkCpuMs;
 
-    Reading(ConnectedTarget subject, List<ConnectedTarget> all) {
-      members = subject.target.processes();
+    Reading(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets) {
+      members = connectedTarget.target.processes();
       usage = ProcessUsage.of(members);
       threads = ThreadTimes.of(members);
-      benchmarkCpuMs = generatorMs + ProcessUsage.of(ConnectedTarget.processes(all)).cpuMs();
+      benchmarkCpuMs = generatorMs + ProcessUsage.of(ConnectedTarget.processes(allTargets)).cpuMs();
     }
 
     double compilerMsSince(Reading earlier) {
@@ -102,18 +102,18 @@ final class ResourceMeter {
    * duration of the phase.
    */
   double measureThroughput(
-      ConnectedTarget subject,
-      List<ConnectedTarget> all,
+      ConnectedTarget connectedTarget,
+      List<ConnectedTarget> allTargets,
       double seconds,
       boolean writes,
       FullLoad load)
       throws IOException {
-    String target = subject.name();
-    Reading start = new Reading(subject, all);
+    String target = connectedTarget.name();
+    Reading start = new Reading(connectedTarget, allTargets);
     long count = load.run();
-    Reading loaded = new Reading(subject, all);
-    subject.finishDeferredWork(writes);
-    Reading end = new Reading(subject, all);
+    Reading loaded = new Reading(connectedTarget, allTargets);
+    connectedTarget.finishDeferredWork(writes);
+    Reading end = new Reading(connectedTarget, allTargets);
 
     recordInterference(start, end);
     double generatorCores = (loaded.generatorMs - start.generatorMs) / loaded.msSince(start);
@@ -146,11 +146,12 @@ final class ResourceMeter {
   }
 
   /** Runs a phase and returns its result, recording only the CPU use of other processes. */
-  long runAndMeasureInterference(ConnectedTarget subject, List<ConnectedTarget> all, FullLoad load)
+  long runAndMeasureInterference(
+      ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets, FullLoad load)
       throws IOException {
-    Reading start = new Reading(subject, all);
+    Reading start = new Reading(connectedTarget, allTargets);
     long result = load.run();
-    recordInterference(start, new Reading(subject, all));
+    recordInterference(start, new Reading(connectedTarget, allTargets));
     return result;
   }
 
@@ -159,8 +160,9 @@ final class ResourceMeter {
     // Skip a phase in which a member restarted, since its CPU time would count as another
     // process's.
     if (start.members.equals(end.members) && total > 0) {
-      double ours = (end.benchmarkCpuMs - start.benchmarkCpuMs) / (end.msSince(start) * CORES);
-      interference.add((end.machine.busy() - start.machine.busy()) / total - ours);
+      double benchmarkShare =
+          (end.benchmarkCpuMs - start.benchmarkCpuMs) / (end.msSince(start) * CORES);
+      interference.add((end.machine.busy() - start.machine.busy()) / total - benchmarkShare);
     }
   }
 
@@ -193,7 +195,7 @@ final class ResourceMeter {
   }
 
   /** Returns the warnings that can make the verdict unreliable, given the number of rounds. */
-  Map<ReliabilityIssue, String> doubts(int rounds) {
+  Map<ReliabilityIssue, String> reliabilityWarnings(int rounds) {
     Map<ReliabilityIssue, String> doubts = new EnumMap<>(ReliabilityIssue.class);
     if (rounds == 1) {
       doubts.put(

@@ -23,27 +23,29 @@ final class RestartBench extends RoundsWorkload {
   @Option(names = "--seconds", description = "Time to send puts before the kill [3s]")
   private double seconds = 3;
 
-  private final Metric killed =
+  private final Metric recoveryUnderLoad =
       Metric.time(
           "Back after a crash", "from the restart after SIGKILL to the first successful put");
-  private final Metric rested = Metric.time("The same at rest", "killed again a few seconds later");
+  private final Metric recoveryWhenIdle =
+      Metric.time("The same at rest", "killed again a few seconds later");
 
-  RestartBench(WorkloadContext setup) {
-    super(setup, Scope.STARTED_SERVERS);
-    uses(store, clients, cluster, compaction, turns);
+  RestartBench(WorkloadContext context) {
+    super(context, Scope.STARTED_SERVERS);
+    uses(store, clients, cluster, compaction, roundRunner);
     supportsProduction = false;
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    if (subject.target instanceof LocalServers) {
-      subject.put(seconds, ClientPool.PhaseListener.NONE);
-      killed.add(subject.name(), restart(subject) / 1_000.0);
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    if (connectedTarget.target instanceof LocalServers) {
+      connectedTarget.put(seconds, ClientPool.PhaseListener.NONE);
+      recoveryUnderLoad.add(connectedTarget.name(), restart(connectedTarget) / 1_000.0);
       Waits.pause(SizeBench.SETTLE_MS);
-      rested.add(subject.name(), restart(subject) / 1_000.0);
-      subject.awaitRestart();
-      subject.takeCompactionWarnings(); // discard: the kill may have aborted a compaction
-      ConnectedTarget.awaitIdle(all);
+      recoveryWhenIdle.add(connectedTarget.name(), restart(connectedTarget) / 1_000.0);
+      connectedTarget.awaitRestart();
+      connectedTarget.takeCompactionWarnings(); // discard: the kill may have aborted a compaction
+      ConnectedTarget.awaitIdle(allTargets);
     }
   }
 
@@ -56,15 +58,15 @@ final class RestartBench extends RoundsWorkload {
                 clients.describe(),
                 store.data().describe(),
                 cluster.describe());
-    return section(description, List.of(killed, rested));
+    return section(description, List.of(recoveryUnderLoad, recoveryWhenIdle));
   }
 
-  private static long restart(ConnectedTarget subject) throws IOException {
-    LocalServers servers = subject.servers();
+  private static long restart(ConnectedTarget connectedTarget) throws IOException {
+    LocalServers servers = connectedTarget.servers();
     servers.killAll();
     long startNs = System.nanoTime();
     servers.startAll();
-    subject.awaitWrite(servers.endpoints().get(0));
+    connectedTarget.awaitWrite(servers.endpoints().get(0));
     return System.nanoTime() - startNs;
   }
 }

@@ -45,7 +45,7 @@ final class Results {
   private static final long MIN_COMPARABLE_BYTES = EngineConfig.DEFAULT_MAX_BACKLOG_BYTES;
 
   /** One workload in one step of the plan. */
-  private record Measurement(Step step, Workload load) {}
+  private record Measurement(Step step, Workload workload) {}
 
   private final Plan plan;
   private final String commandLine;
@@ -58,7 +58,7 @@ final class Results {
   private final List<Candidate> engines = new ArrayList<>();
   private final Map<String, Report.TargetInfo> targets = new LinkedHashMap<>();
   private final Set<String> failedTargets = new HashSet<>();
-  private final Set<ReliabilityIssue> doubts = EnumSet.noneOf(ReliabilityIssue.class);
+  private final Set<ReliabilityIssue> reliabilityIssues = EnumSet.noneOf(ReliabilityIssue.class);
   final List<String> warnings;
   private final Map<Measurement, Section> finished = new LinkedHashMap<>();
   private @Nullable Measurement running;
@@ -72,7 +72,7 @@ final class Results {
     this.commit = commit;
     Path directory = plan.run.dataDirectory();
     this.machine = HostInfo.describe(directory);
-    this.data = plan.steps.get(0).setup().store().data();
+    this.data = plan.steps.get(0).context().store().data();
     this.warnings = new ArrayList<>(plan.warnings);
     @Nullable ObservedMix observed = plan.observed;
     if (observed != null) {
@@ -84,11 +84,11 @@ final class Results {
                   + " --data-dir to choose a real disk.")
               .formatted(directory));
     }
-    if (plan.steps.get(0).setup().store().totalBytes() < MIN_COMPARABLE_BYTES) {
-      doubts.add(ReliabilityIssue.SMALL_STORE);
+    if (plan.steps.get(0).context().store().totalBytes() < MIN_COMPARABLE_BYTES) {
+      reliabilityIssues.add(ReliabilityIssue.SMALL_STORE);
     }
     if (plan.run.isQuick()) {
-      doubts.add(ReliabilityIssue.QUICK_RUN);
+      reliabilityIssues.add(ReliabilityIssue.QUICK_RUN);
     }
     String current = observed == null ? EngineChoice.DEFAULT_ENGINE : observed.engine();
     for (EngineChoice choice : plan.engines) {
@@ -106,21 +106,21 @@ final class Results {
   void recordFailure(String target, String cause) {
     failedTargets.add(target);
     if (Targets.isEngine(target) && !cause.startsWith(Targets.TOO_LARGE)) {
-      doubts.add(ReliabilityIssue.LOST_CANDIDATE);
+      reliabilityIssues.add(ReliabilityIssue.LOST_CANDIDATE);
     }
     warnings.add("%s failed, so its results are incomplete: %s".formatted(target, cause));
   }
 
   /** Marks a workload as running, so that partial reports include its {@link Workload#report}. */
-  void begin(Step step, Workload load) {
-    running = new Measurement(step, load);
+  void begin(Step step, Workload workload) {
+    running = new Measurement(step, workload);
   }
 
   /** Stores the final results of the running workload. */
   void finish() {
     if (running != null) {
-      finished.put(running, running.load.report().snapshot(data::redact));
-      running.load.additionalTargets.forEach(this::recordTarget);
+      finished.put(running, running.workload.report().snapshot(data::redact));
+      running.workload.additionalTargets.forEach(this::recordTarget);
       running = null;
     }
   }
@@ -134,10 +134,10 @@ final class Results {
   Report partialReport() {
     Map<Measurement, Section> sections = new LinkedHashMap<>(finished);
     if (running != null) {
-      running.load.additionalTargets.forEach(this::recordTarget);
-      Section part = running.load.report().snapshot(data::redact);
-      if (!part.metrics().isEmpty()) {
-        sections.put(running, part);
+      running.workload.additionalTargets.forEach(this::recordTarget);
+      Section partialSection = running.workload.report().snapshot(data::redact);
+      if (!partialSection.metrics().isEmpty()) {
+        sections.put(running, partialSection);
       }
     }
     return report(sections, /* complete= */ false);
@@ -146,22 +146,26 @@ final class Results {
   private Report report(Map<Measurement, Section> sections, boolean complete) {
     List<String> allWarnings = new ArrayList<>(warnings);
     allWarnings.replaceAll(data::redact);
-    Set<ReliabilityIssue> allDoubts = new HashSet<>(doubts);
-    Set<String> rising = new HashSet<>();
+    Set<ReliabilityIssue> allIssues = new HashSet<>(reliabilityIssues);
+    Set<String> stillWarmingUp = new HashSet<>();
     for (Measurement measured : sections.keySet()) {
-      allDoubts.addAll(measured.load.doubts().keySet());
-      rising.addAll(measured.load.warmUp.stillWarmingUp());
+      allIssues.addAll(measured.workload.reliabilityWarnings().keySet());
+      stillWarmingUp.addAll(measured.workload.warmUp.stillWarmingUp());
     }
     if (!complete) {
-      allDoubts.add(ReliabilityIssue.INTERRUPTED);
+      allIssues.add(ReliabilityIssue.INTERRUPTED);
       allWarnings.add(
           0, "The run was interrupted, so some workloads, rounds or targets are missing.");
     }
-    @Nullable String growing = plan.arguments.growing();
-    List<Section> plain = growing == null ? List.copyOf(sections.values()) : List.of();
+    @Nullable String multiValueOption = plan.arguments.multiValueOption();
+    List<Section> plain = multiValueOption == null ? List.copyOf(sections.values()) : List.of();
     @Nullable Verdict verdict =
         Verdict.of(
-            plain, engines, failedTargets, new ReliabilityIssues(allDoubts, rising), heapMib());
+            plain,
+            engines,
+            failedTargets,
+            new ReliabilityIssues(allIssues, stillWarmingUp),
+            heapMib());
     if (verdict != null && verdict.isAffectedBy(ReliabilityIssue.SMALL_STORE)) {
       allWarnings.add(
           ("With less than %s of data, database sizes mostly reflect fixed overhead and"
@@ -177,7 +181,7 @@ final class Results {
         ceilingPerSecond,
         List.copyOf(targets.values()),
         plain,
-        growing == null ? List.of() : growth(growing, sections),
+        multiValueOption == null ? List.of() : growth(multiValueOption, sections),
         verdict,
         allWarnings);
   }
@@ -187,16 +191,16 @@ final class Results {
     List<Growth> all = new ArrayList<>();
     for (int i = 0; i < plan.steps.get(0).workloads().size(); i++) {
       List<Integer> values = new ArrayList<>();
-      List<Section> ofLoad = new ArrayList<>();
+      List<Section> workloadSections = new ArrayList<>();
       for (Step step : plan.steps) {
         @Nullable Section section = sections.get(new Measurement(step, step.workloads().get(i)));
         if (section != null) {
           values.add(step.arguments().number(option));
-          ofLoad.add(section);
+          workloadSections.add(section);
         }
       }
-      if (!ofLoad.isEmpty()) {
-        all.add(new Growth(option.substring("--".length()), values, ofLoad));
+      if (!workloadSections.isEmpty()) {
+        all.add(new Growth(option.substring("--".length()), values, workloadSections));
       }
     }
     return all;

@@ -38,39 +38,41 @@ final class RollingBench extends RoundsWorkload {
   private final Metric duration = Metric.time("All restarts", "including the pauses");
   private final Metric timeline = Metric.rate("Requests", "successful");
 
-  RollingBench(WorkloadContext setup) {
-    super(setup, Scope.DISPOSABLE_SERVERS);
-    uses(store, clients, members, compaction, turns);
+  RollingBench(WorkloadContext context) {
+    super(context, Scope.DISPOSABLE_SERVERS);
+    uses(store, clients, members, compaction, roundRunner);
     defaultMembers = 3;
   }
 
   @Override
-  void check() {
+  void validateOptions() {
     members.requireCluster(name());
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    ConnectedTarget.awaitIdle(all);
-    Mix mix = Mix.parse(CALLS, subject.space);
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    ConnectedTarget.awaitIdle(allTargets);
+    Mix mix = Mix.parse(CALLS, connectedTarget.keySpace);
     Timeline full = new Timeline(progress);
-    warnings.addAll(subject.failureWarnings(subject.run(mix, 0, fullSeconds, full)));
+    warnings.addAll(
+        connectedTarget.failureWarnings(connectedTarget.run(mix, 0, fullSeconds, full)));
     double rate = Math.max(1, full.rate(fullSeconds / 2.0, fullSeconds) / 2);
 
     Timeline responses = new Timeline(progress);
     long startNs = System.nanoTime();
-    FutureTask<Long> restarts = new FutureTask<>(() -> restartAll(subject));
+    FutureTask<Long> restarts = new FutureTask<>(() -> restartAll(connectedTarget));
     new Thread(restarts, "restarts").start();
     Recorder phase =
-        subject.run(
+        connectedTarget.run(
             mix,
             rate,
             MAX_SECONDS,
             (elapsed, count) -> responses.mayStop(elapsed, count) || restarts.isDone());
     double seconds = (Waits.await(restarts, 1) - startNs) / 1e9;
-    subject.takeCompactionWarnings(); // discard: compaction fails on a stopped member
+    connectedTarget.takeCompactionWarnings(); // discard: compaction fails on a stopped member
 
-    String target = subject.name();
+    String target = connectedTarget.name();
     List<Double> rates =
         IntStream.range(0, (int) seconds).mapToObj(i -> responses.rate(i, i + 1)).toList();
     slowest.add(target, Collections.min(rates));
@@ -83,10 +85,10 @@ final class RollingBench extends RoundsWorkload {
   }
 
   /** Restarts each member in turn, and returns the {@link System#nanoTime} at which it finished. */
-  private long restartAll(ConnectedTarget subject) throws IOException {
+  private long restartAll(ConnectedTarget connectedTarget) throws IOException {
     for (int member = 0; member < members.count(); member++) {
-      new MaintenanceOperations(subject).restart(member);
-      subject.load().rebalance();
+      new MaintenanceOperations(connectedTarget).restart(member);
+      connectedTarget.load().rebalance();
       Waits.pause(1_000L * PAUSE_SECONDS);
     }
     return System.nanoTime();

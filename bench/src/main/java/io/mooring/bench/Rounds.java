@@ -30,8 +30,8 @@ final class Rounds {
   }
 
   /** Changes the default number of rounds. */
-  void setDefault(int usualRounds) {
-    rounds = usualRounds;
+  void setDefault(int defaultRounds) {
+    rounds = defaultRounds;
   }
 
   int rounds() {
@@ -44,15 +44,15 @@ final class Rounds {
    * @param name the name of a round in progress messages
    * @throws IOException if every target has failed
    */
-  void runAll(String name, List<ConnectedTarget> subjects, Turn<ConnectedTarget> turn)
+  void runAll(String name, List<ConnectedTarget> connectedTargets, Turn<ConnectedTarget> turn)
       throws IOException {
     for (int round = 0; round < rounds; round++) {
       int number = round;
       runOnce(
-          order(round, subjects),
-          subject -> {
-            announce(name, number, subject.name());
-            turn.run(subject);
+          order(round, connectedTargets),
+          connectedTarget -> {
+            announce(name, number, connectedTarget.name());
+            turn.run(connectedTarget);
           });
     }
   }
@@ -79,15 +79,16 @@ final class Rounds {
    *
    * @throws IOException if every target has failed
    */
-  static void runOnce(List<ConnectedTarget> subjects, Turn<ConnectedTarget> turn)
+  static void runOnce(List<ConnectedTarget> connectedTargets, Turn<ConnectedTarget> turn)
       throws IOException {
-    for (ConnectedTarget subject : subjects.stream().filter(it -> !it.hasFailed).toList()) {
+    for (ConnectedTarget connectedTarget :
+        connectedTargets.stream().filter(it -> !it.hasFailed).toList()) {
       try {
-        turn.run(subject);
-        subject.checkAlive();
+        turn.run(connectedTarget);
+        connectedTarget.checkAlive();
       } catch (IOException e) {
-        IOException explained = subject.markFailed(e);
-        if (subjects.stream().allMatch(it -> it.hasFailed)) {
+        IOException explained = connectedTarget.markFailed(e);
+        if (connectedTargets.stream().allMatch(it -> it.hasFailed)) {
           throw explained;
         }
       }

@@ -10,19 +10,19 @@ abstract class RoundsWorkload extends Workload {
   /** The name of a round in progress messages; null to use the workload's name. */
   @Nullable String roundName;
 
-  RoundsWorkload(WorkloadContext setup, Scope scope) {
-    super(setup, scope);
+  RoundsWorkload(WorkloadContext context, Scope scope) {
+    super(context, scope);
   }
 
   @Override
-  void measure(List<ConnectedTarget> subjects) throws IOException {
-    subjects.forEach(ConnectedTarget::takeCompactionWarnings); // discard warm-up warnings
-    turns.runAll(
+  void measure(List<ConnectedTarget> targets) throws IOException {
+    targets.forEach(ConnectedTarget::takeCompactionWarnings); // discard warm-up warnings
+    roundRunner.runAll(
         roundName == null ? name() : roundName,
-        subjects,
-        subject -> {
-          turn(subject, subjects);
-          warnings.addAll(subject.takeCompactionWarnings());
+        targets,
+        connectedTarget -> {
+          measureTarget(connectedTarget, targets);
+          warnings.addAll(connectedTarget.takeCompactionWarnings());
         });
   }
 }

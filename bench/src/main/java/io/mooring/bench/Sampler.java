@@ -113,9 +113,10 @@ final class Sampler {
   }
 
   /** Measures {@code count} steps of equal length, and records the CPU use of other processes. */
-  Period run(int count, int stepSeconds, Faults faults, ResourceMeter cost) throws IOException {
+  Period run(int count, int stepSeconds, Faults faults, ResourceMeter resourceMeter)
+      throws IOException {
     List<Step> steps = new ArrayList<>();
-    cost.runAndMeasureInterference(
+    resourceMeter.runAndMeasureInterference(
         scenario.cluster,
         List.of(scenario.cluster),
         () -> {

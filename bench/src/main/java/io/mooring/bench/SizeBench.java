@@ -28,7 +28,7 @@ final class SizeBench extends Workload {
       Metric.bytes("Resident memory", "including cached pages of the database files");
 
   // Titles are stable identifiers in the JSON report. Labels maps this one to "Anonymous RSS".
-  private final Metric own =
+  private final Metric anonymousRss =
       Metric.bytes("Memory of its own", "resident memory, excluding file-backed pages")
           .forCriterion(Criterion.MEMORY);
   private final Metric disk = Metric.bytes("Disk", "all files, including the Raft log");
@@ -41,8 +41,8 @@ final class SizeBench extends Workload {
           .forCriterion(Criterion.DISK);
   private final Metric log = Metric.bytes("Log", "truncated periodically").unranked();
 
-  SizeBench(WorkloadContext setup) {
-    super(setup, Scope.STARTED_SERVERS);
+  SizeBench(WorkloadContext context) {
+    super(context, Scope.STARTED_SERVERS);
     uses(store, clients, members);
     supportsQuick = true;
     unusedOptions.add("--distribution");
@@ -54,21 +54,21 @@ final class SizeBench extends Workload {
   }
 
   @Override
-  void measure(List<ConnectedTarget> subjects) throws IOException {
+  void measure(List<ConnectedTarget> targets) throws IOException {
     progress.step("waiting for background writes to finish");
     Waits.pause(SETTLE_MS);
-    super.measure(subjects);
+    super.measure(targets);
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    subject.checkAlive();
-    if (subject.target instanceof LocalServers servers) {
+  void measureTarget(ConnectedTarget target, List<ConnectedTarget> all) throws IOException {
+    target.checkAlive();
+    if (target.target instanceof LocalServers servers) {
       String name = servers.name();
       ProcessUsage usage = servers.usage();
-      DiskUsage files = servers.diskUse(store.totalBytes());
+      DiskUsage files = servers.diskUsage(store.totalBytes());
       resident.add(name, usage.residentKib() * 1_024.0);
-      own.add(name, usage.anonymousKib() * 1_024.0);
+      anonymousRss.add(name, usage.anonymousKib() * 1_024.0);
       disk.add(name, files.totalBytes());
       perKey.add(name, files.totalBytes() / store.data().count());
       engine.add(name, files.engineBytes());
@@ -85,6 +85,6 @@ final class SizeBench extends Workload {
             store.leases(clients.count()),
             SETTLE_MS / 1_000,
             members.count() > 1 ? " Figures are totals for all members." : "");
-    return section(description, List.of(resident, own, disk, perKey, engine, log));
+    return section(description, List.of(resident, anonymousRss, disk, perKey, engine, log));
   }
 }

@@ -30,20 +30,21 @@ final class SizingBench extends RegistryPreset {
       description = "Duration of the warm-up, and of the measurement [30s]")
   private double seconds = 30;
 
-  SizingBench(WorkloadContext setup) {
-    super(setup, Scope.OWN_MEMBERS, 10_000);
-    uses(turns);
+  SizingBench(WorkloadContext context) {
+    super(context, Scope.OWN_MEMBERS, 10_000);
+    uses(roundRunner);
     loadsKeys = true;
-    turns.setDefault(1);
+    roundRunner.setDefault(1);
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    all.forEach(one -> one.servers().killAndForget());
-    String target = subject.name();
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    allTargets.forEach(one -> one.servers().killAndForget());
+    String target = connectedTarget.name();
     List<String> engines = Collections.nCopies(MEMBERS, target.replaceFirst(":.*", ""));
     try (RegistryScenario scenario =
-        RegistryScenario.production(this, subject, engines, List.of())) {
+        RegistryScenario.production(this, connectedTarget, engines, List.of())) {
       LocalServers servers = scenario.cluster.servers();
       List<Long> pids = servers.processes();
       ConnectedTarget.awaitIdle(List.of(scenario.cluster));
@@ -70,7 +71,8 @@ final class SizingBench extends RegistryPreset {
           .add(target, scenario.peakRate(seconds));
       scenario.verify(target);
       scenario.cluster.checkAlive();
-      OfMember memory = member -> 1_024 * ProcessUsage.of(List.of(pids.get(member))).anonymousKib();
+      MemberMeasurement memory =
+          member -> 1_024 * ProcessUsage.of(List.of(pids.get(member))).anonymousKib();
       addBytes("Memory", "after the workload", target, memory);
       addBytes("Disk, after the load", "including the Raft log", target, servers::diskBytes);
       String counted = "keys, values and history; for the memory engine, the heap they use";
@@ -80,12 +82,12 @@ final class SizingBench extends RegistryPreset {
     }
   }
 
-  private interface OfMember {
+  private interface MemberMeasurement {
     double measure(int member) throws IOException;
   }
 
   /** Measures every member and reports the largest value. */
-  private void addBytes(String title, String explanation, String target, OfMember figure)
+  private void addBytes(String title, String explanation, String target, MemberMeasurement figure)
       throws IOException {
     double largest = 0;
     for (int member = 0; member < MEMBERS; member++) {

@@ -61,14 +61,14 @@ final class SoakBench extends RegistryPreset {
     void run() throws IOException;
   }
 
-  SoakBench(WorkloadContext setup) {
-    super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE, 10_000);
+  SoakBench(WorkloadContext context) {
+    super(context, Scope.OWN_MEMBERS_OF_ONE_ENGINE, 10_000);
     loadsKeys = true;
-    turns.setDefault(1);
+    roundRunner.setDefault(1);
   }
 
   @Override
-  void check() {
+  void validateOptions() {
     if (engines().size() != MEMBERS || !EACH_ENGINE.containsAll(engines())) {
       throw new IllegalArgumentException(
           "--member-engines: must list three engines, each one of " + EACH_ENGINE);
@@ -105,12 +105,14 @@ final class SoakBench extends RegistryPreset {
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
     // Disable size-based compaction. At the fill's write rate, its margin would keep half of the
     // quota free.
     List<String> flags =
         List.of("--quota-backend-bytes=" + quota(), "--auto-compaction-by-space=false");
-    try (RegistryScenario scenario = RegistryScenario.production(this, subject, engines(), flags)) {
+    try (RegistryScenario scenario =
+        RegistryScenario.production(this, connectedTarget, engines(), flags)) {
       MaintenanceOperations work = new MaintenanceOperations(scenario.cluster);
       HistoryFiller history = new HistoryFiller(scenario, progress);
       Metric newRate = metrics.of(Metric.rate("Best rate, new store", "instances replaced"));
@@ -121,9 +123,9 @@ final class SoakBench extends RegistryPreset {
       // Send every watcher an event, or it would resume from a revision before the fill.
       scenario.clients.deploy(shape().services());
       scenario.verify(TARGET);
-      List<Double> dropUs = history.timeCompaction();
+      List<Double> compactionUsPerMib = history.timeCompaction();
       for (int member = 0; member < MEMBERS; member++) {
-        addTime(nameOf(member) + ": dropping a MiB", dropUs.get(member));
+        addTime(nameOf(member) + ": dropping a MiB", compactionUsPerMib.get(member));
       }
       history.peakRates(peakRateSeconds()).forEach(it -> fullRate.add(TARGET, it));
       for (int i = 0; i < MEMBERS; i++) {
@@ -179,31 +181,30 @@ final class SoakBench extends RegistryPreset {
    * clients keep running.
    */
   private void runSteadyPhase(MaintenanceOperations work) throws IOException {
-    ResourcePeaks footprints =
-        new ResourcePeaks(this, TARGET, work.cluster().servers(), this::nameOf);
+    ResourcePeaks peaks = new ResourcePeaks(this, TARGET, work.cluster().servers(), this::nameOf);
     stepSeconds = Math.max(1, seconds / MAX_SAMPLES);
     long beganNs = System.nanoTime();
     int samples = 0;
     int saved = 0;
     int failures = 0;
-    for (double part = 0;
-        part < 1 || saved < backups();
-        part = (System.nanoTime() - beganNs) / 1e9 / seconds) {
+    for (double elapsedFraction = 0;
+        elapsedFraction < 1 || saved < backups();
+        elapsedFraction = (System.nanoTime() - beganNs) / 1e9 / seconds) {
       work.cluster().checkAlive();
-      int third = Math.min(2, (int) (3 * part));
-      int due = (int) (part * seconds / stepSeconds) + 1;
+      int third = Math.min(2, (int) (3 * elapsedFraction));
+      int due = (int) (elapsedFraction * seconds / stepSeconds) + 1;
       if (samples < due) {
-        progress.showStatus(Text.format("%.0f %%", 100 * part));
-        footprints.sample(third, due - samples);
+        progress.showStatus(Text.format("%.0f %%", 100 * elapsedFraction));
+        peaks.sample(third, due - samples);
         samples = due;
       }
-      if (saved < backups() && part >= (saved + 0.75) / backups()) {
-        footprints.sampleHeap(third);
+      if (saved < backups() && elapsedFraction >= (saved + 0.75) / backups()) {
+        peaks.sampleHeap(third);
         failures += saveBackup(work, saved++ % MEMBERS) ? 0 : 1;
       }
       Waits.pause(100);
     }
-    footprints.report();
+    peaks.report();
     failedBackups.add(TARGET, failures);
   }
 

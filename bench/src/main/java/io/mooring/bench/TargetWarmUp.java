@@ -31,7 +31,7 @@ final class TargetWarmUp {
   /** Interval between the points of a curve. */
   static final long STEP_MS = 500;
 
-  private static final double STILL_RISING = 1.05;
+  private static final double STILL_RISING_RATIO = 1.05;
   private static final int TREND_SECONDS = 3;
   private static final double SHARE_OF_SLOWEST = 0.5;
 
@@ -51,7 +51,7 @@ final class TargetWarmUp {
    * If every target's first round is its slowest, that is treated as noise unless each of those
    * rounds is also below this fraction of the target's median.
    */
-  private static final double SLOW_FIRST_ROUND = 0.85;
+  private static final double SLOW_FIRST_ROUND_RATIO = 0.85;
 
   /**
    * A full-load phase that reports its progress to a listener, and stops when the listener says so.
@@ -78,11 +78,11 @@ final class TargetWarmUp {
   }
 
   /** Changes the default maximum warm-up time. */
-  void setDefault(int usualSeconds) {
-    mostSeconds = usualSeconds;
+  void setDefault(int defaultSeconds) {
+    mostSeconds = defaultSeconds;
   }
 
-  double mostSeconds() {
+  double maxSeconds() {
     return mostSeconds.doubleValue();
   }
 
@@ -124,10 +124,11 @@ final class TargetWarmUp {
    * Returns a rate that overloads no target: half of the slowest target's throughput, rounded down
    * to two significant digits.
    *
-   * @param counted how many times the warm-up throughput counts each request or change
+   * @param countsPerRequest how many times the warm-up throughput counts each request or change
    */
-  double commonRate(int counted) {
-    double slowest = rates.values().stream().mapToDouble(rate -> rate / counted).min().orElse(0);
+  double commonRate(int countsPerRequest) {
+    double slowest =
+        rates.values().stream().mapToDouble(rate -> rate / countsPerRequest).min().orElse(0);
     double rate = Math.max(1, slowest * SHARE_OF_SLOWEST);
     double unit = Math.pow(10, Math.max(0, Math.floor(Math.log10(rate)) - 1));
     return Math.floor(rate / unit) * unit;
@@ -178,16 +179,16 @@ final class TargetWarmUp {
    * attributed to the machine, and cancels out in each round's ratios.
    */
   private boolean isSpeedingUp(String target) {
-    List<Double> own = growth(target);
+    List<Double> targetGrowth = growth(target);
     List<List<Double>> others =
         roundRates.targets().stream()
             .filter(other -> !other.equals(target))
             .map(this::growth)
             .filter(growth -> !growth.isEmpty())
             .toList();
-    return !own.isEmpty()
-        && exceeds(own, Collections.nCopies(own.size(), 1.0))
-        && (others.isEmpty() || others.stream().anyMatch(other -> exceeds(own, other)));
+    return !targetGrowth.isEmpty()
+        && exceeds(targetGrowth, Collections.nCopies(targetGrowth.size(), 1.0))
+        && (others.isEmpty() || others.stream().anyMatch(other -> exceeds(targetGrowth, other)));
   }
 
   /**
@@ -209,7 +210,8 @@ final class TargetWarmUp {
   private boolean hasSlowFirstRound(String target) {
     List<Double> all = roundRates.values(target);
     double first = all.get(0);
-    return first <= Collections.min(all) && first < SLOW_FIRST_ROUND * roundRates.median(target);
+    return first <= Collections.min(all)
+        && first < SLOW_FIRST_ROUND_RATIO * roundRates.median(target);
   }
 
   List<String> warnings() {
@@ -219,8 +221,7 @@ final class TargetWarmUp {
     return stillWarmingUp().isEmpty()
         ? List.of()
         : List.of(
-            warning.formatted(
-                String.join(", ", stillWarmingUp()), Text.decimal(mostSeconds() * 4)));
+            warning.formatted(String.join(", ", stillWarmingUp()), Text.decimal(maxSeconds() * 4)));
   }
 
   /**
@@ -247,8 +248,8 @@ final class TargetWarmUp {
 
     @Override
     public boolean mayStop(double elapsedSeconds, long succeeded) {
-      meanRate = succeeded / Math.min(elapsedSeconds, mostSeconds());
-      if (ended || elapsedSeconds > mostSeconds()) {
+      meanRate = succeeded / Math.min(elapsedSeconds, maxSeconds());
+      if (ended || elapsedSeconds > maxSeconds()) {
         return false;
       }
       if (elapsedSeconds * 1_000 >= (curve.size() + 1) * STEP_MS) {
@@ -287,7 +288,9 @@ final class TargetWarmUp {
 
     boolean rising() {
       double before = rate(TREND_SECONDS, TREND_SECONDS);
-      return quietSeconds < TREND_SECONDS || before == 0 || lastRate() > STILL_RISING * before;
+      return quietSeconds < TREND_SECONDS
+          || before == 0
+          || lastRate() > STILL_RISING_RATIO * before;
     }
   }
 }

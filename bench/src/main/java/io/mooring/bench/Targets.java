@@ -55,27 +55,27 @@ final class Targets implements AutoCloseable {
   }
 
   private final Plan plan;
-  private final WorkloadContext setup;
+  private final WorkloadContext context;
   private final HostApplication program;
   private final GrpcConnector connector;
-  private final InterruptHandler interruption;
+  private final InterruptHandler interruptHandler;
   private final Results results;
   private final Path dataDirectory;
-  private final List<ConnectedTarget> subjects = new ArrayList<>();
+  private final List<ConnectedTarget> connectedTargets = new ArrayList<>();
   private int startedCount;
 
   Targets(
       Plan plan,
-      WorkloadContext setup,
+      WorkloadContext context,
       HostApplication program,
       GrpcConnector connector,
-      InterruptHandler interruption,
+      InterruptHandler interruptHandler,
       Results results) {
     this.plan = plan;
-    this.setup = setup;
+    this.context = context;
     this.program = program;
     this.connector = connector;
-    this.interruption = interruption;
+    this.interruptHandler = interruptHandler;
     this.results = results;
     this.dataDirectory = plan.run.dataDirectory();
   }
@@ -85,8 +85,8 @@ final class Targets implements AutoCloseable {
   }
 
   /** Returns the targets that have started. */
-  List<ConnectedTarget> subjects() {
-    return subjects;
+  List<ConnectedTarget> connectedTargets() {
+    return connectedTargets;
   }
 
   /**
@@ -105,7 +105,7 @@ final class Targets implements AutoCloseable {
             reportFailure(starter.getKey(), String.valueOf(e.getMessage()), e).getMessage());
       }
     }
-    if (subjects.isEmpty()) {
+    if (connectedTargets.isEmpty()) {
       throw new IOException(String.join("\n", failures));
     }
   }
@@ -150,18 +150,18 @@ final class Targets implements AutoCloseable {
     // Remove any leftovers from a killed benchmark that had the same PID.
     LocalServers.deleteAll(directory);
     LocalServers servers = new LocalServers(name, withRequestLimit(command), directory);
-    interruption.addCleanup(
+    interruptHandler.addCleanup(
         () -> {
           servers.close();
           return name + ": stopped and deleted its data";
         });
-    setup.progress().step(name + ": starting");
+    context.progress().step(name + ": starting");
     try {
       if (plan.run.isProduction()) {
         servers.enableTls(program::makeCertificates);
       }
       servers.delayPeers(plan.run.peerDelayNs());
-      servers.start(setup.cluster().members().count());
+      servers.start(context.cluster().members().count());
     } catch (IOException e) {
       servers.close();
       throw e;
@@ -174,24 +174,24 @@ final class Targets implements AutoCloseable {
    * allows larger values.
    */
   private List<String> withRequestLimit(List<String> command) {
-    List<String> whole = new ArrayList<>(command);
-    int requestBytes = setup.store().data().largestBytes() + REQUEST_OVERHEAD_BYTES;
+    List<String> fullCommand = new ArrayList<>(command);
+    int requestBytes = context.store().data().largestBytes() + REQUEST_OVERHEAD_BYTES;
     if (requestBytes > DEFAULT_MAX_REQUEST_BYTES) {
-      whole.add("--max-request-bytes=" + requestBytes);
+      fullCommand.add("--max-request-bytes=" + requestBytes);
     }
-    return whole;
+    return fullCommand;
   }
 
   private Target runningServer() {
     ExternalServer server = new ExternalServer(SERVER, plan.run.endpoints());
-    interruption.addCleanup(
+    interruptHandler.addCleanup(
         () -> {
           // Stop the clients first, so that they don't write after the keys are deleted.
           connector.close();
           Endpoint first = server.endpoints().get(0);
-          try (GrpcConnector own = new GrpcConnector(1, plan.credentials)) {
-            own.logIn(first);
-            ClientPool.clean(own, first, setup.space());
+          try (GrpcConnector cleanupConnector = new GrpcConnector(1, plan.credentials)) {
+            cleanupConnector.logIn(first);
+            ClientPool.clean(cleanupConnector, first, context.keySpace());
             return first + ": deleted the benchmark's keys";
           } catch (IOException e) {
             return cleanupFailureMessage(first, e);
@@ -201,30 +201,33 @@ final class Targets implements AutoCloseable {
   }
 
   private void prepare(Target target, Workload first) throws IOException {
-    ConnectedTarget subject;
+    ConnectedTarget connectedTarget;
     try {
-      subject = new ConnectedTarget(target, connector, setup);
+      connectedTarget = new ConnectedTarget(target, connector, context);
     } catch (IOException e) {
       target.close();
       throw e;
     }
     try {
       if (!first.loadsKeys) {
-        subject.fill();
+        connectedTarget.fill();
       }
-      ConnectedTarget.awaitIdle(subjects);
-      first.warmUp(subject);
+      ConnectedTarget.awaitIdle(connectedTargets);
+      first.warmUp(connectedTarget);
     } catch (IOException e) {
-      String cause = explain(subject, e);
-      close(subject);
+      String cause = explain(connectedTarget, e);
+      close(connectedTarget);
       throw new IOException(cause, e);
     }
-    subject.failureHandler = cause -> reportFailure(target.name(), explain(subject, cause), cause);
-    subjects.add(subject);
+    connectedTarget.failureHandler =
+        cause -> reportFailure(target.name(), explain(connectedTarget, cause), cause);
+    connectedTargets.add(connectedTarget);
     results.recordTarget(
         new Report.TargetInfo(
             target.name(),
-            isEngine(target.name()) ? "Mooring " + program.version() : "version " + subject.version,
+            isEngine(target.name())
+                ? "Mooring " + program.version()
+                : "version " + connectedTarget.version,
             target.command()));
   }
 
@@ -236,15 +239,15 @@ final class Targets implements AutoCloseable {
     results.recordFailure(target, reason);
     String message = target + " failed: " + reason;
     if (plan.targetCount() > 1) {
-      setup.progress().printLine("! " + message);
+      context.progress().printLine("! " + message);
     }
     return new IOException(message, cause);
   }
 
   /** Explains why a target failed. Must be called before its files and log are deleted. */
-  private String explain(ConnectedTarget subject, IOException failure) {
+  private String explain(ConnectedTarget connectedTarget, IOException failure) {
     String message = String.valueOf(failure.getMessage());
-    if (!(subject.target instanceof LocalServers servers)) {
+    if (!(connectedTarget.target instanceof LocalServers servers)) {
       return message;
     }
     String evidence = message + "\n" + servers.exitLog();
@@ -269,11 +272,11 @@ final class Targets implements AutoCloseable {
 
   private String describeStore() {
     return "each member must hold %s of keys and values"
-        .formatted(Unit.BYTES.format((double) setup.store().totalBytes()));
+        .formatted(Unit.BYTES.format((double) context.store().totalBytes()));
   }
 
   private long storeBytes() {
-    return setup.store().totalBytes() * setup.cluster().members().count();
+    return context.store().totalBytes() * context.cluster().members().count();
   }
 
   private long freeBytes() {
@@ -288,18 +291,18 @@ final class Targets implements AutoCloseable {
     return server + ": could not delete the benchmark's keys: " + cause.getMessage();
   }
 
-  private void close(ConnectedTarget subject) {
-    try (subject) {
-      if (subject.target instanceof ExternalServer) {
-        ClientPool.clean(connector, subject.endpoint(), subject.space);
+  private void close(ConnectedTarget connectedTarget) {
+    try (connectedTarget) {
+      if (connectedTarget.target instanceof ExternalServer) {
+        ClientPool.clean(connector, connectedTarget.endpoint(), connectedTarget.keySpace);
       }
     } catch (IOException e) {
-      results.warnings.add(cleanupFailureMessage(subject.endpoint(), e));
+      results.warnings.add(cleanupFailureMessage(connectedTarget.endpoint(), e));
     }
   }
 
   @Override
   public void close() {
-    subjects.forEach(this::close);
+    connectedTargets.forEach(this::close);
   }
 }

@@ -116,22 +116,24 @@ public final class TrainingLoad {
         return sendRequests(user, member, limits);
       }
       ProductionSettings.logIn(member.get(0), user.with(security.root()), user);
-      GrpcConnector crowd = onlyJdkTls ? user : security.forManyClients(user);
-      IntPredicate more =
+      GrpcConnector bulkConnector = onlyJdkTls ? user : security.forManyClients(user);
+      IntPredicate shouldContinue =
           Waits.during(limits.seconds)
               .and(number -> number < limits.startups && limits.hasTime.getAsBoolean());
       // The clients that replace instances use the JDK's TLS provider, which members also use for
       // peer connections.
       try (TransientClients clients =
-              new TransientClients(crowd, member, RegistryShape.fleet(200), CONCURRENT_STARTUPS);
-          RegistryClients deploy = new RegistryClients(user, member, RegistryShape.fleet(20))) {
-        CompletableFuture<Integer> started = clients.start(more);
+              new TransientClients(
+                  bulkConnector, member, RegistryShape.fleet(200), CONCURRENT_STARTUPS);
+          RegistryClients replacementClients =
+              new RegistryClients(user, member, RegistryShape.fleet(20))) {
+        CompletableFuture<Integer> started = clients.start(shouldContinue);
         CompletableFuture<Integer> replaced =
-            deploy
+            replacementClients
                 .watch()
-                .thenCompose(watching -> deploy.register())
-                .thenCompose(registered -> deploy.replaceAtFullSpeed(more));
-        String summary = sendRequests(crowd, member, limits);
+                .thenCompose(watching -> replacementClients.register())
+                .thenCompose(registered -> replacementClients.replaceAtFullSpeed(shouldContinue));
+        String summary = sendRequests(bulkConnector, member, limits);
         Waits.await(Waits.all(List.of(started, replaced)), limits.seconds);
         return "%s; ran %s client startups and %s replacements"
             .formatted(summary, started.join(), replaced.join());

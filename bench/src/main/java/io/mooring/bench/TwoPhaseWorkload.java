@@ -45,36 +45,36 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
   boolean recording;
 
   final Metric throughput;
-  final ResourceMeter cost;
+  final ResourceMeter resourceMeter;
 
   /**
    * Creates the workload.
    *
    * @param unit what the throughput counts, such as {@code request}
    */
-  TwoPhaseWorkload(WorkloadContext setup, Metric throughput, String unit) {
-    super(setup, Scope.ANY_SERVER);
+  TwoPhaseWorkload(WorkloadContext context, Metric throughput, String unit) {
+    super(context, Scope.ANY_SERVER);
     this.throughput = throughput.forCriterion(Criterion.SPEED);
-    this.cost = new ResourceMeter(unit, setup.run());
+    this.resourceMeter = new ResourceMeter(unit, context.run());
     uses(store, cluster, compaction, warmUp);
     supportsQuick = true;
     warmUp.setDefault(WARM_UP_SECONDS);
-    warmUp.useRoundMetrics(throughput, cost.compilerMsPerSecond);
+    warmUp.useRoundMetrics(throughput, resourceMeter.compilerMsPerSecond);
   }
 
   @Override
-  void check() {
+  void validateOptions() {
     fitRounds(DEFAULT_BUDGET_SECONDS, 2.0 * seconds + SETTLING_SECONDS);
   }
 
   private void fitRounds(double leftSeconds, double turnSeconds) {
-    turns.setDefault(
+    roundRunner.setDefault(
         rounds != null ? rounds : Math.max(MIN_ROUNDS, (int) (leftSeconds / turnSeconds)));
   }
 
   @Override
   final double expectedSeconds() {
-    return warmUp.mostSeconds() + turns.rounds() * (2.0 * seconds + SETTLING_SECONDS);
+    return warmUp.maxSeconds() + roundRunner.rounds() * (2.0 * seconds + SETTLING_SECONDS);
   }
 
   /**
@@ -83,38 +83,38 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
    * and the end of a turn.
    */
   @Override
-  final void measure(List<ConnectedTarget> subjects) throws IOException {
+  final void measure(List<ConnectedTarget> targets) throws IOException {
     Rounds.runOnce(
-        subjects, ConnectedTarget::compactAll); // don't charge the warm-up's history to a turn
-    ConnectedTarget.awaitIdle(subjects);
+        targets, ConnectedTarget::compactAll); // don't charge the warm-up's history to a turn
+    ConnectedTarget.awaitIdle(targets);
     double turnBudget = 4 * Math.max(1, seconds); // a shorter phase doesn't settle any faster
-    int warmUpRounds = Math.min(MAX_WARM_UP_ROUNDS, (int) (warmUp.mostSeconds() / turnBudget));
+    int warmUpRounds = Math.min(MAX_WARM_UP_ROUNDS, (int) (warmUp.maxSeconds() / turnBudget));
     double leftSeconds =
-        BUDGET_WITH_STARTUP_SECONDS - (double) progress.elapsedSeconds() / subjects.size();
+        BUDGET_WITH_STARTUP_SECONDS - (double) progress.elapsedSeconds() / targets.size();
     leftSeconds = Math.max(MIN_BUDGET_SECONDS, Math.min(DEFAULT_BUDGET_SECONDS, leftSeconds));
     boolean compiling = true;
     for (int i = 0; i < warmUpRounds && compiling; i++) {
       progress.step("warm-up round");
       long startNs = System.nanoTime();
-      Rounds.runOnce(subjects, subject -> turn(subject, subjects));
-      double turnSeconds = (System.nanoTime() - startNs) / 1e9 / subjects.size();
+      Rounds.runOnce(targets, connectedTarget -> measureTarget(connectedTarget, targets));
+      double turnSeconds = (System.nanoTime() - startNs) / 1e9 / targets.size();
       compiling =
-          subjects.stream()
+          targets.stream()
               .anyMatch(
                   it -> warmUp.isCompiling(it.name(), TargetWarmUp.IDLE_COMPILER_MS_PER_SECOND));
       leftSeconds -= turnSeconds;
       fitRounds(leftSeconds, turnSeconds);
       warmUp.onWarmUpRound();
       report().clear();
-      cost.clear();
+      resourceMeter.clear();
     }
     recording = true;
-    super.measure(subjects);
+    super.measure(targets);
   }
 
   @Override
-  final Map<ReliabilityIssue, String> doubts() {
-    Map<ReliabilityIssue, String> doubts = cost.doubts(turns.rounds());
+  final Map<ReliabilityIssue, String> reliabilityWarnings() {
+    Map<ReliabilityIssue, String> doubts = resourceMeter.reliabilityWarnings(roundRunner.rounds());
     if (warmUp.stillWarmingUp().stream().anyMatch(Targets::isEngine)) {
       doubts.put(ReliabilityIssue.WARMING_UP, warmUp.warnings().get(0));
     }

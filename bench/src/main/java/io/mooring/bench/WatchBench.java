@@ -32,45 +32,54 @@ final class WatchBench extends TwoPhaseWorkload {
           "Changes per second while measuring latency [half the slowest target's throughput]")
   private int rate;
 
-  private final Metric first = Metric.time("Change to first watcher", "median");
-  private final Metric last = Metric.time("Change to last watcher", "median");
-  private final Metric slowest =
+  private final Metric toFirstWatcher = Metric.time("Change to first watcher", "median");
+  private final Metric toLastWatcher = Metric.time("Change to last watcher", "median");
+  private final Metric p99ToLastWatcher =
       Metric.time("Slowest 1 % of changes", "until the last watcher receives the event")
           .forCriterion(Criterion.LATENCY);
   private final Latencies latencies =
       new Latencies("Event delivery to the last watcher at the fixed rate");
   private final Metric missed = Metric.count("Events that a watcher missed", "");
 
-  WatchBench(WorkloadContext setup) {
-    super(setup, Metric.rate("Events delivered", "all watchers combined"), "event");
+  WatchBench(WorkloadContext context) {
+    super(context, Metric.rate("Events delivered", "all watchers combined"), "event");
   }
 
   /** Opens watchers for a single turn, so that they don't affect other targets or workloads. */
-  private FanOut open(ConnectedTarget subject) throws IOException {
+  private FanOut open(ConnectedTarget connectedTarget) throws IOException {
     return FanOut.open(
-        subject.connector, subject.recipients(), subject.space, watchers, setup.run().threads());
+        connectedTarget.connector,
+        connectedTarget.recipients(),
+        connectedTarget.keySpace,
+        watchers,
+        context.run().threads());
   }
 
   @Override
-  void warmUp(ConnectedTarget subject) throws IOException {
-    try (FanOut fanOut = open(subject)) {
-      warmUp.run(subject.target, trend -> run(subject, fanOut, 0, warmUp.mostSeconds(), trend));
+  void warmUp(ConnectedTarget connectedTarget) throws IOException {
+    try (FanOut fanOut = open(connectedTarget)) {
+      warmUp.run(
+          connectedTarget.target,
+          trend -> run(connectedTarget, fanOut, 0, warmUp.maxSeconds(), trend));
     }
   }
 
   @Override
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {
-    String target = subject.name();
-    try (FanOut fanOut = open(subject)) {
-      FanOut.Outcome paced = run(subject, fanOut, fixedRate());
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {
+    String target = connectedTarget.name();
+    try (FanOut fanOut = open(connectedTarget)) {
+      FanOut.Outcome paced = run(connectedTarget, fanOut, fixedRate());
       latencies.add(target, paced.last());
-      first.add(target, paced.first().getValueAtPercentile(50));
-      last.add(target, paced.last().getValueAtPercentile(50));
-      slowest.add(target, paced.last().getValueAtPercentile(99));
-      subject.compactAll();
-      ResourceMeter.FullLoad full = () -> run(subject, fanOut, 0).events();
+      toFirstWatcher.add(target, paced.first().getValueAtPercentile(50));
+      toLastWatcher.add(target, paced.last().getValueAtPercentile(50));
+      p99ToLastWatcher.add(target, paced.last().getValueAtPercentile(99));
+      connectedTarget.compactAll();
+      ResourceMeter.FullLoad full = () -> run(connectedTarget, fanOut, 0).events();
       throughput.add(
-          target, cost.measureThroughput(subject, all, seconds, /* writes= */ true, full));
+          target,
+          resourceMeter.measureThroughput(
+              connectedTarget, allTargets, seconds, /* writes= */ true, full));
     }
   }
 
@@ -80,13 +89,14 @@ final class WatchBench extends TwoPhaseWorkload {
 
   @Override
   Section report() {
-    List<Metric> metrics = new ArrayList<>(List.of(throughput, last, first, slowest));
-    metrics.addAll(cost.metrics());
+    List<Metric> metrics =
+        new ArrayList<>(List.of(throughput, toLastWatcher, toFirstWatcher, p99ToLastWatcher));
+    metrics.addAll(resourceMeter.metrics());
     return section(describe(), metrics)
         .withDetails(List.of(missed))
         .withLatencies(latencies)
         .withCurves(warmUp.curves())
-        .withWarnings(cost.warnings());
+        .withWarnings(resourceMeter.warnings());
   }
 
   private String describe() {
@@ -102,22 +112,24 @@ final class WatchBench extends TwoPhaseWorkload {
         cluster.describe());
   }
 
-  private FanOut.Outcome run(ConnectedTarget subject, FanOut fanOut, double perSecond)
+  private FanOut.Outcome run(ConnectedTarget connectedTarget, FanOut fanOut, double perSecond)
       throws IOException {
-    FanOut.Outcome outcome = run(subject, fanOut, perSecond, seconds, new Timeline(progress));
-    missed.add(subject.name(), outcome.missed());
+    FanOut.Outcome outcome =
+        run(connectedTarget, fanOut, perSecond, seconds, new Timeline(progress));
+    missed.add(connectedTarget.name(), outcome.missed());
     return outcome;
   }
 
   private FanOut.Outcome run(
-      ConnectedTarget subject,
+      ConnectedTarget connectedTarget,
       FanOut fanOut,
       double perSecond,
       double length,
       ClientPool.PhaseListener listener)
       throws IOException {
-    String target = subject.name();
-    FanOut.Outcome outcome = fanOut.run(perSecond, length, subject.compacting(length, listener));
+    String target = connectedTarget.name();
+    FanOut.Outcome outcome =
+        fanOut.run(perSecond, length, connectedTarget.withPeriodicCompaction(length, listener));
     if (outcome.missed() > 0) {
       warnings.add(
           Text.format(

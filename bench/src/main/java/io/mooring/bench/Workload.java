@@ -49,7 +49,7 @@ abstract class Workload {
     }
   }
 
-  final WorkloadContext setup;
+  final WorkloadContext context;
   final ProgressDisplay progress;
   final Set<String> warnings = new LinkedHashSet<>();
 
@@ -60,7 +60,7 @@ abstract class Workload {
   final TopologyOptions cluster;
   final MemberOptions members;
   final CompactionOptions compaction;
-  final Rounds turns;
+  final Rounds roundRunner;
   final TargetWarmUp warmUp;
 
   /**
@@ -89,17 +89,17 @@ abstract class Workload {
   final Scope scope;
   private final List<Object> groups = new ArrayList<>();
 
-  Workload(WorkloadContext setup, Scope scope) {
-    this.setup = setup;
+  Workload(WorkloadContext context, Scope scope) {
+    this.context = context;
     this.scope = scope;
     supportsProduction = !scope.startsOwnMembers();
-    progress = setup.progress();
-    store = setup.store();
-    clients = setup.clients();
-    cluster = setup.cluster();
+    progress = context.progress();
+    store = context.store();
+    clients = context.clients();
+    cluster = context.cluster();
     members = cluster.members();
-    compaction = setup.compaction();
-    turns = new Rounds(progress);
+    compaction = context.compaction();
+    roundRunner = new Rounds(progress);
     warmUp = new TargetWarmUp(progress);
   }
 
@@ -126,7 +126,7 @@ abstract class Workload {
    *
    * @throws IllegalArgumentException if it is invalid
    */
-  void check() {}
+  void validateOptions() {}
 
   /** Estimates the duration for one target; NaN if that depends on the target's speed. */
   double expectedSeconds() {
@@ -134,26 +134,27 @@ abstract class Workload {
   }
 
   /** Prepares one target. For the first workload, this runs right after the target starts. */
-  void warmUp(ConnectedTarget subject) throws IOException {}
+  void warmUp(ConnectedTarget connectedTarget) throws IOException {}
 
-  /** Measures all targets. By default, each gets one {@link #turn}. */
-  void measure(List<ConnectedTarget> subjects) throws IOException {
-    Rounds.runOnce(subjects, subject -> turn(subject, subjects));
+  /** Measures all targets. By default, each gets one {@link #measureTarget}. */
+  void measure(List<ConnectedTarget> targets) throws IOException {
+    Rounds.runOnce(targets, connectedTarget -> measureTarget(connectedTarget, targets));
   }
 
   /** Measures one target once. A workload that overrides {@link #measure} may not need this. */
-  void turn(ConnectedTarget subject, List<ConnectedTarget> all) throws IOException {}
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
+      throws IOException {}
 
   /**
    * Restores the members and keys that this workload removed from a target. Called only if another
    * workload follows.
    */
-  void restore(ConnectedTarget subject) throws IOException {
-    if (subject.target instanceof LocalServers servers && servers.processes().isEmpty()) {
-      subject.startEmpty();
+  void restore(ConnectedTarget connectedTarget) throws IOException {
+    if (connectedTarget.target instanceof LocalServers servers && servers.processes().isEmpty()) {
+      connectedTarget.startEmpty();
     }
-    if (!subject.filled) {
-      subject.fill();
+    if (!connectedTarget.filled) {
+      connectedTarget.fill();
     }
   }
 
@@ -164,7 +165,7 @@ abstract class Workload {
   abstract Section report();
 
   /** Returns the warnings so far that can make the verdict unreliable. */
-  Map<ReliabilityIssue, String> doubts() {
+  Map<ReliabilityIssue, String> reliabilityWarnings() {
     return Map.of();
   }
 
@@ -175,14 +176,14 @@ abstract class Workload {
   final Section section(String description, List<Metric> metrics) {
     String settings =
         (groups.contains(compaction) ? compaction.describe() : "")
-            + (setup.run().isProduction() ? ProductionSettings.DESCRIPTION : "");
-    if (setup.run().peerDelayNs() > 0) {
+            + (context.run().isProduction() ? ProductionSettings.DESCRIPTION : "");
+    if (context.run().peerDelayNs() > 0) {
       settings +=
           " Traffic between members is delayed by %s in each direction."
-              .formatted(Unit.MICROSECONDS.format(setup.run().peerDelayNs() / 1e3));
+              .formatted(Unit.MICROSECONDS.format(context.run().peerDelayNs() / 1e3));
     }
     return Section.of(name(), description + settings, metrics)
-        .withWarnings(doubts().values())
+        .withWarnings(reliabilityWarnings().values())
         .withWarnings(warnings)
         .withWarnings(warmUp.warnings());
   }

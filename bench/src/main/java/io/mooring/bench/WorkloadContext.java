@@ -61,19 +61,19 @@ record WorkloadContext(
         progress);
   }
 
-  KeySpace space() {
+  KeySpace keySpace() {
     return new KeySpace(
         store.data(), store.leases(clients.count()), clients.distribution(), isRegistry);
   }
 
   /** Estimates how long a target takes to start and to load the keys and leases. */
   double startSeconds() {
-    double loaded = (double) space().count() * store.versions() + space().leases();
+    double loaded = (double) keySpace().count() * store.versions() + keySpace().leases();
     return START_SECONDS + loaded / LOADED_KEYS_PER_SECOND;
   }
 
   ClientPool connect(GrpcConnector connector, List<Endpoint> members) throws IOException {
-    return ClientPool.connect(connector, members, space(), clients.count(), run.threads());
+    return ClientPool.connect(connector, members, keySpace(), clients.count(), run.threads());
   }
 
   private static Dataset readBackup(Path file, HostApplication program, RunOptions run) {

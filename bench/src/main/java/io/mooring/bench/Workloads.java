@@ -10,50 +10,50 @@ final class Workloads {
   private Workloads() {}
 
   /** Returns a new instance of each named workload, in the order in which the help lists them. */
-  static List<Workload> all(WorkloadContext setup) {
+  static List<Workload> all(WorkloadContext context) {
     return List.of(
-        new OperationsBench(setup),
-        new SizeBench(setup),
-        new FillBench(setup),
-        new RestartBench(setup),
-        new PurgeBench(setup),
-        new ColdBench(setup),
-        new FailoverBench(setup),
-        new RollingBench(setup),
-        new OverloadBench(setup),
-        new WatchBench(setup),
-        new CatchUpBench(setup),
-        new QuietBench(setup),
-        new QuietBench.WithFaults(setup),
-        new SoakBench(setup),
-        new HistoryBench(setup),
-        new SizingBench(setup),
-        new RegistryBench(setup),
-        new RegisterBench(setup),
-        new FleetBench(setup),
-        new CatalogueBench(setup),
-        new ChecksBench(setup),
-        new EurekaBench(setup),
-        new EurekaFaultsBench(setup),
-        new ConsulBench(setup));
+        new OperationsBench(context),
+        new SizeBench(context),
+        new FillBench(context),
+        new RestartBench(context),
+        new PurgeBench(context),
+        new ColdBench(context),
+        new FailoverBench(context),
+        new RollingBench(context),
+        new OverloadBench(context),
+        new WatchBench(context),
+        new CatchUpBench(context),
+        new QuietBench(context),
+        new QuietBench.WithFaults(context),
+        new SoakBench(context),
+        new HistoryBench(context),
+        new SizingBench(context),
+        new RegistryBench(context),
+        new RegisterBench(context),
+        new FleetBench(context),
+        new CatalogueBench(context),
+        new ChecksBench(context),
+        new EurekaBench(context),
+        new EurekaFaultsBench(context),
+        new ConsulBench(context));
   }
 
   /**
    * Returns a new workload for a command-line argument. An unknown name is treated as a request
    * mix.
    */
-  static Workload named(String word, WorkloadContext setup) {
-    return all(setup).stream()
-        .filter(load -> load.name().equals(word))
+  static Workload named(String word, WorkloadContext context) {
+    return all(context).stream()
+        .filter(workload -> workload.name().equals(word))
         .findFirst()
-        .orElseGet(() -> new MixBench(word, setup));
+        .orElseGet(() -> new MixBench(word, context));
   }
 
   /** Returns the options that affect a workload's results. */
-  static List<OptionSpec> optionsOf(Workload load, RawOptions arguments) {
-    return load.optionHolders().stream()
+  static List<OptionSpec> optionsOf(Workload workload, RawOptions arguments) {
+    return workload.optionHolders().stream()
         .flatMap(holder -> arguments.declaredBy(holder).stream())
-        .filter(option -> !load.unusedOptions.contains(option.longestName()))
+        .filter(option -> !workload.unusedOptions.contains(option.longestName()))
         .toList();
   }
 }

@@ -138,7 +138,7 @@ class PlanTest {
   }
 
   private static WorkloadContext setup(String line) {
-    return parse(line).steps.get(0).setup();
+    return parse(line).steps.get(0).context();
   }
 
   private static List<String> engines(String line) {
@@ -183,10 +183,10 @@ class PlanTest {
       int members,
       double period) {
     WorkloadContext setup = setup(line);
-    assertThat(setup.space().count()).isEqualTo(keys);
-    assertThat(setup.space().data().describe()).contains(values);
-    assertThat(setup.space().leases()).isEqualTo(leases);
-    assertThat(setup.space().leased()).isEqualTo(leased);
+    assertThat(setup.keySpace().count()).isEqualTo(keys);
+    assertThat(setup.keySpace().data().describe()).contains(values);
+    assertThat(setup.keySpace().leases()).isEqualTo(leases);
+    assertThat(setup.keySpace().leased()).isEqualTo(leased);
     assertThat(setup.cluster().size()).isEqualTo(members);
     assertThat(setup.compaction().seconds()).isEqualTo(period);
     assertThat(ignored(line)).isEmpty();
@@ -252,14 +252,14 @@ class PlanTest {
     Plan usual = parse("fleet --normal-load");
     assertThat(sections(usual).get(0).description())
         .contains("1,000 clients", "5 of 250 services", "500 per second", "180 to 240 s");
-    assertThat(usual.steps.get(0).workloads().get(0).turns.rounds()).isOne();
+    assertThat(usual.steps.get(0).workloads().get(0).roundRunner.rounds()).isOne();
 
     assertThat(sections(parse("fleet --normal-load --rate 0")).get(0).description())
         .contains("500 per second");
     Plan given = parse("fleet --rounds 2 --normal-load --warm-up 20 --seconds 10 --rate 70");
     assertThat(given.ignored).isEmpty();
     assertThat(sections(given).get(0).description()).contains("70 per second", "20 to 30 s");
-    assertThat(given.steps.get(0).workloads().get(0).turns.rounds()).isEqualTo(2);
+    assertThat(given.steps.get(0).workloads().get(0).roundRunner.rounds()).isEqualTo(2);
   }
 
   @Test
@@ -272,7 +272,7 @@ class PlanTest {
   @ParameterizedTest
   @CsvSource({"'', 14", "watch, 14", "put --rounds 5, 5", "put --seconds 20, 3", "restart, 3"})
   void theRoundsFitTheTimeUnlessTheyAreGiven(String line, int rounds) {
-    assertThat(parse(line).steps.get(0).workloads().get(0).turns.rounds()).isEqualTo(rounds);
+    assertThat(parse(line).steps.get(0).workloads().get(0).roundRunner.rounds()).isEqualTo(rounds);
   }
 
   @ParameterizedTest
@@ -284,9 +284,9 @@ class PlanTest {
   void explicitOptionsOverrideAQuickRun(String line, double warmUp, double seconds, int rounds) {
     Plan plan = parse(line);
     TwoPhaseWorkload load = (TwoPhaseWorkload) plan.steps.get(0).workloads().get(0);
-    assertThat(load.warmUp.mostSeconds()).isEqualTo(warmUp);
+    assertThat(load.warmUp.maxSeconds()).isEqualTo(warmUp);
     assertThat(load.seconds).isEqualTo(seconds);
-    assertThat(load.turns.rounds()).isEqualTo(rounds);
+    assertThat(load.roundRunner.rounds()).isEqualTo(rounds);
     assertThat(plan.ignored).isEmpty();
     assertThat(plan.warnings).singleElement().asString().contains("can't tell");
   }
@@ -314,7 +314,7 @@ class PlanTest {
     Plan.Step step = plan.steps.get(0);
     results.begin(
         step,
-        new Workload(step.setup(), Workload.Scope.ANY_SERVER) {
+        new Workload(step.context(), Workload.Scope.ANY_SERVER) {
           @Override
           Section report() {
             List<Metric> sizes =
@@ -370,11 +370,11 @@ class PlanTest {
 
   @Test
   void choosesTheData() {
-    assertThat(setup("put").space().data().describe()).endsWith("random values of 256 bytes");
-    assertThat(setup("--values records").space().data().describe())
+    assertThat(setup("put").keySpace().data().describe()).endsWith("random values of 256 bytes");
+    assertThat(setup("--values records").keySpace().data().describe())
         .endsWith("records of 850 bytes");
-    assertThat(setup("--from pom.xml").space().count()).isEqualTo(20);
-    assertThat(setup("--distribution zipfian").space().distribution())
+    assertThat(setup("--from pom.xml").keySpace().count()).isEqualTo(20);
+    assertThat(setup("--distribution zipfian").keySpace().distribution())
         .isEqualTo(Distribution.ZIPFIAN);
   }
 

@@ -32,15 +32,15 @@ import picocli.CommandLine.Spec;
     description = "Benchmark the storage engines, or any server with the etcd v3 API.")
 final class BenchCommand implements Command {
 
-  private final BenchProgram program = new BenchProgram();
-  private final CommandSyntax usage = new CommandSyntax(program);
+  private final BenchHost program = new BenchHost();
+  private final CommandSyntax syntax = new CommandSyntax(program);
   private CommandSpec spec = CommandSpec.create();
 
   /**
    * Only the credential options, without ETCDCTL_ENDPOINTS, so that the environment cannot point a
    * benchmark at a live cluster.
    */
-  @Mixin private final CredentialOptions login = new CredentialOptions();
+  @Mixin private final CredentialOptions credentialOptions = new CredentialOptions();
 
   @Parameters(paramLabel = "WORKLOAD", description = "Workloads to run, in order")
   private List<String> loads = new ArrayList<>();
@@ -49,12 +49,12 @@ final class BenchCommand implements Command {
   @Spec
   void declareOptions(CommandSpec model) {
     spec = model;
-    usage.declare(model);
+    syntax.declare(model);
   }
 
   @Override
   public CommandLine helpTopic(CommandLine model, List<String> words) {
-    return CommandParser.model(usage.help(words), List.of());
+    return CommandParser.model(syntax.help(words), List.of());
   }
 
   @Override
@@ -64,7 +64,7 @@ final class BenchCommand implements Command {
     try {
       Benchmark.run(
           loads,
-          usage.arguments(parsed),
+          syntax.arguments(parsed),
           needsUser -> credentials(invocation, needsUser),
           line,
           program,
@@ -80,7 +80,9 @@ final class BenchCommand implements Command {
 
   private Credentials credentials(Invocation invocation, boolean needsUser) {
     Map<String, String> values =
-        needsUser ? login.valuesWithPassword(invocation) : login.values(invocation.environment());
+        needsUser
+            ? credentialOptions.valuesWithPassword(invocation)
+            : credentialOptions.values(invocation.environment());
     String user = needsUser ? values.get("user") : null;
     String password = values.get("password");
     return new Credentials(

@@ -182,7 +182,7 @@ public final class Commands {
    * @return the result of {@link Command#run}
    */
   public static int run(List<String> words, Invocation invocation) {
-    int at = GlobalOptions.skip(words);
+    int at = GlobalOptions.firstIndexAfterOptions(words);
     String name = at < words.size() ? words.get(at) : "";
     if (name.equals("--help") || name.equals("-h")) {
       return run(List.of("help"), invocation);

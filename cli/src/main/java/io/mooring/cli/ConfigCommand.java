@@ -97,12 +97,12 @@ final class ConfigCommand {
   static final class Check extends WithServerFlags {
     @Override
     public int run(Invocation invocation) {
-      StartupPreview start = preview(invocation);
+      StartupPreview startup = preview(invocation);
       invocation.host().disableLogging();
-      start.checkFiles(Plugins.engines());
+      startup.checkFiles(Plugins.engines());
       PrintStream err = invocation.err();
-      printNotesAndWarnings(start, err);
-      int count = start.warnings.size();
+      printNotesAndWarnings(startup, err);
+      int count = startup.warnings.size();
       if (count > 0) {
         err.println(
             "mooring: the configuration has " + count + (count == 1 ? " warning" : " warnings"));
@@ -112,9 +112,9 @@ final class ConfigCommand {
           .out()
           .printf(
               "the configuration is valid: member %s, engine %s, data directory %s%n",
-              Secrets.safePrefix(start.config.name()),
-              start.engine,
-              Secrets.safePrefix(start.config.dataDir().toAbsolutePath().toString()));
+              Secrets.safePrefix(startup.config.name()),
+              startup.engine,
+              Secrets.safePrefix(startup.config.dataDir().toAbsolutePath().toString()));
       return 0;
     }
   }
@@ -143,20 +143,20 @@ final class ConfigCommand {
     }
   }
 
-  private static void show(StartupPreview start, Engines engines, PrintStream out) {
+  private static void show(StartupPreview startup, Engines engines, PrintStream out) {
     String format = "%-34s %-" + VALUE_WIDTH + "s %-34s %s%n";
     out.printf(format, "SETTING", "VALUE", "SET BY", "DEFAULT");
     for (Flag flag : FlagCatalogue.instance().all()) {
-      Setting setting = start.settings.get(flag.name());
-      boolean set = setting.source() != Source.DEFAULT;
-      if (set || flag.treatment() == Treatment.HONOURED) {
+      Setting setting = startup.settings.get(flag.name());
+      boolean isSet = setting.source() != Source.DEFAULT;
+      if (isSet || flag.treatment() == Treatment.HONOURED) {
         String value = setting.printable();
         String origin = setting.origin();
         if (flag.name().equals("data-dir")) {
-          value = Secrets.singleValue(start.config.dataDir().toString());
+          value = Secrets.singleValue(startup.config.dataDir().toString());
         } else if (flag.name().equals("storage-engine")) {
-          value = start.engine;
-          origin = start.engineOrigin;
+          value = startup.engine;
+          origin = startup.engineOrigin;
         } else if (flag.treatment() == Treatment.NOTED) {
           origin += " (no effect)";
         }
@@ -169,12 +169,12 @@ final class ConfigCommand {
         out.printf("%-34s %s%n", engine + "." + option.name(), option.description());
       }
     }
-    printNotesAndWarnings(start, out);
+    printNotesAndWarnings(startup, out);
   }
 
-  private static void printNotesAndWarnings(StartupPreview start, PrintStream out) {
-    start.notes.forEach(note -> out.println("note: " + SafeText.message(note)));
-    start.warnings.forEach(warning -> out.println("warning: " + SafeText.message(warning)));
+  private static void printNotesAndWarnings(StartupPreview startup, PrintStream out) {
+    startup.notes.forEach(note -> out.println("note: " + SafeText.message(note)));
+    startup.warnings.forEach(warning -> out.println("warning: " + SafeText.message(warning)));
   }
 
   private static String orDash(String value) {

@@ -30,7 +30,7 @@ final class SimCommand implements Command {
 
   private static final long MAX_RANDOM_SEED = 1_000_000_000;
 
-  private long first = Math.floorMod(System.nanoTime() / 1_000, MAX_RANDOM_SEED);
+  private long firstSeed = Math.floorMod(System.nanoTime() / 1_000, MAX_RANDOM_SEED);
   private long seeds = Long.MAX_VALUE;
   private @Nullable Long minutes;
   private long seconds = 15;
@@ -42,7 +42,7 @@ final class SimCommand implements Command {
       paramLabel = "N",
       description = "Seed of the first run; later runs increment it (default: random)")
   void seed(String text) {
-    first = number("seed", text, 0);
+    firstSeed = number("seed", text, 0);
   }
 
   @Option(names = "--seeds", order = 2, paramLabel = "K", description = "Number of runs")
@@ -100,7 +100,7 @@ final class SimCommand implements Command {
     long limit = minutes != null ? minutes : seeds == Long.MAX_VALUE ? 1 : Long.MAX_VALUE;
     try {
       return new Simulation(invocation.out(), seconds, engine)
-          .run(first, seeds, TimeUnit.MINUTES.toNanos(limit));
+          .run(firstSeed, seeds, TimeUnit.MINUTES.toNanos(limit));
     } catch (IOException e) {
       throw new StartupException("sim: cannot create a temporary directory: " + e.getMessage());
     }

@@ -116,7 +116,7 @@ final class StartupPreview {
 
   /** Records the engine that the data directory implies, unless a setting specifies one. */
   private void setEngine(String directoryEngine) {
-    if (!config.disk().engineGiven()) {
+    if (!config.disk().engineExplicit()) {
       engine = directoryEngine;
       engineOrigin = "data directory";
     }

@@ -51,10 +51,10 @@ final class TrainingCommand implements Command {
 
   /** Includes the client commands in the training, because JVM startup dominates their run time. */
   private static void runCommands(String url, Invocation outer) {
-    PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream());
+    PrintStream nullOutput = new PrintStream(OutputStream.nullOutputStream());
     Invocation quiet =
         new Invocation(
-            outer.in(), nowhere, nowhere, Map.of(), outer.clock(), new Invocation.Host() {});
+            outer.in(), nullOutput, nullOutput, Map.of(), outer.clock(), new Invocation.Host() {});
     for (String line : CLIENT_COMMANDS) {
       int exitCode = Commands.run(List.of((line + " --endpoints " + url).split(" ", -1)), quiet);
       Check.that(exitCode == 0, "a JVM training command failed", exitCode);

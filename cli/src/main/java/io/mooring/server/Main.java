@@ -42,15 +42,15 @@ public final class Main {
 
   /** Runs the program. A member runs until it receives a signal or has a fatal error. */
   public static void main(String[] args) {
-    boolean member = GlobalOptions.startsMember(List.of(args));
-    if (member) {
+    boolean startsMember = GlobalOptions.startsMember(List.of(args));
+    if (startsMember) {
       Signals
           .exitWithStatusZero(); // must come first, because a SIGTERM before this call exits with
-                                 // 143
+      // 143
     }
     StartupClock.begin();
     JdkSettings.apply();
-    int exitCode = run(member, args);
+    int exitCode = run(startsMember, args);
     if (exitCode != Command.RUNNING) {
       OUT.flush();
       ERR.flush();
@@ -60,9 +60,9 @@ public final class Main {
   }
 
   /** Returns an exit code, or {@link Command#RUNNING}. */
-  private static int run(boolean member, String[] args) {
+  private static int run(boolean startsMember, String[] args) {
     try {
-      return member ? server(args) : command(args);
+      return startsMember ? server(args) : command(args);
     } catch (UsageException e) {
       return fail(e, e.exitCode());
     } catch (ConfigException e) {
@@ -83,7 +83,7 @@ public final class Main {
     CommandProcess host = new CommandProcess(() -> LocalCluster.defaultEndpoints(Path.of("")));
     Invocation invocation =
         new Invocation(System.in, OUT, ERR, System.getenv(), Clock.systemUTC(), host);
-    try (NativeLibraries unpacked = NativeLibraries.unpackPrivately(Path.of(""))) {
+    try (NativeLibraries unpacked = NativeLibraries.createExtractDirectory(Path.of(""))) {
       return Commands.run(List.of(args), invocation);
     }
   }
@@ -92,8 +92,8 @@ public final class Main {
    * Handles a member's command line. Server flags have their own parser, so that startup does not
    * load picocli.
    */
-  private static int server(String[] given) {
-    String[] args = GlobalOptions.moveStartToFront(List.of(given)).toArray(new String[0]);
+  private static int server(String[] rawArgs) {
+    String[] args = GlobalOptions.moveStartToFront(List.of(rawArgs)).toArray(new String[0]);
     Parsed parsed = CommandLineParser.parse(args);
     return switch (parsed.action()) {
       case HELP -> args[0].equals("start") ? command("help", "start") : command("help");
@@ -112,7 +112,7 @@ public final class Main {
     Plugins.engines().configure(config); // validates the engine options
     List<String> notes = new ArrayList<>(parsed.notes());
     notes.addAll(settings.notes());
-    try (NativeLibraries unpacked = NativeLibraries.unpackPrivately(config.dataDir())) {
+    try (NativeLibraries unpacked = NativeLibraries.createExtractDirectory(config.dataDir())) {
       MemberProcess.run(config, notes, ERR);
     }
     Path file = settings.configFile();

@@ -103,7 +103,7 @@ class DocumentedCommandsTest {
   private void check(String arguments, List<String> faults) {
     CommandLine command = program;
     List<String> words = List.of(arguments.strip().split(" +", -1));
-    for (String word : words.subList(GlobalOptions.skip(words), words.size())) {
+    for (String word : words.subList(GlobalOptions.firstIndexAfterOptions(words), words.size())) {
       if (command.getSubcommands().isEmpty() || !word.matches("[a-z][a-z-]*")) {
         break;
       }

@@ -50,25 +50,25 @@ public final class Candidate implements AutoCloseable {
   private final Transport transport;
   private final StepExecutor steps;
   private final String name;
-  private final Supplier<Claim> claims;
+  private final Supplier<Claim> claimFactory;
   private final Task task;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   private volatile boolean closed;
 
   /** The task's thread, or null if the task is not running. */
-  private volatile @Nullable Thread runner;
+  private volatile @Nullable Thread taskThread;
 
   /** Null between campaigns. This field and the next are confined to {@link #steps}. */
   private @Nullable Claim claim;
 
   private @Nullable Reason lastFailure;
 
-  Candidate(Transport transport, String name, Supplier<Claim> claims, Task task) {
+  Candidate(Transport transport, String name, Supplier<Claim> claimFactory, Task task) {
     this.transport = transport;
     this.steps = new StepExecutor(transport);
     this.name = name;
-    this.claims = claims;
+    this.claimFactory = claimFactory;
     this.task = task;
     steps.run(this::campaign);
   }
@@ -104,14 +104,14 @@ public final class Candidate implements AutoCloseable {
   @Override
   public void close() {
     CompletableFuture<Void> closing = closeAsync();
-    if (!Thread.currentThread().equals(runner)) {
+    if (!Thread.currentThread().equals(taskThread)) {
       ClientLoop.awaitClosed(closing);
     }
   }
 
   private void campaign() {
     if (!closed) {
-      Claim next = claims.get();
+      Claim next = claimFactory.get();
       claim = next;
       steps.then(next.await(), hold -> lead(next, hold), error -> campaignFailed(next, error));
     }
@@ -120,7 +120,7 @@ public final class Candidate implements AutoCloseable {
   private void withdraw() {
     if (claim == null) {
       ended.complete(null);
-    } else if (runner != null) {
+    } else if (taskThread != null) {
       claim.endHold();
     } else {
       resign(claim, null);
@@ -150,7 +150,7 @@ public final class Candidate implements AutoCloseable {
       return;
     }
     Thread thread = Threads.daemon("mooring-client-leader", () -> run(granted, leadership));
-    runner = thread;
+    taskThread = thread;
     try {
       thread.start();
     } catch (OutOfMemoryError noThread) {
@@ -176,7 +176,7 @@ public final class Candidate implements AutoCloseable {
 
   /** Deletes the claim's key, and then either campaigns again or ends the candidate. */
   private void resign(Claim last, @Nullable Throwable fatal) {
-    runner = null;
+    taskThread = null;
     steps.then(
         last.release(),
         left -> {

@@ -109,8 +109,8 @@ final class Claim {
   private boolean joinMayArriveLate;
   private boolean timedOut;
   private boolean ownKeyExists;
-  private StepExecutor.@Nullable StepWatch ownKey;
-  private StepExecutor.@Nullable StepWatch keysAhead;
+  private StepExecutor.@Nullable StepWatch ownKeyWatch;
+  private StepExecutor.@Nullable StepWatch keysAheadWatch;
 
   Claim(
       MooringClient client,
@@ -157,8 +157,11 @@ final class Claim {
   }
 
   boolean isHeld() {
-    Session on = session;
-    return state == State.HELD && !released && on != null && !on.state().isFinal();
+    Session claimSession = session;
+    return state == State.HELD
+        && !released
+        && claimSession != null
+        && !claimSession.state().isFinal();
   }
 
   CompletableFuture<Void> ended() {
@@ -203,23 +206,23 @@ final class Claim {
     return steps.handOver(outcome.thenApply(convert), this::abandon);
   }
 
-  private void begin(Session on) {
+  private void begin(Session claimSession) {
     if (state == State.PREPARING) {
-      session = on;
+      session = claimSession;
       // The server's expiry guard recognizes a lock key by the lease ID at its end.
-      key = prefix + SEQUENCE.incrementAndGet() + "/" + Long.toHexString(on.leaseId());
-      on.addListener(sessionListener);
-      join(on);
+      key = prefix + SEQUENCE.incrementAndGet() + "/" + Long.toHexString(claimSession.leaseId());
+      claimSession.addListener(sessionListener);
+      join(claimSession);
     }
   }
 
-  private void join(Session on) {
+  private void join(Session claimSession) {
     if (state != State.PREPARING) {
       return;
     }
     Get newest = newestKeys(Get.prefix(prefix), permits + 1L);
     Get own = Get.key(key).keysOnly();
-    Put put = Put.of(key, value).withLease(on.leaseId());
+    Put put = Put.of(key, value).withLease(claimSession.leaseId());
     Txn join = Txn.when(Compare.absent(key)).then(put, newest).otherwise(own);
     state = State.JOINING;
     steps.then(
@@ -230,10 +233,10 @@ final class Claim {
           }
           if (done.succeeded()) {
             List<KeyValue> keys = done.result(newest).keyValues();
-            joined(done.revision());
+            onJoined(done.revision());
             grantOrWait(keys.subList(1, keys.size()), done.revision());
           } else {
-            joined(done.result(own).first().orElseThrow().createRevision());
+            onJoined(done.result(own).first().orElseThrow().createRevision());
             checkPosition();
           }
         },
@@ -243,9 +246,9 @@ final class Claim {
             return;
           }
           if (error.reason() == Reason.NOT_FOUND) {
-            onLeaseNotFound(on);
+            onLeaseNotFound(claimSession);
           } else {
-            retryOrFail(error, () -> join(on));
+            retryOrFail(error, () -> join(claimSession));
           }
         });
   }
@@ -254,10 +257,10 @@ final class Claim {
    * Handles a join that failed because the lease no longer exists, which no renewal has detected
    * yet.
    */
-  private void onLeaseNotFound(Session on) {
-    on.markLost();
+  private void onLeaseNotFound(Session claimSession) {
+    claimSession.markLost();
     if (explicitSession == null) {
-      on.removeListener(sessionListener);
+      claimSession.removeListener(sessionListener);
       session = null;
       joinMayArriveLate = false;
       steps.then(client.session(), this::begin, this::fail);
@@ -279,7 +282,7 @@ final class Claim {
     return true;
   }
 
-  private void joined(long createRevision) {
+  private void onJoined(long createRevision) {
     token = createRevision;
     watchOwnKey();
   }
@@ -287,7 +290,7 @@ final class Claim {
   private void watchOwnKey() {
     if (!state.hasLeft()) {
       ownKeyExists = false;
-      ownKey =
+      ownKeyWatch =
           steps.watch(client, Watch.key(key).withListing(), this::ownKeyChanged, this::watchFailed);
     }
   }
@@ -355,7 +358,7 @@ final class Claim {
   private void awaitDelete(List<KeyValue> ahead, long revision) {
     Set<Bytes> keys = ahead.stream().map(KeyValue::key).collect(Collectors.toSet());
     Watch watch = permits == 1 ? Watch.of(KeyRange.key(ahead.get(0).key())) : Watch.prefix(prefix);
-    keysAhead =
+    keysAheadWatch =
         steps.watch(
             client,
             watch.fromRevision(revision + 1),
@@ -374,12 +377,12 @@ final class Claim {
             });
     // If the watch never starts, poll instead. A claim that missed its turn would block everyone
     // behind it.
-    keysAhead.onStartTimeout(this::wake);
+    keysAheadWatch.onStartTimeout(this::wake);
   }
 
   private void wake() {
-    if (keysAhead != null) {
-      keysAhead.close();
+    if (keysAheadWatch != null) {
+      keysAheadWatch.close();
     }
     checkPosition();
   }
@@ -387,7 +390,7 @@ final class Claim {
   private void onWaitTimeout() {
     timedOut = true;
     // A claim always gets one attempt, so don't give up before the first response.
-    if (state == State.QUEUED && keysAhead != null) {
+    if (state == State.QUEUED && keysAheadWatch != null) {
       giveUp();
     }
   }
@@ -411,15 +414,15 @@ final class Claim {
     steps.after(DELETE_GRACE_NS, outcome, () -> outcome.complete(Optional.empty()));
   }
 
-  private void sessionChanged(Session.State now) {
-    if (now.isFinal()) {
+  private void sessionChanged(Session.State sessionState) {
+    if (sessionState.isFinal()) {
       steps.run(this::checkSession);
     }
   }
 
   private void checkSession() {
-    Session on = session;
-    if (on != null && on.state().isFinal()) {
+    Session claimSession = session;
+    if (claimSession != null && claimSession.state().isFinal()) {
       fail(
           client.transport().isClosing()
               ? new MooringException(Reason.CLOSED, "the client is closed")
@@ -431,9 +434,9 @@ final class Claim {
     fail(new MooringException(Reason.SESSION_LOST, key + " was deleted or its lease expired"));
   }
 
-  private void retryOrFail(MooringException error, Runnable again) {
+  private void retryOrFail(MooringException error, Runnable retryAction) {
     if (StepExecutor.isTransient(error)) {
-      steps.retry(again);
+      steps.retry(retryAction);
     } else {
       fail(error);
     }
@@ -450,15 +453,15 @@ final class Claim {
     if (state.hasLeft()) {
       return;
     }
-    if (ownKey != null) {
-      ownKey.close();
+    if (ownKeyWatch != null) {
+      ownKeyWatch.close();
     }
-    if (keysAhead != null) {
-      keysAhead.close();
+    if (keysAheadWatch != null) {
+      keysAheadWatch.close();
     }
-    Session on = session;
-    if (on != null) {
-      on.removeListener(sessionListener);
+    Session claimSession = session;
+    if (claimSession != null) {
+      claimSession.removeListener(sessionListener);
     }
     steps.after(client.transport().timeout().toNanos(), left, () -> left.complete(null));
     if (state == State.JOINING) {
@@ -475,9 +478,9 @@ final class Claim {
   }
 
   private void delete() {
-    Session on = session;
+    Session claimSession = session;
     // The keys of a session that has ended are deleted along with its lease.
-    if (on == null || on.state().isFinal()) {
+    if (claimSession == null || claimSession.state().isFinal()) {
       left.complete(null);
       return;
     }
@@ -485,7 +488,7 @@ final class Claim {
         client.executeFailIfUnresponsive(Delete.key(key)),
         done -> {
           if (joinMayArriveLate) {
-            client.latePuts().deleteIfRecreated(key, on);
+            client.latePuts().deleteIfRecreated(key, claimSession);
           }
           left.complete(null);
         },

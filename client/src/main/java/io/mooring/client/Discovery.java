@@ -37,7 +37,7 @@ public final class Discovery implements AutoCloseable {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   /** Completes when the listener's first call has returned. */
-  private final CompletableFuture<Void> listed = new CompletableFuture<>();
+  private final CompletableFuture<Void> firstListDelivered = new CompletableFuture<>();
 
   /** Guards replacing the watchers. */
   private final Lock lock = new ReentrantLock();
@@ -52,7 +52,7 @@ public final class Discovery implements AutoCloseable {
   private volatile @Nullable Watcher overridesWatcher;
 
   /** Serializes updates from the two watches, including their listener calls. */
-  private final Lock updates = new ReentrantLock();
+  private final Lock updateLock = new ReentrantLock();
 
   // Guarded by updates. The maps are keyed by instance ID.
   private final Map<String, Entry> entries = new TreeMap<>();
@@ -83,8 +83,8 @@ public final class Discovery implements AutoCloseable {
    * call for every request.
    */
   public List<ServiceInstance> instances() {
-    List<ServiceInstance> known = instances;
-    return known == null ? List.of() : known;
+    List<ServiceInstance> current = instances;
+    return current == null ? List.of() : current;
   }
 
   /**
@@ -104,18 +104,18 @@ public final class Discovery implements AutoCloseable {
    * the list is still delivered.
    */
   private CompletableFuture<Void> firstList() {
-    Watcher second = overridesWatcher;
-    if (second == null || listed.isDone()) {
-      return client.transport().publish(listed);
+    Watcher currentOverridesWatcher = overridesWatcher;
+    if (currentOverridesWatcher == null || firstListDelivered.isDone()) {
+      return client.transport().publish(firstListDelivered);
     }
-    return second
+    return currentOverridesWatcher
         .ready()
         .exceptionallyCompose(
             error ->
                 Transport.unwrap(error) instanceof MooringException failure
                         && failure.reason() == Reason.UNAVAILABLE
                     ? CompletableFuture.failedFuture(error)
-                    : client.transport().publish(listed));
+                    : client.transport().publish(firstListDelivered));
   }
 
   /**
@@ -132,10 +132,10 @@ public final class Discovery implements AutoCloseable {
    */
   public CompletableFuture<Void> closeAsync() {
     close();
-    Watcher second = overridesWatcher;
-    return second == null
+    Watcher currentOverridesWatcher = overridesWatcher;
+    return currentOverridesWatcher == null
         ? watcher.closeAsync()
-        : CompletableFuture.allOf(watcher.closeAsync(), second.closeAsync());
+        : CompletableFuture.allOf(watcher.closeAsync(), currentOverridesWatcher.closeAsync());
   }
 
   /**
@@ -147,11 +147,12 @@ public final class Discovery implements AutoCloseable {
     lock.lock();
     try {
       ended.complete(null);
-      listed.completeExceptionally(new MooringException(Reason.CLOSED, "the discovery is closed"));
+      firstListDelivered.completeExceptionally(
+          new MooringException(Reason.CLOSED, "the discovery is closed"));
       watcher.close();
-      Watcher second = overridesWatcher;
-      if (second != null) {
-        second.close();
+      Watcher currentOverridesWatcher = overridesWatcher;
+      if (currentOverridesWatcher != null) {
+        currentOverridesWatcher.close();
       }
     } finally {
       lock.unlock();
@@ -159,8 +160,8 @@ public final class Discovery implements AutoCloseable {
   }
 
   private Watcher watch(@Nullable StepExecutor retries) {
-    InstanceListener follower = new InstanceListener(retries);
-    return client.watch(Watch.prefix(follower.prefix).withListing(), follower);
+    InstanceListener watchListener = new InstanceListener(retries);
+    return client.watch(Watch.prefix(watchListener.prefix).withListing(), watchListener);
   }
 
   private void watchAgain(StepExecutor retries) {
@@ -178,8 +179,9 @@ public final class Discovery implements AutoCloseable {
     lock.lock();
     try {
       if (!ended.isDone()) {
-        OverrideListener follower = new OverrideListener();
-        overridesWatcher = client.watch(Watch.prefix(follower.prefix).withListing(), follower);
+        OverrideListener watchListener = new OverrideListener();
+        overridesWatcher =
+            client.watch(Watch.prefix(watchListener.prefix).withListing(), watchListener);
       }
     } finally {
       lock.unlock();
@@ -188,29 +190,29 @@ public final class Discovery implements AutoCloseable {
 
   /** Applies a change, and calls the listener if the list has changed. */
   private void update(Runnable change) {
-    updates.lock();
+    updateLock.lock();
     try {
       change.run();
       if (!awaitingOverrides && !ended.isDone()) {
         publish();
       }
     } finally {
-      updates.unlock();
+      updateLock.unlock();
     }
   }
 
   private void publish() {
-    List<ServiceInstance> now =
+    List<ServiceInstance> upInstances =
         entries.values().stream()
             .map(Entry::effective)
             .filter(instance -> instance.status() == ServiceInstance.Status.UP)
             .toList();
-    if (!now.equals(instances)) {
-      instances = now;
+    if (!upInstances.equals(instances)) {
+      instances = upInstances;
       try {
-        listener.accept(now);
+        listener.accept(upInstances);
       } finally {
-        listed.complete(null);
+        firstListDelivered.complete(null);
       }
     }
   }
@@ -263,14 +265,14 @@ public final class Discovery implements AutoCloseable {
     public void onError(MooringException error) {
       if (error.reason() == Reason.CLOSED) {
         ended.completeExceptionally(error);
-        listed.completeExceptionally(error);
+        firstListDelivered.completeExceptionally(error);
         return;
       }
       if (retries == null) {
         StepExecutor.warn("cannot watch service " + name + "; retrying", error);
       }
-      StepExecutor pace = retries != null ? retries : new StepExecutor(client.transport());
-      pace.retry(() -> watchAgain(pace));
+      StepExecutor backoff = retries != null ? retries : new StepExecutor(client.transport());
+      backoff.retry(() -> watchAgain(backoff));
     }
   }
 
@@ -295,25 +297,25 @@ public final class Discovery implements AutoCloseable {
         } else {
           overrides.remove(id);
         }
-        entries.computeIfPresent(id, (same, known) -> entry(known.stored()));
+        entries.computeIfPresent(id, (same, current) -> entry(current.stored()));
       }
     }
 
     private void reset() {
       awaitingOverrides = false;
       overrides.clear();
-      entries.replaceAll((id, known) -> entry(known.stored()));
+      entries.replaceAll((id, current) -> entry(current.stored()));
     }
 
     @Override
     public void onError(MooringException error) {
       if (error.reason() != Reason.CLOSED) {
         client.transport().schedule(OVERRIDES_RETRY_NS, Discovery.this::watchOverrides);
-        update(() -> continueWithout(error));
+        update(() -> continueWithoutOverrides(error));
       }
     }
 
-    private void continueWithout(MooringException error) {
+    private void continueWithoutOverrides(MooringException error) {
       awaitingOverrides = false;
       if (error.reason() == Reason.PERMISSION_DENIED) {
         reset(); // drop the overrides, because we would no longer notice if a drain were lifted

@@ -111,7 +111,7 @@ public final class Election {
     private final Consumer<MooringException> onError;
     private final Map<Bytes, KeyValue> candidates = new HashMap<>();
     private @Nullable KeyValue reported;
-    private boolean begun;
+    private boolean hasReported;
 
     Observer(Consumer<Optional<KeyValue>> listener, Consumer<MooringException> onError) {
       this.listener = listener;
@@ -129,8 +129,8 @@ public final class Election {
       }
       Optional<KeyValue> leader =
           candidates.values().stream().min(Comparator.comparingLong(KeyValue::createRevision));
-      if (!begun || !Objects.equals(leader.orElse(null), reported)) {
-        begun = true;
+      if (!hasReported || !Objects.equals(leader.orElse(null), reported)) {
+        hasReported = true;
         reported = leader.orElse(null);
         listener.accept(leader);
       }

@@ -78,12 +78,12 @@ final class InstancePublisher {
    * One attempt to store an instance. {@code value} is the instance's record after applying the
    * override.
    */
-  private record PutAttempt(ServiceInstance asked, InstanceRecord value, Session session) {}
+  private record PutAttempt(ServiceInstance requested, InstanceRecord value, Session session) {}
 
   /** The reads that a write performs if its condition fails. */
-  private record Reads(Get serving, Get standby, Get control) {}
+  private record Reads(Get serving, Get standby, Get overrideKey) {}
 
-  private final RegistrationManager registrar;
+  private final RegistrationManager manager;
   private final MooringClient client;
   private final StepExecutor steps;
   private final NamespaceKeys keys;
@@ -106,7 +106,7 @@ final class InstancePublisher {
   private volatile ServiceInstance published;
 
   /** The callers whose changes have not been sent yet, or were part of a write that failed. */
-  private List<Caller> waiting = new ArrayList<>();
+  private List<Caller> waitingCallers = new ArrayList<>();
 
   private ObservedKey serving = ObservedKey.ABSENT;
   private ObservedKey standby = ObservedKey.ABSENT;
@@ -126,14 +126,14 @@ final class InstancePublisher {
   private StepExecutor.@Nullable StepWatch ownerKeyWatch;
 
   /** The session of a put that got no response and may still be applied. */
-  private @Nullable Session latePut;
+  private @Nullable Session latePutSession;
 
   InstancePublisher(
-      RegistrationManager registrar,
+      RegistrationManager manager,
       MooringClient client,
       StepExecutor steps,
       ServiceInstance instance) {
-    this.registrar = registrar;
+    this.manager = manager;
     this.client = client;
     this.steps = steps;
     this.keys = client.namespace();
@@ -170,37 +170,37 @@ final class InstancePublisher {
   // Changes to the desired state.
 
   void open(
-      Registration by,
+      Registration registration,
       CompletableFuture<Registration> result,
       ServiceInstance instance,
       CompletableFuture<Void> stored) {
-    owner = by;
+    owner = registration;
     ownerResult = result;
     epoch = new RegistrationEpoch();
     fallback = instance;
     checkResults = List.of();
     client.latePuts().forget(key(keys.serving()));
     client.latePuts().forget(key(keys.standby()));
-    update(by, instance, stored);
+    update(registration, instance, stored);
   }
 
-  void update(Registration by, ServiceInstance instance, CompletableFuture<Void> stored) {
-    if (checkOpen(by, stored)) {
+  void update(Registration registration, ServiceInstance instance, CompletableFuture<Void> stored) {
+    if (checkOpen(registration, stored)) {
       desired = instance;
       enqueueCaller(new Caller(stored, null));
     }
   }
 
-  void setStatus(Registration by, Status status, CompletableFuture<Void> stored) {
-    if (checkOpen(by, stored)) {
+  void setStatus(Registration registration, Status status, CompletableFuture<Void> stored) {
+    if (checkOpen(registration, stored)) {
       desired = withStatus(status, desired);
       fallback = withStatus(status, fallback);
       enqueueCaller(new Caller(stored, status));
     }
   }
 
-  void close(Registration by, CompletableFuture<Void> removed) {
-    if (by.equals(owner)) {
+  void close(Registration registration, CompletableFuture<Void> removed) {
+    if (registration.equals(owner)) {
       owner = null;
     }
     if (owner == null && state != State.GONE) {
@@ -210,8 +210,8 @@ final class InstancePublisher {
     }
   }
 
-  private boolean checkOpen(Registration by, CompletableFuture<Void> stored) {
-    boolean open = by.equals(owner) && state != State.GONE;
+  private boolean checkOpen(Registration registration, CompletableFuture<Void> stored) {
+    boolean open = registration.equals(owner) && state != State.GONE;
     if (!open) {
       stored.completeExceptionally(
           new MooringException(
@@ -221,13 +221,13 @@ final class InstancePublisher {
   }
 
   private void enqueueCaller(Caller caller) {
-    waiting.removeIf(earlier -> earlier.future().isDone());
-    waiting.add(caller);
-    rewrite();
+    waitingCallers.removeIf(earlier -> earlier.future().isDone());
+    waitingCallers.add(caller);
+    scheduleWrite();
   }
 
   /** Schedules a write after a change. */
-  void rewrite() {
+  void scheduleWrite() {
     switch (state) {
       case DUE, SETTLED -> becomeDue();
       case WRITING -> state = State.OUTDATED;
@@ -241,16 +241,16 @@ final class InstancePublisher {
       ownerKeyWatch = null;
     }
     state = State.DUE;
-    registrar.schedule(this);
+    manager.schedule(this);
   }
 
   /**
    * Fails the waiting callers and logs why the instance cannot be written now. The desired state is
    * kept for a retry.
    */
-  void rejected(MooringException error) {
+  void onRejected(MooringException error) {
     if (error.reason() != Reason.CLOSED && epoch.isEstablished()) {
-      registrar.warnRejected(key(keys.serving()), error);
+      manager.warnRejected(key(keys.serving()), error);
     }
     takeWaiting().forEach(caller -> caller.future().completeExceptionally(error));
   }
@@ -268,7 +268,7 @@ final class InstancePublisher {
         epoch.displace(key.lease(), key.since());
       }
     }
-    PutAttempt offer = offer(desired, session);
+    PutAttempt offer = putAttempt(desired, session);
     InstanceRecord value = offer.value();
     Txn txn =
         ifUnchanged(Compare.modRevision(key(keys.overrides())).isEqualTo(overrideRevision))
@@ -293,14 +293,14 @@ final class InstancePublisher {
     send(txn, null);
   }
 
-  private PutAttempt offer(ServiceInstance asked, Session session) {
+  private PutAttempt putAttempt(ServiceInstance requested, Session session) {
     InstanceRecord own =
-        RegistryFormat.toRecord(asked, epoch.since()).copyCheckResults(checkResults);
-    return new PutAttempt(asked, own.toStoredForm(override), session);
+        RegistryFormat.toRecord(requested, epoch.since()).copyCheckResults(checkResults);
+    return new PutAttempt(requested, own.toStoredForm(override), session);
   }
 
-  private Txn ifUnchanged(Compare... more) {
-    List<Compare> all = new ArrayList<>(List.of(more));
+  private Txn ifUnchanged(Compare... extraConditions) {
+    List<Compare> all = new ArrayList<>(List.of(extraConditions));
     all.add(Compare.modRevision(key(keys.serving())).isEqualTo(serving.modRevision()));
     all.add(Compare.modRevision(key(keys.standby())).isEqualTo(standby.modRevision()));
     return Txn.when(all.toArray(Compare[]::new));
@@ -310,7 +310,7 @@ final class InstancePublisher {
   private void send(Txn write, @Nullable PutAttempt offer) {
     state = State.WRITING;
     List<Caller> callers = takeWaiting();
-    RegistrationEpoch sender = epoch;
+    RegistrationEpoch epochAtSend = epoch;
     Reads reads =
         new Reads(
             Get.key(key(keys.serving())),
@@ -318,35 +318,35 @@ final class InstancePublisher {
             Get.key(key(keys.overrides())));
     Txn txn = write.otherwise(reads.serving(), reads.standby());
     steps.then(
-        client.executeFailIfUnresponsive(offer == null ? txn : txn.otherwise(reads.control())),
-        done -> {
-          if (!done.succeeded()) {
-            serving = observeKey(done.result(reads.serving()).first());
-            standby = observeKey(done.result(reads.standby()).first());
+        client.executeFailIfUnresponsive(offer == null ? txn : txn.otherwise(reads.overrideKey())),
+        txnResult -> {
+          if (!txnResult.succeeded()) {
+            serving = observeKey(txnResult.result(reads.serving()).first());
+            standby = observeKey(txnResult.result(reads.standby()).first());
           }
-          boolean asWanted =
-              offer == null ? onDeleteResponse(done) : onPutResponse(done, reads, offer);
-          if (asWanted) {
+          boolean inDesiredState =
+              offer == null ? onDeleteResponse(txnResult) : onPutResponse(txnResult, reads, offer);
+          if (inDesiredState) {
             if (offer != null) {
-              sender.establish();
+              epochAtSend.establish();
             }
             callers.forEach(caller -> caller.future().complete(null));
           } else {
-            waiting.addAll(0, callers);
+            waitingCallers.addAll(0, callers);
           }
-          if (asWanted && state == State.WRITING) {
-            settle(done.revision());
+          if (inDesiredState && state == State.WRITING) {
+            settle(txnResult.revision());
           } else {
             becomeDue();
           }
-          registrar.onWriteFinished();
+          manager.onWriteFinished();
         },
         error -> failed(error, offer, callers));
   }
 
   /** Processes the response to a delete, and returns whether the keys are in the desired state. */
-  private boolean onDeleteResponse(TxnResult done) {
-    if (done.succeeded()) {
+  private boolean onDeleteResponse(TxnResult txnResult) {
+    if (txnResult.succeeded()) {
       serving = serving.ours() ? ObservedKey.ABSENT : serving;
       standby = standby.ours() ? ObservedKey.ABSENT : standby;
     }
@@ -354,20 +354,21 @@ final class InstancePublisher {
   }
 
   /** Processes the response to a put, and returns whether the keys are in the desired state. */
-  private boolean onPutResponse(TxnResult done, Reads reads, PutAttempt offer) {
+  private boolean onPutResponse(TxnResult txnResult, Reads reads, PutAttempt offer) {
     InstanceRecord value = offer.value();
     long lease = offer.session().leaseId();
-    if (done.succeeded()) {
-      ObservedKey written = new ObservedKey(done.revision(), lease, true, 0);
+    if (txnResult.succeeded()) {
+      ObservedKey written = new ObservedKey(txnResult.revision(), lease, true, 0);
       serving = value.isServing() ? written : ObservedKey.ABSENT;
       standby = value.isServing() ? ObservedKey.ABSENT : written;
     } else {
-      observeOverride(done.result(reads.control()).first());
+      observeOverride(txnResult.result(reads.overrideKey()).first());
       // An earlier attempt, or a member applying the override, may already have written this value.
-      value = offer(offer.asked(), offer.session()).value();
+      value = putAttempt(offer.requested(), offer.session()).value();
       Bytes json = Bytes.of(value.encode());
       if ((value.isServing() ? standby : serving).modRevision() != 0
-          || done.result(value.isServing() ? reads.serving() : reads.standby())
+          || txnResult
+              .result(value.isServing() ? reads.serving() : reads.standby())
               .first()
               .filter(key -> key.lease() == lease && key.value().equals(json))
               .isEmpty()) {
@@ -375,9 +376,9 @@ final class InstancePublisher {
       }
     }
     published = RegistryFormat.toInstance(name(), id(), value);
-    logCheck(offer.asked(), value);
-    fallback = offer.asked();
-    for (Caller later : waiting) {
+    logCheck(offer.requested(), value);
+    fallback = offer.requested();
+    for (Caller later : waitingCallers) {
       fallback = later.status() == null ? fallback : withStatus(later.status(), fallback);
     }
     return true;
@@ -388,11 +389,11 @@ final class InstancePublisher {
    * recovers. Both events move the instance to its other key, which causes this class to read the
    * check result.
    */
-  private void logCheck(ServiceInstance asked, InstanceRecord value) {
+  private void logCheck(ServiceInstance requested, InstanceRecord value) {
     Optional<InstanceRecord.Check> failed =
         value.checks().stream().filter(check -> check.status().equals("critical")).findFirst();
     String instance = name() + "/" + id();
-    if (failed.isPresent() && asked.status() == Status.UP && !failedCheckLogged) {
+    if (failed.isPresent() && requested.status() == Status.UP && !failedCheckLogged) {
       failedCheckLogged = true;
       StepExecutor.warn(
           "Mooring marked %s as DOWN, so it gets no traffic. Its health check failed: %s"
@@ -410,21 +411,21 @@ final class InstancePublisher {
     boolean dropped =
         offer != null
             && error.reason() == Reason.INVALID_REQUEST
-            && dropUpdate(offer.asked(), callers, error);
-    waiting.addAll(0, callers);
+            && dropUpdate(offer.requested(), callers, error);
+    waitingCallers.addAll(0, callers);
     if (offer != null && error.reason() == Reason.NOT_FOUND) {
-      registrar.onLeaseNotFound(offer.session());
+      manager.onLeaseNotFound(offer.session());
       resume();
       return;
     }
     if (offer != null && error.reason() == Reason.OUTCOME_UNKNOWN) {
-      latePut = offer.session();
+      latePutSession = offer.session();
     }
     if (!StepExecutor.isTransient(error) && !dropped) {
-      rejected(error);
+      onRejected(error);
       if (error.reason() == Reason.CLOSED || (owner == null && !mayHaveKey())) {
         forget();
-        registrar.onWriteFinished();
+        manager.onWriteFinished();
         return;
       }
     }
@@ -438,8 +439,9 @@ final class InstancePublisher {
    * Drops an update that is too large, but keeps the changes made before and after it. Returns
    * whether the desired state now differs from the rejected one.
    */
-  private boolean dropUpdate(ServiceInstance asked, List<Caller> callers, MooringException error) {
-    if (withStatus(asked.status(), desired).equals(asked)) {
+  private boolean dropUpdate(
+      ServiceInstance requested, List<Caller> callers, MooringException error) {
+    if (withStatus(requested.status(), desired).equals(requested)) {
       desired = fallback;
     }
     for (Caller caller : callers) {
@@ -447,12 +449,12 @@ final class InstancePublisher {
         caller.future().completeExceptionally(error);
       }
     }
-    return !asked.equals(desired);
+    return !requested.equals(desired);
   }
 
   private void resume() {
     becomeDue();
-    registrar.onWriteFinished();
+    manager.onWriteFinished();
   }
 
   private void settle(long revision) {
@@ -502,10 +504,10 @@ final class InstancePublisher {
 
   private void forget() {
     state = State.GONE;
-    registrar.remove(this);
-    if (latePut != null) {
-      client.latePuts().deleteIfRecreated(key(keys.serving()), latePut);
-      client.latePuts().deleteIfRecreated(key(keys.standby()), latePut);
+    manager.remove(this);
+    if (latePutSession != null) {
+      client.latePuts().deleteIfRecreated(key(keys.serving()), latePutSession);
+      client.latePuts().deleteIfRecreated(key(keys.standby()), latePutSession);
     }
   }
 
@@ -516,7 +518,7 @@ final class InstancePublisher {
   }
 
   private boolean mayHaveKey() {
-    return hasKey() || epoch.isEstablished() || latePut != null;
+    return hasKey() || epoch.isEstablished() || latePutSession != null;
   }
 
   private boolean isSuperseded() {
@@ -530,7 +532,7 @@ final class InstancePublisher {
   private ObservedKey observeKey(Optional<KeyValue> found) {
     if (desired.healthCheck().isPresent()) {
       found
-          .filter(key -> registrar.ownsLease(key.lease()))
+          .filter(key -> manager.ownsLease(key.lease()))
           .ifPresent(key -> checkResults = RegistryFormat.fieldsOf(key).checks());
     }
     return found
@@ -539,7 +541,7 @@ final class InstancePublisher {
                 new ObservedKey(
                     key.modRevision(),
                     key.lease(),
-                    registrar.ownsLease(key.lease()),
+                    manager.ownsLease(key.lease()),
                     RegistryFormat.fieldsOf(key).since()))
         .orElse(ObservedKey.ABSENT);
   }
@@ -559,8 +561,8 @@ final class InstancePublisher {
   }
 
   private List<Caller> takeWaiting() {
-    List<Caller> taken = waiting;
-    waiting = new ArrayList<>();
+    List<Caller> taken = waitingCallers;
+    waitingCallers = new ArrayList<>();
     return taken;
   }
 

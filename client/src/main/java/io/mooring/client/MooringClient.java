@@ -45,7 +45,7 @@ public final class MooringClient implements AutoCloseable {
   private final LatePutCleaner latePuts;
   private final Registry registry;
   private final NamespaceKeys namespace;
-  private final AtomicReference<Session> shared = new AtomicReference<>();
+  private final AtomicReference<Session> sharedSession = new AtomicReference<>();
 
   MooringClient(ClientSettings settings) {
     namespace = settings.namespace;
@@ -270,10 +270,10 @@ public final class MooringClient implements AutoCloseable {
             .shared()
             .thenApply(
                 lease ->
-                    shared.updateAndGet(
-                        known ->
-                            known != null && known.leaseId() == lease.id()
-                                ? known
+                    sharedSession.updateAndGet(
+                        current ->
+                            current != null && current.leaseId() == lease.id()
+                                ? current
                                 : new Session(lease))));
   }
 

@@ -11,16 +11,15 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Registration implements AutoCloseable {
 
-  private final RegistrationManager registrar;
-  private final InstancePublisher publication;
+  private final RegistrationManager manager;
+  private final InstancePublisher publisher;
   private final String name;
   private final String id;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-  Registration(
-      RegistrationManager registrar, InstancePublisher publication, ServiceInstance instance) {
-    this.registrar = registrar;
-    this.publication = publication;
+  Registration(RegistrationManager manager, InstancePublisher publisher, ServiceInstance instance) {
+    this.manager = manager;
+    this.publisher = publisher;
     this.name = instance.name();
     this.id = instance.id();
   }
@@ -30,7 +29,7 @@ public final class Registration implements AutoCloseable {
    * overrides.
    */
   public ServiceInstance instance() {
-    return publication.published();
+    return publisher.published();
   }
 
   /**
@@ -53,7 +52,7 @@ public final class Registration implements AutoCloseable {
           "cannot change the name or ID of registration " + name + "/" + id);
     }
     ServiceInstance checked = RegistryFormat.checkStorable(instance);
-    return registrar.change(stored -> publication.update(this, checked, stored));
+    return manager.change(stored -> publisher.update(this, checked, stored));
   }
 
   /**
@@ -62,7 +61,7 @@ public final class Registration implements AutoCloseable {
    */
   public CompletableFuture<Void> setStatus(ServiceInstance.Status status) {
     Objects.requireNonNull(status, "status");
-    return registrar.change(stored -> publication.setStatus(this, status, stored));
+    return manager.change(stored -> publisher.setStatus(this, status, stored));
   }
 
   /**
@@ -70,7 +69,7 @@ public final class Registration implements AutoCloseable {
    * ends a registration. The future never fails.
    */
   public CompletableFuture<Void> ended() {
-    return registrar.endedWith(closed);
+    return manager.endedWith(closed);
   }
 
   /**
@@ -79,7 +78,7 @@ public final class Registration implements AutoCloseable {
    * keeps retrying. The future never fails.
    */
   public CompletableFuture<Void> closeAsync() {
-    CompletableFuture<Void> removed = registrar.deregister(this, publication);
+    CompletableFuture<Void> removed = manager.deregister(this, publisher);
     closed.complete(null);
     return removed;
   }

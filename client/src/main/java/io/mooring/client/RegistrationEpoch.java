@@ -39,9 +39,9 @@ final class RegistrationEpoch {
 
   /** Records that a newer process owns the ID, and returns whether this is a change of state. */
   boolean yieldId() {
-    boolean news = state != State.YIELDING;
+    boolean changed = state != State.YIELDING;
     state = State.YIELDING;
-    return news;
+    return changed;
   }
 
   /**

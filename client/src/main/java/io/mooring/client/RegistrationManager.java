@@ -47,12 +47,12 @@ final class RegistrationManager {
   private final long ttlSeconds;
   private final StepExecutor steps;
   private final Map<String, Service> services = new HashMap<>();
-  private final Set<InstancePublisher> due = new LinkedHashSet<>();
-  private final Deque<Long> leases = new ArrayDeque<>();
+  private final Set<InstancePublisher> dueForWrite = new LinkedHashSet<>();
+  private final Deque<Long> recentLeaseIds = new ArrayDeque<>();
 
   private @Nullable Session session;
-  private boolean opening;
-  private int writes;
+  private boolean openingSession;
+  private int writesInFlight;
   private boolean closed;
   private long nextWarningNs = System.nanoTime();
 
@@ -64,11 +64,11 @@ final class RegistrationManager {
   }
 
   CompletableFuture<Registration> register(ServiceInstance instance) {
-    CompletableFuture<Registration> made = new CompletableFuture<>();
+    CompletableFuture<Registration> created = new CompletableFuture<>();
     CompletableFuture<Void> stored = new CompletableFuture<>();
-    Runnable withdraw = () -> steps.then(made, RegistrationManager::withdraw, error -> {});
+    Runnable withdraw = () -> steps.then(created, RegistrationManager::withdraw, error -> {});
     CompletableFuture<Registration> result =
-        steps.handOver(stored.thenCompose(done -> made), withdraw);
+        steps.handOver(stored.thenCompose(done -> created), withdraw);
     steps.run(
         () -> {
           if (closed) {
@@ -77,17 +77,17 @@ final class RegistrationManager {
             return;
           }
           Service service = services.computeIfAbsent(instance.name(), Service::new);
-          InstancePublisher publication =
-              service.publications.computeIfAbsent(
+          InstancePublisher publisher =
+              service.publishers.computeIfAbsent(
                   instance.id(), id -> new InstancePublisher(this, client, steps, instance));
-          if (publication.isTaken()) {
+          if (publisher.isTaken()) {
             stored.completeExceptionally(
                 new MooringException(
                     Reason.ALREADY_EXISTS,
                     "this client has already registered " + instance.name() + "/" + instance.id()));
             return;
           }
-          Registration registration = new Registration(this, publication, instance);
+          Registration registration = new Registration(this, publisher, instance);
           for (RegistrationObserver observer : RegistrationObserver.ALL) {
             observer.opened(
                 registration,
@@ -95,8 +95,8 @@ final class RegistrationManager {
                 registration::closeAsync,
                 registration.ended());
           }
-          made.complete(registration);
-          publication.open(registration, result, instance, stored);
+          created.complete(registration);
+          publisher.open(registration, result, instance, stored);
           steps.then(stored, done -> {}, error -> withdraw.run());
           failOnTimeout(stored, Reason.UNAVAILABLE, "the registration of " + instance.name());
         });
@@ -140,9 +140,9 @@ final class RegistrationManager {
     };
   }
 
-  CompletableFuture<Void> deregister(Registration owner, InstancePublisher publication) {
+  CompletableFuture<Void> deregister(Registration owner, InstancePublisher publisher) {
     CompletableFuture<Void> removed = new CompletableFuture<>();
-    steps.run(() -> publication.close(owner, removed));
+    steps.run(() -> publisher.close(owner, removed));
     steps.after(client.transport().timeout().toNanos(), removed, () -> removed.complete(null));
     return client.transport().publish(removed.exceptionally(error -> null));
   }
@@ -161,24 +161,24 @@ final class RegistrationManager {
   }
 
   /** Queues a publisher for a write. */
-  void schedule(InstancePublisher publication) {
-    due.add(publication);
+  void schedule(InstancePublisher publisher) {
+    dueForWrite.add(publisher);
     startDueWrites();
   }
 
   void onWriteFinished() {
-    writes--;
+    writesInFlight--;
     startDueWrites();
   }
 
   /** Removes a publisher whose keys are gone. */
-  void remove(InstancePublisher publication) {
-    due.remove(publication);
-    Service service = services.get(publication.name());
+  void remove(InstancePublisher publisher) {
+    dueForWrite.remove(publisher);
+    Service service = services.get(publisher.name());
     if (service != null
-        && service.publications.remove(publication.id(), publication)
-        && service.publications.isEmpty()) {
-      services.remove(publication.name());
+        && service.publishers.remove(publisher.id(), publisher)
+        && service.publishers.isEmpty()) {
+      services.remove(publisher.name());
       service.overrideWatch.close();
     }
   }
@@ -195,18 +195,18 @@ final class RegistrationManager {
   }
 
   boolean ownsLease(long leaseId) {
-    return leases.contains(leaseId);
+    return recentLeaseIds.contains(leaseId);
   }
 
   private void startDueWrites() {
-    while (writes < MAX_WRITES && !due.isEmpty()) {
-      Iterator<InstancePublisher> next = due.iterator();
-      InstancePublisher publication = next.next();
+    while (writesInFlight < MAX_WRITES && !dueForWrite.isEmpty()) {
+      Iterator<InstancePublisher> next = dueForWrite.iterator();
+      InstancePublisher publisher = next.next();
       next.remove();
       if (closed) {
-        publication.rejected(new MooringException(Reason.CLOSED, "the client is closed"));
-      } else if (start(publication)) {
-        writes++;
+        publisher.onRejected(new MooringException(Reason.CLOSED, "the client is closed"));
+      } else if (tryStartWrite(publisher)) {
+        writesInFlight++;
       }
     }
   }
@@ -215,51 +215,51 @@ final class RegistrationManager {
    * Starts a write and returns true, unless the lease or the override watch is not ready yet. In
    * that case the write is rescheduled when they become ready.
    */
-  private boolean start(InstancePublisher publication) {
-    if (!publication.isOwned()) {
-      publication.delete();
+  private boolean tryStartWrite(InstancePublisher publisher) {
+    if (!publisher.isOwned()) {
+      publisher.delete();
       return true;
     }
     if (session == null) {
-      open();
+      openSession();
       return false;
     }
-    Service service = services.get(publication.name());
-    if (service == null || !service.listed) {
+    Service service = services.get(publisher.name());
+    if (service == null || !service.overridesListed) {
       return false;
     }
-    publication.put(session);
+    publisher.put(session);
     return true;
   }
 
-  private void open() {
-    if (opening) {
+  private void openSession() {
+    if (openingSession) {
       return;
     }
-    opening = true;
+    openingSession = true;
     steps.then(
         keeper.open(ttlSeconds).thenApply(lease -> new Session(lease.expiringWhenLost())),
         opened -> {
-          opening = false;
+          openingSession = false;
           session = opened;
-          leases.addFirst(opened.leaseId());
-          if (leases.size() > REMEMBERED_LEASES) {
-            leases.removeLast();
+          recentLeaseIds.addFirst(opened.leaseId());
+          if (recentLeaseIds.size() > REMEMBERED_LEASES) {
+            recentLeaseIds.removeLast();
           }
           steps.then(opened.ended(), state -> sessionEnded(opened, state), error -> {});
-          all().forEach(InstancePublisher::rewrite);
+          all().forEach(InstancePublisher::scheduleWrite);
         },
         error -> {
           closed |= error.reason() == Reason.CLOSED;
           if (!StepExecutor.isTransient(error)) {
-            all().forEach(publication -> publication.rejected(error));
+            all().forEach(publisher -> publisher.onRejected(error));
           }
           if (!closed) {
             steps.retry(
                 () -> {
-                  opening = false;
+                  openingSession = false;
                   if (!services.isEmpty()) {
-                    open();
+                    openSession();
                   }
                 });
           }
@@ -273,9 +273,9 @@ final class RegistrationManager {
     closed |= state == Session.State.CLOSED;
     session = null;
     if (closed) {
-      all().forEach(InstancePublisher::rewrite); // fails the waiting callers
+      all().forEach(InstancePublisher::scheduleWrite); // fails the waiting callers
     } else if (!services.isEmpty()) {
-      open(); // every instance is rewritten on the new lease
+      openSession(); // every instance is rewritten on the new lease
     }
   }
 
@@ -289,15 +289,15 @@ final class RegistrationManager {
   }
 
   private List<InstancePublisher> all() {
-    return services.values().stream().flatMap(it -> it.publications.values().stream()).toList();
+    return services.values().stream().flatMap(it -> it.publishers.values().stream()).toList();
   }
 
   /** This client's instances of one service, and the watch on their overrides. */
   private final class Service {
     final String name;
-    final Map<String, InstancePublisher> publications = new HashMap<>(2);
+    final Map<String, InstancePublisher> publishers = new HashMap<>(2);
     StepExecutor.StepWatch overrideWatch;
-    boolean listed;
+    boolean overridesListed;
 
     Service(String name) {
       this.name = name;
@@ -307,26 +307,26 @@ final class RegistrationManager {
     private StepExecutor.StepWatch watch() {
       Watch all =
           Watch.prefix(NamespaceKeys.prefix(client.namespace().overrides(), name)).withListing();
-      return steps.watch(client, all, this::changed, this::failed);
+      return steps.watch(client, all, this::onOverridesChanged, this::onWatchFailed);
     }
 
-    private void changed(WatchUpdate update) {
+    private void onOverridesChanged(WatchUpdate update) {
       int prefixLength = NamespaceKeys.prefix(client.namespace().overrides(), name).length();
       for (WatchEvent event : update.events()) {
         String id = event.key().toString().substring(prefixLength);
-        InstancePublisher publication = publications.get(id);
-        if (listed && publication != null) {
-          publication.rewrite();
+        InstancePublisher publisher = publishers.get(id);
+        if (overridesListed && publisher != null) {
+          publisher.scheduleWrite();
         }
       }
-      if (!listed) {
-        listed = true;
-        List.copyOf(publications.values()).forEach(InstancePublisher::rewrite);
+      if (!overridesListed) {
+        overridesListed = true;
+        List.copyOf(publishers.values()).forEach(InstancePublisher::scheduleWrite);
       }
     }
 
-    private void failed(MooringException error) {
-      listed = false;
+    private void onWatchFailed(MooringException error) {
+      overridesListed = false;
       closed |= error.reason() == Reason.CLOSED;
       MooringException explained =
           new MooringException(
@@ -336,7 +336,7 @@ final class RegistrationManager {
                   + ": "
                   + error.getMessage(),
               error);
-      List.copyOf(publications.values()).forEach(publication -> publication.rejected(explained));
+      List.copyOf(publishers.values()).forEach(publisher -> publisher.onRejected(explained));
       if (!closed) {
         steps.retry(
             () -> {

@@ -37,12 +37,12 @@ import java.util.function.Consumer;
 public final class Registry {
 
   private final MooringClient client;
-  private final RegistrationManager registrar;
+  private final RegistrationManager registrationManager;
   private final NamespaceKeys keys;
 
-  Registry(MooringClient client, RegistrationManager registrar) {
+  Registry(MooringClient client, RegistrationManager registrationManager) {
     this.client = client;
-    this.registrar = registrar;
+    this.registrationManager = registrationManager;
     this.keys = client.namespace();
   }
 
@@ -64,7 +64,7 @@ public final class Registry {
    * @throws IllegalArgumentException if any text in the instance contains an unpaired surrogate
    */
   public CompletableFuture<Registration> register(ServiceInstance instance) {
-    return registrar.register(
+    return registrationManager.register(
         RegistryFormat.checkStorable(Objects.requireNonNull(instance, "instance")));
   }
 

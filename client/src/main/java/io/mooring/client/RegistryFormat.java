@@ -87,10 +87,10 @@ final class RegistryFormat {
   record StoredInstance(ServiceInstance instance, @Nullable InstanceRecord foreign) {
 
     /** Returns the instance as callers should see it, with the override applied. */
-    ServiceInstance withOverride(@Nullable OverrideValue control) {
-      return foreign == null || control == null
+    ServiceInstance withOverride(@Nullable OverrideValue override) {
+      return foreign == null || override == null
           ? instance
-          : toInstance(instance.name(), instance.id(), foreign.withOverride(control));
+          : toInstance(instance.name(), instance.id(), foreign.withOverride(override));
     }
   }
 

@@ -41,8 +41,8 @@ final class StepExecutor {
         || error.reason() == Reason.LIMIT_EXCEEDED;
   }
 
-  static void warn(String what, Exception why) {
-    warn(what + ": " + why.getMessage());
+  static void warn(String what, Exception cause) {
+    warn(what + ": " + cause.getMessage());
   }
 
   /** Logs one line, replacing control characters because keys are untrusted. */
@@ -105,7 +105,7 @@ final class StepExecutor {
    *     the result is delivered
    */
   <T> CompletableFuture<T> handOver(CompletableFuture<T> source, Runnable abandon) {
-    CompletableFuture<T> handed = new CompletableFuture<>();
+    CompletableFuture<T> callerFuture = new CompletableFuture<>();
     var unusedResult =
         source.whenComplete(
             (result, error) ->
@@ -114,19 +114,19 @@ final class StepExecutor {
                     .execute(
                         () -> {
                           if (error != null) {
-                            handed.completeExceptionally(Transport.unwrap(error));
-                          } else if (!handed.complete(result)) {
+                            callerFuture.completeExceptionally(Transport.unwrap(error));
+                          } else if (!callerFuture.complete(result)) {
                             abandon.run();
                           }
                         }));
     var unusedEnd =
-        handed.whenComplete(
+        callerFuture.whenComplete(
             (result, error) -> {
               if (!source.isDone()) {
                 abandon.run();
               }
             });
-    return handed;
+    return callerFuture;
   }
 
   /** Starts a watch whose updates and error are delivered as steps. Must be called from a step. */

@@ -59,7 +59,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
         core.opened.fatal,
         loop -> {
           BackgroundTasks tasks = new BackgroundTasks(core, loop, samples, failedCalls);
-          tasks.enableGuard(catalogue, dialects);
+          tasks.enableExpiryGuard(catalogue, dialects);
           return tasks;
         });
   }
@@ -103,10 +103,10 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
 
   private void checkMemory(long nowNs) {
     RaftStatus raft = core.raft().status();
-    boolean followsLog =
+    boolean isCaughtUp =
         raft.commitIndex() - raft.appliedIndex() <= Limits.UNAPPLIED_WRITES
             && !core.replica().snapshots().isReplacingState();
-    opened.ledger.reclaim(followsLog, nowNs);
+    opened.ledger.reclaim(isCaughtUp, nowNs);
     opened.shares.check(nowNs);
   }
 
@@ -114,7 +114,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
    * Enabling a compatibility API also enables the expiry guard, because that API needs a grace
    * period after outages. This doesn't defer the expiry of any other lease.
    */
-  private void enableGuard(CatalogueReader catalogue, List<Dependents.Format> dialects) {
+  private void enableExpiryGuard(CatalogueReader catalogue, List<Dependents.Format> dialects) {
     NodeConfig config = opened.config;
     List<GuardedPrefix> prefixes = config.limits().guardedPrefixes();
     int percent = config.limits().leaseExpiryGuard();

@@ -24,7 +24,7 @@ public final class ClassPreloader {
    * @param logging completes when loggers may be created; SLF4J drops messages while another thread
    *     is initializing it
    */
-  public static Thread begin(String engine, String threadName, CompletableFuture<?> logging) {
+  public static Thread start(String engine, String threadName, CompletableFuture<?> logging) {
     Thread thread = Threads.daemon(threadName, () -> load(engine, logging));
     thread.start();
     return thread;

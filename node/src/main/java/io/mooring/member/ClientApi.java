@@ -108,7 +108,7 @@ final class ClientApi {
   private final ReaderThreads readers;
   private final ServiceFactory services;
   private final ServiceFactory.Administration administration;
-  private final LargeRequestQueue requests;
+  private final LargeRequestQueue largeRequests;
   private final RequestMemoryLimiter decodedRequests;
   private final GrpcStats grpcStats;
   private final Catalogue catalogue;
@@ -118,14 +118,14 @@ final class ClientApi {
   private final LastContactTracker contacts;
   private final Assets consoleFiles;
   private final List<WatchHub> hubs = new CopyOnWriteArrayList<>();
-  private final List<LoopDelay> delays = new CopyOnWriteArrayList<>();
-  private final AtomicInteger nextLoop = new AtomicInteger();
+  private final List<LoopDelay> loopDelays = new CopyOnWriteArrayList<>();
+  private final AtomicInteger nextLoopNumber = new AtomicInteger();
   private final HttpTraffic httpTraffic = new HttpTraffic();
   private final MemberActivity activity = new MemberActivity(hubs);
   private final long startedNs = System.nanoTime();
 
   /** Created lazily, when this member's console or another member's first needs it. */
-  private final AtomicReference<@Nullable SharedClusterState> clusterParts =
+  private final AtomicReference<@Nullable SharedClusterState> sharedClusterState =
       new AtomicReference<>();
 
   /**
@@ -156,7 +156,7 @@ final class ClientApi {
     this.consensus = core.raft();
     this.leases = background.replicaTasks.leases();
     this.readers = opened.readers;
-    this.requests =
+    this.largeRequests =
         new LargeRequestQueue(
             limits.maxMessageBytes(),
             opened.host.resources().streamWindowBytes(),
@@ -188,46 +188,47 @@ final class ClientApi {
             passwords,
             readers,
             httpTraffic,
-            () -> clusterParts().peerQueries());
-    delays.add(LoopDelay.of("raft", core.raftLoop()));
-    delays.add(LoopDelay.of("background", background.loop));
-    delays.add(LoopDelay.of("log", opened.loops.log()));
-    delays.add(LoopDelay.of("apply", opened.loops.apply()));
+            () -> sharedClusterState().peerQueries());
+    loopDelays.add(LoopDelay.of("raft", core.raftLoop()));
+    loopDelays.add(LoopDelay.of("background", background.loop));
+    loopDelays.add(LoopDelay.of("log", opened.loops.log()));
+    loopDelays.add(LoopDelay.of("apply", opened.loops.apply()));
     MetricsRegistrar metrics = opened.metrics;
-    ConnectionMetrics.register(metrics, opened.loops.connections(), requests);
+    ConnectionMetrics.register(metrics, opened.loops.connections(), largeRequests);
     GrpcMetrics.register(metrics, grpcStats);
     RequestMetrics.register(metrics, serviceStats, readers, memory.replies());
     StoreMetrics.registerCapacity(metrics, core.apply()::view, administration.capacity());
     StoreMetrics.registerScans(metrics, administration.scans().meter());
     WatchMetrics.register(metrics, hubs);
-    LeaseMetrics.registerClock(metrics, leases);
+    LeaseMetrics.registerExpiry(metrics, leases);
 
-    ProcessMetrics.register(metrics, delays);
+    ProcessMetrics.register(metrics, loopDelays);
   }
 
   /**
    * Builds the services for a client event loop. Called on that loop before it starts listening.
    */
-  ClientHandlers handlersOf(VertxLoop loop) {
-    int number = nextLoop.getAndIncrement();
-    delays.add(LoopDelay.of("client-" + number, loop));
+  ClientHandlers createHandlers(VertxLoop loop) {
+    int number = nextLoopNumber.getAndIncrement();
+    loopDelays.add(LoopDelay.of("client-" + number, loop));
     WatchHub hub = services.startHub(loop);
     hubs.add(hub);
     GrpcRoutes routes =
         new GrpcRoutes(
             new LearnerGuard(() -> consensus.view().members().isLearner(member.memberId())));
-    ServiceFactory.Services own = services.services(hub, administration);
-    EtcdRoutes.addAll(routes, own);
+    ServiceFactory.Services loopServices = services.services(hub, administration);
+    EtcdRoutes.addAll(routes, loopServices);
     GrpcHandler grpc =
         new GrpcHandler(
             loop,
-            requests,
+            largeRequests,
             decodedRequests,
             routes,
             grpcStats,
             new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
-    grpc.calls().whenDraining(own.maintenance()::stop);
-    Map<String, DialectServer> dialects = registry.dialects(loop, hub, own, readers, number == 0);
+    grpc.calls().whenDraining(loopServices.maintenance()::stop);
+    Map<String, DialectServer> dialects =
+        registry.dialects(loop, hub, loopServices, readers, number == 0);
     Map<String, Handler<HttpServerRequest>> routers = new HashMap<>();
     dialects.forEach(
         (name, listener) ->
@@ -237,7 +238,8 @@ final class ClientApi {
                     vertx, router -> withBrowserGuard(router).route().handler(listener))));
     return new ClientHandlers(
         grpc,
-        new HttpRouter(vertx, router -> addRoutes(withBrowserGuard(router), loop, grpc, hub, own)),
+        new HttpRouter(
+            vertx, router -> addRoutes(withBrowserGuard(router), loop, grpc, hub, loopServices)),
         routers,
         () -> dialects.values().forEach(DialectServer::drain));
   }
@@ -249,7 +251,11 @@ final class ClientApi {
   }
 
   private void addRoutes(
-      Router router, VertxLoop loop, GrpcHandler grpc, WatchHub hub, ServiceFactory.Services own) {
+      Router router,
+      VertxLoop loop,
+      GrpcHandler grpc,
+      WatchHub hub,
+      ServiceFactory.Services loopServices) {
     NodeConfig.Http http = opened.config.http();
     if (http.gateway()) {
       new JsonGateway(
@@ -258,38 +264,43 @@ final class ClientApi {
               () -> consensus.view().auth().enabled())
           .addTo(router);
     }
-    CatalogueService access = registry.catalogueService(hub, own);
+    CatalogueService catalogService = registry.catalogueService(hub, loopServices);
     CatalogueRoutes catalogueRoutes =
         new CatalogueRoutes(
-            registry.pipeline(loop, own),
+            registry.pipeline(loop, loopServices),
             opened.config.catalogue().enabled(),
             () ->
                 registry.handlers(
-                    loop, access, readers, clusterParts().heldLeases(), grpc.calls()));
+                    loop,
+                    catalogService,
+                    readers,
+                    sharedClusterState().heldLeases(),
+                    grpc.calls()));
     catalogueRoutes.addTo(router);
-    Diagnostics diagnostics = new Diagnostics(consensus, own.access(), readers, this::clusterParts);
-    diagnostics.addTo(router, registry.pipeline(loop, own));
+    Diagnostics diagnostics =
+        new Diagnostics(consensus, loopServices.access(), readers, this::sharedClusterState);
+    diagnostics.addTo(router, registry.pipeline(loop, loopServices));
     if (http.console()) {
-      DnsRoutes names = new DnsRoutes(dns, catalogue, access);
+      DnsRoutes dnsRoutes = new DnsRoutes(dns, catalogue, catalogService);
       new Console(
               new Console.Parts(
                   loop,
                   member,
                   consensus,
-                  own,
+                  loopServices,
                   readers,
                   traffic,
                   contacts,
-                  clusterParts(),
-                  access,
+                  sharedClusterState(),
+                  catalogService,
                   catalogueRoutes,
-                  names,
+                  dnsRoutes,
                   diagnostics),
-              registry.pipeline(loop, own),
+              registry.pipeline(loop, loopServices),
               consoleFiles)
           .addTo(router);
     }
-    pagesOf(loop, () -> true).addTo(router, http.console());
+    statusPages(loop, () -> true).addTo(router, http.console());
   }
 
   RegistryParts registry() {
@@ -299,10 +310,10 @@ final class ClientApi {
   /** Builds the handler for the metrics URLs. */
   Handler<HttpServerRequest> metricsHandler(VertxLoop loop) {
     return new HttpRouter(
-        vertx, pagesOf(loop, opened.loops.connections()::listening)::addMonitoringTo);
+        vertx, statusPages(loop, opened.loops.connections()::listening)::addMonitoringTo);
   }
 
-  private StatusPages pagesOf(VertxLoop loop, BooleanSupplier listening) {
+  private StatusPages statusPages(VertxLoop loop, BooleanSupplier listening) {
     return new StatusPages(
         member,
         services.probes(loop, listening, this::hasHashMismatch),
@@ -329,29 +340,31 @@ final class ClientApi {
   }
 
   /** Responds to a peer query from another member's console. Called on the peer event loop. */
-  Future<StringValue> handlePeerQuery(StringValue question, PeerMethod.Call call) {
-    return clusterParts()
+  Future<StringValue> handlePeerQuery(StringValue query, PeerMethod.Call call) {
+    return sharedClusterState()
         .peerQueries()
-        .respond(opened.loops.peer(), question.getValue(), call.deadlineNs())
+        .respond(opened.loops.peer(), query.getValue(), call.deadlineNs())
         .map(StringValue::of);
   }
 
   /**
    * Thread-safe. If two event loops race to create the shared state, both get the first instance.
    */
-  private SharedClusterState clusterParts() {
+  private SharedClusterState sharedClusterState() {
     return Objects.requireNonNull(
-        clusterParts.updateAndGet(made -> made == null ? newClusterParts() : made));
+        sharedClusterState.updateAndGet(
+            existing -> existing == null ? newSharedClusterState() : existing));
   }
 
-  private SharedClusterState newClusterParts() {
-    ServiceFactory.Core own = services.core(opened.loops.peer());
+  private SharedClusterState newSharedClusterState() {
+    ServiceFactory.Core loopServices = services.core(opened.loops.peer());
     MemberStorage storage = opened.storage;
-    PeerQueries inquiries = new PeerQueries(member.memberId(), own.access(), core.network()::query);
-    registry.verticle().addTo(inquiries);
-    registry.departures().addTo(inquiries);
+    PeerQueries peerQueries =
+        new PeerQueries(member.memberId(), loopServices.access(), core.network()::query);
+    registry.verticle().addTo(peerQueries);
+    registry.departures().addTo(peerQueries);
     return new SharedClusterState(
-        inquiries,
+        peerQueries,
         new MemberStats(
             member,
             consensus,
@@ -369,8 +382,8 @@ final class ClientApi {
             opened.warnings),
         activity,
         new ServiceWatchers(hubs, httpTraffic, catalogue.sources()),
-        new BusiestClients(inquiries, opened.shares.traffic(), hubs, httpTraffic, readers),
-        services.maintenanceService(own, administration),
+        new BusiestClients(peerQueries, opened.shares.traffic(), hubs, httpTraffic, readers),
+        services.maintenanceService(loopServices, administration),
         consensus,
         leases);
   }
@@ -423,7 +436,7 @@ final class ClientApi {
                 readers,
                 opened.storage.pins(),
                 opened.storage.temporaryFiles())
-            .rewritingWith(new Defragmenter(core.replica(), opened.storage)),
+            .withRewrite(new Defragmenter(core.replica(), opened.storage)),
         consensus,
         consensus.links(),
         new ReconfigCheck.Rules(rules.strictReconfigCheck(), rules.maxLearners()),

@@ -21,7 +21,7 @@ final class ConsensusSettings {
       NodeConfig config, Resources resources, long memberId, SpaceQuota quota) {
     long electionTimeoutNs = config.timing().electionTimeoutNs();
     return new ReplicaConfig(
-        of(config, resources, memberId),
+        driverConfig(config, resources, memberId),
         electionTimeoutNs,
         LeaseTiming.of(electionTimeoutNs),
         quota,
@@ -44,7 +44,7 @@ final class ConsensusSettings {
    * Returns the Raft driver's settings. As in etcd, a tick is one heartbeat interval, and the
    * election timeout is rounded down to whole ticks.
    */
-  static DriverConfig of(NodeConfig config, Resources resources, long memberId) {
+  static DriverConfig driverConfig(NodeConfig config, Resources resources, long memberId) {
     NodeConfig.Timing timing = config.timing();
     int electionTicks = (int) (timing.electionTimeoutMs() / timing.heartbeatMs());
     return DriverConfig.of(
@@ -59,7 +59,7 @@ final class ConsensusSettings {
             maxEntryBytes(config),
             TimeUnit.MILLISECONDS.toNanos(timing.heartbeatMs()),
             timing.electionTimeoutNs())
-        .withMaxHeldLogBytes(config.limits().maxHeldLogBytes());
+        .withMaxRetainedLogBytes(config.limits().maxHeldLogBytes());
   }
 
   /** Returns the size of the largest entry that a client request to this member can produce. */

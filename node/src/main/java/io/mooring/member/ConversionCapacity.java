@@ -81,13 +81,14 @@ final class ConversionCapacity {
   /**
    * Checks a load in progress.
    *
-   * @param loadedShare the fraction of the store loaded so far, greater than 0 and at most 1
+   * @param loadedFraction the fraction of the store loaded so far, greater than 0 and at most 1
    * @param durable whether the engine has written the entire store
    */
-  void checkDuringLoad(MvccEngine loading, double loadedShare, boolean durable) throws IOException {
+  void checkDuringLoad(MvccEngine loading, double loadedFraction, boolean durable)
+      throws IOException {
     long usedHeapBytes = loading.stats().heapBytes();
     if (exceedsQuota(usedHeapBytes, heapBytes)) {
-      throw heapTooSmall((long) (usedHeapBytes / loadedShare));
+      throw heapTooSmall((long) (usedHeapBytes / loadedFraction));
     }
     // The engine's forecast ignores compression, so until the load is complete only the actual free
     // space can fail it. Once the forecast no longer fits, each check syncs the engine, which keeps
@@ -95,7 +96,7 @@ final class ConversionCapacity {
     if (!space.hasRoomFor(loading, durable) && (durable || space.usableBytes() <= 0)) {
       long writtenBytes = loading.stats().diskBytes();
       long loadedBytes = writtenBytes + Math.max(0, loading.stats().diskGrowthBytes());
-      throw diskTooFull((long) (loadedBytes / loadedShare), writtenBytes);
+      throw diskTooFull((long) (loadedBytes / loadedFraction), writtenBytes);
     }
   }
 

@@ -45,9 +45,9 @@ final class CorruptionReporter extends Periodic {
   private final HealthWarnings.HealthWarning hashMismatch;
 
   // Confined to the log-files thread.
-  private final LogThrottle failures = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
+  private final LogThrottle failureLogThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
   private @Nullable List<String> recordedPeers;
-  private boolean hasKeptFiles;
+  private boolean hasPreservedFiles;
 
   /** Reports a persisted state hash mismatch immediately, even without a leader. Blocks. */
   CorruptionReporter(MemberCore core) {
@@ -56,7 +56,7 @@ final class CorruptionReporter extends Periodic {
     this.replica = core.replica();
     this.directory = opened.storage.directory();
     lastCorruptionUnixMs = directory.repairs().lastCorruptionUnixMs();
-    hasKeptFiles = true; // assumed until the first check
+    hasPreservedFiles = true; // assumed until the first check
     CorruptionMetrics.register(
         opened.metrics,
         replica.scrubber()::lastCompletedUnixMs,
@@ -83,8 +83,8 @@ final class CorruptionReporter extends Periodic {
     }
     try {
       recordPeers();
-      if (hasKeptFiles) {
-        checkKeptFiles();
+      if (hasPreservedFiles) {
+        checkPreservedFiles();
       }
     } catch (IOException e) {
       warnNotRecorded(e);
@@ -92,7 +92,7 @@ final class CorruptionReporter extends Periodic {
   }
 
   private void warnNotRecorded(IOException cause) {
-    if (failures.tryAcquire(System.nanoTime())) {
+    if (failureLogThrottle.tryAcquire(System.nanoTime())) {
       LOG.warn(
           "data-dir: {}: failed to update the repair records: {}",
           directory.root(),
@@ -101,10 +101,10 @@ final class CorruptionReporter extends Periodic {
   }
 
   private void checkHashMismatch() {
-    HashMismatch undecided = replica.comparison().reportedMismatch();
-    if (undecided.isUnresolved()) {
+    HashMismatch mismatch = replica.comparison().reportedMismatch();
+    if (mismatch.isUnresolved()) {
       String names =
-          undecided.dissenters().keySet().stream()
+          mismatch.dissenters().keySet().stream()
               .sorted()
               .map(opened.names::of)
               .collect(Collectors.joining(" and "));
@@ -141,15 +141,15 @@ final class CorruptionReporter extends Periodic {
     }
   }
 
-  private void checkKeptFiles() throws IOException {
+  private void checkPreservedFiles() throws IOException {
     directory.repairs().deleteCorrupt();
-    List<Path> outvoted = directory.repairs().divergedStores();
-    hasKeptFiles = !outvoted.isEmpty();
-    if (hasKeptFiles) {
+    List<Path> divergedStores = directory.repairs().divergedStores();
+    hasPreservedFiles = !divergedStores.isEmpty();
+    if (hasPreservedFiles) {
       divergedStore.raise(
           "If a disk was rolled back, this store may contain writes that the cluster has lost; see"
               + " docs/reference/damage.md. Otherwise, delete member/"
-              + outvoted.get(0).getFileName()
+              + divergedStores.get(0).getFileName()
               + " from the data directory.");
     } else {
       divergedStore.clear();

@@ -56,16 +56,16 @@ final class CrashDetector {
 
   /** Returns the reason to suspect that the previous run crashed in native code, or null. */
   @Nullable String suspectedCrash() {
-    Matcher last = read();
-    if (!last.matches()) {
+    Matcher previousRun = read();
+    if (!previousRun.matches()) {
       return null;
     }
-    if (Integer.parseInt(last.group(2)) >= MAX_UNVERIFIED_RUNS) {
-      return "the last " + last.group(2) + " runs exited before verification completed";
+    if (Integer.parseInt(previousRun.group(2)) >= MAX_UNVERIFIED_RUNS) {
+      return "the last " + previousRun.group(2) + " runs exited before verification completed";
     }
-    for (String pattern : reportNames()) {
-      File named = new File(pattern.replace("%p", last.group(1)));
-      File report = named.isAbsolute() ? named : new File(last.group(3), named.getPath());
+    for (String pattern : errorReportPatterns()) {
+      File named = new File(pattern.replace("%p", previousRun.group(1)));
+      File report = named.isAbsolute() ? named : new File(previousRun.group(3), named.getPath());
       if (report.lastModified() >= file.toFile().lastModified()) {
         return "the previous run crashed; see " + report;
       }
@@ -74,8 +74,8 @@ final class CrashDetector {
   }
 
   void started() {
-    Matcher last = read();
-    write(last.matches() ? Integer.parseInt(last.group(2)) + 1 : 1);
+    Matcher previousRun = read();
+    write(previousRun.matches() ? Integer.parseInt(previousRun.group(2)) + 1 : 1);
   }
 
   void verified() {
@@ -93,7 +93,7 @@ final class CrashDetector {
   }
 
   /** Returns the paths at which a JVM with this one's options tries to write its error report. */
-  private static List<String> reportNames() {
+  private static List<String> errorReportPatterns() {
     List<String> names = new ArrayList<>(List.of(DEFAULT_REPORT, "/tmp/" + DEFAULT_REPORT));
     for (String option : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
       if (option.startsWith(ERROR_FILE)) {

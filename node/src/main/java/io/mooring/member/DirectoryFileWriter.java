@@ -44,7 +44,7 @@ final class DirectoryFileWriter {
     this.directory = directory;
     this.files = files;
     this.retry = CoalescingTask.after(files, RETRY_NS, this::write);
-    this.current = directory.directories();
+    this.current = directory.directoryFile();
     this.written = current;
   }
 
@@ -60,10 +60,10 @@ final class DirectoryFileWriter {
    * @throws IOException only if force-new-cluster is set, because the next startup must know that
    *     it was already set
    */
-  void started(Location location, boolean flagSet, boolean forced) throws IOException {
+  void started(Location location, boolean forceNewClusterSet, boolean forced) throws IOException {
     DirectoryFile before = forced ? current.joined() : current;
-    current = before.startedAt(location, PreviousStart.of(flagSet));
-    if (flagSet && !current.equals(written)) {
+    current = before.startedAt(location, PreviousStart.of(forceNewClusterSet));
+    if (forceNewClusterSet && !current.equals(written)) {
       directory.store(current);
       written = current;
     }

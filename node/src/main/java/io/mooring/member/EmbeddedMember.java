@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>Only the first stop request takes effect, whatever its {@link Cause}. Its thread closes
- * whatever was open in the previous state, and then completes {@link #ended}.
+ * whatever was open in the previous state, and then completes {@link #stopped}.
  */
 public final class EmbeddedMember {
 
@@ -64,7 +64,7 @@ public final class EmbeddedMember {
   /** Segments are preallocated to speed up fsync, so small ones suffice if fsync is disabled. */
   private static final long UNSYNCED_SEGMENT_BYTES = 1 << 20;
 
-  private static final AtomicBoolean WARM = new AtomicBoolean();
+  private static final AtomicBoolean PRELOAD_STARTED = new AtomicBoolean();
 
   private static final Logger LOG = LoggerFactory.getLogger(EmbeddedMember.class);
 
@@ -120,10 +120,10 @@ public final class EmbeddedMember {
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
   /** Completes when everything has been closed. */
-  private final CompletableFuture<StopResult> ended = new CompletableFuture<>();
+  private final CompletableFuture<StopResult> stopped = new CompletableFuture<>();
 
   // What startup has created so far.
-  private volatile @Nullable Path temporary;
+  private volatile @Nullable Path temporaryDirectory;
   private volatile EmbeddedSettings effectiveSettings;
   private volatile @Nullable MemberInfo info;
   private volatile @Nullable OpenedMember abortable;
@@ -161,10 +161,10 @@ public final class EmbeddedMember {
   public static EmbeddedSettings settings(Map<String, String> flags) {
     try {
       Engines engines = Engines.find();
-      EmbeddedSettings read =
+      EmbeddedSettings parsed =
           EmbeddedSettings.read(flags, engines.names(), EmbeddedMember::storedEngine);
-      engines.configure(read.config().engine(), read.config()); // validates the engine options
-      return read;
+      engines.configure(parsed.config().engine(), parsed.config()); // validates the engine options
+      return parsed;
     } catch (ConfigException | StartupException e) {
       throw new IllegalArgumentException(e.getMessage());
     }
@@ -217,10 +217,10 @@ public final class EmbeddedMember {
 
   private void runStart(CompletableFuture<Void> serving) {
     Throwable failure = null;
-    Thread warmUp =
-        WARM.getAndSet(true)
+    Thread preloader =
+        PRELOAD_STARTED.getAndSet(true)
             ? null
-            : ClassPreloader.begin(
+            : ClassPreloader.start(
                 settings.config().engine(),
                 host.threadPrefix() + "warm-up",
                 CompletableFuture.completedFuture(LOG));
@@ -229,8 +229,8 @@ public final class EmbeddedMember {
     } catch (RuntimeException | Error e) {
       failure = e;
     }
-    if (warmUp != null) {
-      Threads.joinUninterruptibly(warmUp);
+    if (preloader != null) {
+      Threads.joinUninterruptibly(preloader);
     }
     opened.complete(null);
     if (failure == null && state.compareAndSet(State.STARTING, State.RUNNING)) {
@@ -238,7 +238,7 @@ public final class EmbeddedMember {
       return;
     }
     boolean aborted = !stop(Cause.KILL);
-    Cause cause = awaitEnd().cause;
+    Cause cause = awaitStopped().cause;
     serving.completeExceptionally(aborted || failure == null ? abortError(cause) : failure);
   }
 
@@ -254,15 +254,15 @@ public final class EmbeddedMember {
   }
 
   private void open() {
-    Map<String, String> chosen = FreePorts.flags(settings.config());
+    Map<String, String> flagOverrides = FreePorts.flags(settings.config());
     if (!settings.hasDataDir()) {
-      chosen.put("data-dir", createTemporary().toString());
+      flagOverrides.put("data-dir", createTemporaryDirectory().toString());
     }
-    effectiveSettings = settings.with(chosen);
+    effectiveSettings = settings.with(flagOverrides);
     NodeConfig config = config();
     settings.notes().forEach(note -> LOG.info("{}", note));
     settings.config().warnings().forEach(warning -> LOG.warn("{}", warning));
-    RunningMember serving = MemberStartup.run(config, host, this::checked);
+    RunningMember serving = MemberStartup.run(config, host, this::onOpened);
     member = serving;
     if (FreePorts.hasPortZero(settings.config().urls().advertisePeer())) {
       publishPeerUrls(serving.core());
@@ -277,17 +277,17 @@ public final class EmbeddedMember {
         config.dataDir());
   }
 
-  private Path createTemporary() {
+  private Path createTemporaryDirectory() {
     try {
       Path created = Files.createTempDirectory("mooring-");
-      temporary = created;
+      temporaryDirectory = created;
       return created;
     } catch (IOException e) {
       throw new StartupException("data-dir: cannot create a temporary directory: " + e);
     }
   }
 
-  private void checked(OpenedMember built) {
+  private void onOpened(OpenedMember built) {
     info = built.info;
     abortable = built;
     if (isStopping()) {
@@ -343,7 +343,7 @@ public final class EmbeddedMember {
    */
   public void close(boolean gracefully) {
     boolean first = stop(gracefully);
-    RuntimeException failure = awaitEnd().failure;
+    RuntimeException failure = awaitStopped().failure;
     if (first && failure != null) {
       throw failure;
     }
@@ -376,9 +376,9 @@ public final class EmbeddedMember {
             before == State.RUNNING && (cause == Cause.CLOSE || cause == Cause.REMOVAL);
         closing.then("stopping the member", graceful ? open::close : open::kill);
       }
-      closing.then("deleting the temporary directory", this::deleteTemporary);
+      closing.then("deleting the temporary directory", this::deleteTemporaryDirectory);
       if (before == State.RUNNING) {
-        report(cause);
+        reportStopCause(cause);
       }
       closing.throwIfFailed();
     } catch (RuntimeException e) {
@@ -387,7 +387,7 @@ public final class EmbeddedMember {
       // The application may keep this object, which must not retain the store.
       abortable = null;
       member = null;
-      ended.complete(new StopResult(cause, Thread.currentThread(), failure));
+      stopped.complete(new StopResult(cause, Thread.currentThread(), failure));
     }
   }
 
@@ -405,7 +405,7 @@ public final class EmbeddedMember {
    *
    * @throws StartupException after a fatal error, which explains any other shutdown failures
    */
-  private void report(Cause cause) {
+  private void reportStopCause(Cause cause) {
     Fault fatalError = fault.get();
     if (cause == Cause.FAULT || cause == Cause.REMOVAL) {
       thread("callback", fatalError == null ? listener::removed : () -> listener.failed(fatalError))
@@ -416,14 +416,14 @@ public final class EmbeddedMember {
     }
   }
 
-  private StopResult awaitEnd() {
-    StopResult end = ended.join();
+  private StopResult awaitStopped() {
+    StopResult end = stopped.join();
     Threads.joinUninterruptibly(end.thread);
     return end;
   }
 
-  private void deleteTemporary() {
-    Path directory = temporary;
+  private void deleteTemporaryDirectory() {
+    Path directory = temporaryDirectory;
     if (directory != null) {
       try {
         OfflineDirectory.remove(directory);
@@ -440,7 +440,7 @@ public final class EmbeddedMember {
   private Thread thread(String job, Runnable task) {
     Runnable run =
         () -> {
-          host.hooks().threadBegins();
+          host.hooks().onThreadStart();
           task.run();
         };
     Thread thread = new Thread(null, run, host.threadPrefix() + job, 0, false);
@@ -487,11 +487,11 @@ public final class EmbeddedMember {
    * @throws IllegalStateException if the member has not yet opened its data directory
    */
   public MemberInfo info() {
-    MemberInfo known = info;
-    if (known == null) {
+    MemberInfo current = info;
+    if (current == null) {
       throw new IllegalStateException("the member has not started");
     }
-    return known;
+    return current;
   }
 
   /** Returns the member, or null unless it {@linkplain #isRunning is running}. */

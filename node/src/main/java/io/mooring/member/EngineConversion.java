@@ -50,11 +50,11 @@ final class EngineConversion {
 
   private static final int CHUNK_BYTES = 256 << 10;
 
-  private final String from;
+  private final String sourceEngineName;
   private final ConfiguredEngine target;
   private final Host host;
-  private final long beganNs = System.nanoTime();
-  private final LogThrottle progressLines = new LogThrottle(TimeUnit.SECONDS.toNanos(5));
+  private final long startedNs = System.nanoTime();
+  private final LogThrottle progressLogThrottle = new LogThrottle(TimeUnit.SECONDS.toNanos(5));
   private volatile String step = "opening the old store";
 
   /** Receives the chunks of a transfer stream. */
@@ -63,11 +63,11 @@ final class EngineConversion {
      * Receives a chunk, and the fraction of the stream read so far, including this chunk (at most
      * 1).
      */
-    void accept(byte[] chunk, double share) throws IOException;
+    void accept(byte[] chunk, double fraction) throws IOException;
   }
 
-  EngineConversion(String from, ConfiguredEngine target, Host host) {
-    this.from = from;
+  EngineConversion(String sourceEngineName, ConfiguredEngine target, Host host) {
+    this.sourceEngineName = sourceEngineName;
     this.target = target;
     this.host = host;
   }
@@ -79,7 +79,8 @@ final class EngineConversion {
 
   /** Describes the conversion's current step. Thread-safe. */
   String progress() {
-    return "converting the store from %s to %s: %s".formatted(from, to(), step);
+    return "converting the store from %s to %s: %s"
+        .formatted(sourceEngineName, targetEngineName(), step);
   }
 
   /**
@@ -106,13 +107,14 @@ final class EngineConversion {
       try (old) {
         ConversionCapacity capacity = capacity(directory);
         capacity.checkBeforeLoad(state);
-        begin(state.keyCount() == 1 ? "copying 1 key" : "copying " + state.keyCount() + " keys");
+        beginStep(
+            state.keyCount() == 1 ? "copying 1 key" : "copying " + state.keyCount() + " keys");
         newFiles = generations.prepareNext();
         hash = copy(old, newFiles, storeBytes, capacity);
       }
-      begin("verifying the new store");
+      beginStep("verifying the new store");
       converted = open(newFiles, events, pins, storeBytes);
-      String newHash = read(sourceOf(converted), storeBytes, (chunk, share) -> {});
+      String newHash = read(sourceOf(converted), storeBytes, (chunk, fraction) -> {});
       if (!newHash.equals(hash)) {
         throw new IOException("the new store has hash %s, expected %s".formatted(newHash, hash));
       }
@@ -133,9 +135,9 @@ final class EngineConversion {
     }
     LOG.info(
         "converted the store from {} to {} in {} ms; verified hash {}",
-        from,
-        to(),
-        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs),
+        sourceEngineName,
+        targetEngineName(),
+        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNs),
         hash);
     events.becomeLive();
     return converted;
@@ -161,9 +163,9 @@ final class EngineConversion {
           read(
               old,
               storeBytes,
-              (chunk, share) -> {
+              (chunk, fraction) -> {
                 loader.accept(chunk);
-                capacity.checkDuringLoad(loading, share, false);
+                capacity.checkDuringLoad(loading, fraction, false);
               });
       long appliedIndex = loader.finish().appliedIndex();
       Check.that(loading.sync() == appliedIndex, "a converted store is not durable (R24)");
@@ -187,9 +189,9 @@ final class EngineConversion {
         store.read(
             chunk -> {
               long bytes = readBytes.addAndGet(chunk.length);
-              double share = (double) bytes / Math.max(bytes, storeBytes);
-              receiver.accept(chunk, share);
-              advance(reading + ", " + (int) (100 * share) + " %");
+              double fraction = (double) bytes / Math.max(bytes, storeBytes);
+              receiver.accept(chunk, fraction);
+              advance(reading + ", " + (int) (100 * fraction) + " %");
             });
     return HexFormat.of().formatHex(digest);
   }
@@ -211,8 +213,8 @@ final class EngineConversion {
         EngineConfig.of(files, listener, pins, storeBytes, host.resources().heapBytes()));
   }
 
-  private void begin(String next) {
-    progressLines.reset();
+  private void beginStep(String next) {
+    progressLogThrottle.reset();
     report(next);
   }
 
@@ -225,7 +227,7 @@ final class EngineConversion {
 
   private void report(String reached) {
     step = reached;
-    if (progressLines.tryAcquire(System.nanoTime())) {
+    if (progressLogThrottle.tryAcquire(System.nanoTime())) {
       LOG.info("{}", progress());
     }
   }
@@ -241,13 +243,17 @@ final class EngineConversion {
     return new StartupException(
         ("storage-engine: cannot convert the store from %s to %s: %s. The store is unchanged; to"
                 + " keep using it, restart with storage-engine %s")
-            .formatted(from, to(), explained ? cause.getMessage() : cause, from),
+            .formatted(
+                sourceEngineName,
+                targetEngineName(),
+                explained ? cause.getMessage() : cause,
+                sourceEngineName),
         // The old store was verified, so any corruption is in the copy and must not get this member
         // marked as corrupt.
         StoreCorruption.findInCauses(cause) == null ? cause : new IOException(cause.getMessage()));
   }
 
-  private String to() {
+  private String targetEngineName() {
     return target.provider().name();
   }
 }

@@ -26,7 +26,7 @@ final class EngineEvents implements EngineListener {
   private volatile @Nullable ApplyDriver apply;
 
   /** The engine opened at startup. Weak, because a replaced engine may retain an entire store. */
-  private volatile WeakReference<@Nullable MvccEngine> first = new WeakReference<>(null);
+  private volatile WeakReference<@Nullable MvccEngine> initialEngine = new WeakReference<>(null);
 
   EngineEvents(FatalHandler fatal) {
     this.fatal = fatal;
@@ -36,7 +36,7 @@ final class EngineEvents implements EngineListener {
    * Sets the driver. Earlier events are not replayed, because the driver reads the resulting state.
    */
   void bind(ApplyDriver driver) {
-    first = new WeakReference<>(driver.view().engine().base());
+    initialEngine = new WeakReference<>(driver.view().engine().base());
     apply = driver;
   }
 
@@ -85,7 +85,7 @@ final class EngineEvents implements EngineListener {
   @Override
   public void failed(EngineException cause) {
     ApplyDriver driver = apply;
-    if (driver == null || driver.view().engine().base() == first.get()) {
+    if (driver == null || driver.view().engine().base() == initialEngine.get()) {
       fatal.fatal("storage engine", cause);
     } else {
       LOG.warn(

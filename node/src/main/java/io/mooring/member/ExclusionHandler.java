@@ -40,7 +40,7 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
 
   private final OpenedMember opened;
   private final LongSupplier lastIndex;
-  private final AtomicBoolean ended = new AtomicBoolean();
+  private final AtomicBoolean handled = new AtomicBoolean();
 
   /** The reason if this class aborted startup, otherwise null. */
   private volatile @Nullable String abortReason;
@@ -57,7 +57,7 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
 
   @Override
   public void changed(DirectoryIds ids) {
-    opened.storage.directories().store(ids);
+    opened.storage.directoryFileWriter().store(ids);
   }
 
   @Override
@@ -104,9 +104,10 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
             opened.names.of(reporterId),
             memberId);
     Member listed = opened.restored.apply().view().members().get(memberId);
-    Location now = CopyCheck.location(opened.config);
+    Location ownLocation = CopyCheck.location(opened.config);
     if (listed == null
-        || now.sharesAddressWith(new Location(listed.getName(), listed.getPeerURLsList()))) {
+        || ownLocation.sharesAddressWith(
+            new Location(listed.getName(), listed.getPeerURLsList()))) {
       stop(
           finding
               + "one of the two is running on a copy of the other's data directory; stop the copy"
@@ -115,11 +116,11 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
     }
     // Persist the rejection, or a supervisor would keep restarting the copy until the original
     // happened to be down.
-    DirectoryFileWriter records = opened.storage.directories();
-    records.markRejectedAsCopy();
-    records
+    DirectoryFileWriter directoryFileWriter = opened.storage.directoryFileWriter();
+    directoryFileWriter.markRejectedAsCopy();
+    directoryFileWriter
         .flush(opened.loops.peer())
-        .onComplete(stored -> stop(finding + CopyCheck.remedy(now.name())));
+        .onComplete(stored -> stop(finding + CopyCheck.remedy(ownLocation.name())));
   }
 
   /** Handles this member's removal from the cluster. Only the first call takes effect. */
@@ -136,7 +137,7 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
               "initial-cluster-state: member %x has been permanently removed from the cluster; add"
                   + " it again (member add), and start it with initial-cluster-state existing",
               opened.info.memberId()));
-    } else if (ended.compareAndSet(false, true)) {
+    } else if (handled.compareAndSet(false, true)) {
       opened.host.removed().run();
     }
   }
@@ -181,7 +182,7 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
    * only has a copy of the leader's data.
    */
   private boolean mayDiscardData() {
-    boolean joining = opened.storage.directories().isJoining();
+    boolean joining = opened.storage.directoryFileWriter().isJoining();
     return hasReceivedNothing()
         || (joining && opened.config.cluster().auto() && !opened.config.rules().forceNewCluster());
   }
@@ -191,14 +192,14 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
   }
 
   private void abortStartup(String reason) {
-    if (ended.compareAndSet(false, true)) {
+    if (handled.compareAndSet(false, true)) {
       abortReason = reason;
       opened.abort();
     }
   }
 
   private void stop(String reason) {
-    if (ended.compareAndSet(false, true)) {
+    if (handled.compareAndSet(false, true)) {
       opened.fatal.fatal("peers", new ExcludedException(reason));
     }
   }

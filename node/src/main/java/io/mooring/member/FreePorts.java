@@ -95,10 +95,10 @@ public final class FreePorts {
 
   private static List<URI> assignListenPorts(
       String flag, List<URI> urls, Map<String, String> flags) {
-    List<URI> real = new ArrayList<>();
+    List<URI> assigned = new ArrayList<>();
     for (URI url : urls) {
       try {
-        real.add(
+        assigned.add(
             isPortZero(url)
                 ? withPort(url, reserve(InetAddress.getByName(MemberUrl.host(url))))
                 : url);
@@ -107,9 +107,9 @@ public final class FreePorts {
       }
     }
     if (hasPortZero(urls)) {
-      flags.put(flag, text(real));
+      flags.put(flag, text(assigned));
     }
-    return real;
+    return assigned;
   }
 
   private static void assignAdvertisedPorts(

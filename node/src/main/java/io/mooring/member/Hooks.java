@@ -18,7 +18,7 @@ public interface Hooks {
    * Called first on the startup and shutdown threads, which create all of the member's other
    * threads.
    */
-  default void threadBegins() {}
+  default void onThreadStart() {}
 
   /** Returns the member's clock. */
   default Clock clock() {
@@ -46,7 +46,7 @@ public interface Hooks {
   /**
    * Called on the startup thread once the member has a leader, before it opens its client ports.
    *
-   * @param othersServe whether the cluster can currently do without this member
+   * @param othersCanServe whether the cluster can currently do without this member
    */
-  default void beforeClients(BooleanSupplier othersServe) {}
+  default void beforeClients(BooleanSupplier othersCanServe) {}
 }

@@ -53,7 +53,7 @@ public final class MemberCore implements RaftVerticle.Parts {
                 opened.restored.apply()::view,
                 opened.names,
                 opened.restored.capacity(),
-                new DirectoryGuard(memberId, opened.storage.directories().ids(), exclusion),
+                new DirectoryGuard(memberId, opened.storage.directoryFileWriter().ids(), exclusion),
                 exclusion::removed,
                 exclusion::rejectedAsDuplicate),
             linkLoop,
@@ -70,7 +70,7 @@ public final class MemberCore implements RaftVerticle.Parts {
     Bootstrap bootstrap = opened.storage.bootstrap();
     replica.start(bootstrap.bootstrapEntry() == null ? List.of() : bootstrap.members());
     opened.storage.dropEngineReference();
-    opened.storage.verification().handOver(replica.scrubber());
+    opened.storage.verifier().handOver(replica.scrubber());
     PeerNetwork peers = network.peers();
     peers.serve(
         PeerMethods.COMPARE,
@@ -111,7 +111,7 @@ public final class MemberCore implements RaftVerticle.Parts {
     if (self != null) {
       return self.getIsLearner();
     }
-    return opened.storage.directories().isJoining()
+    return opened.storage.directoryFileWriter().isJoining()
         || opened.storage.bootstrap().members().stream()
             .anyMatch(member -> member.getID() == memberId && member.getIsLearner());
   }

@@ -48,7 +48,7 @@ final class MemberFatalHandler implements FatalHandler {
   }
 
   /** Sets the data directory, once it has been locked. */
-  void recordIn(DataDirectory locked) {
+  void setDataDirectory(DataDirectory locked) {
     directory = locked;
   }
 

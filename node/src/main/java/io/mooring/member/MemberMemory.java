@@ -46,10 +46,11 @@ final class MemberMemory {
         engine);
   }
 
-  MemberMemory(long heapBytes, long catalogueBytes, long maxRequestBytes, ConfiguredEngine given) {
+  MemberMemory(
+      long heapBytes, long catalogueBytes, long maxRequestBytes, ConfiguredEngine configured) {
     this.heapBytes = heapBytes;
     this.largestWriteBytes = WRITE_FACTOR * maxRequestBytes;
-    long storeBytes = given.provider().defaultQuotaBytes(heapBytes);
+    long storeBytes = configured.provider().defaultQuotaBytes(heapBytes);
     if (storeBytes > 0) {
       // Deleting all keys takes half the store's size again. A larger revision only fits if the
       // store is smaller.
@@ -59,42 +60,44 @@ final class MemberMemory {
           Math.max(storeBytes / 2, MemoryUse.REVISION.limitBytes(heapBytes) - storeBytes));
       limits.put(MemoryUse.STORE_CACHE, 0L);
     }
-    setAside(MemoryUse.CATALOGUE, "catalogue-max-bytes", catalogueBytes, 1);
-    this.engine = fitCache(given);
+    reserve(MemoryUse.CATALOGUE, "catalogue-max-bytes", catalogueBytes, 1);
+    this.engine = fitCache(configured);
     this.ledger = new MemoryLedger(heapBytes, limits);
   }
 
-  private ConfiguredEngine fitCache(ConfiguredEngine given) {
+  private ConfiguredEngine fitCache(ConfiguredEngine configured) {
     String name = OrderedProfile.CACHE_BYTES.name();
-    String text = given.options().get(name);
-    if (text == null || !given.provider().supportedOptions().contains(OrderedProfile.CACHE_BYTES)) {
-      return given;
+    String text = configured.options().get(name);
+    if (text == null
+        || !configured.provider().supportedOptions().contains(OrderedProfile.CACHE_BYTES)) {
+      return configured;
     }
-    long wantedBytes = OrderedProfile.CACHE_BYTES.parse(text);
+    long requestedBytes = OrderedProfile.CACHE_BYTES.parse(text);
     long bytes =
-        setAside(MemoryUse.STORE_CACHE, "engine-option " + name, wantedBytes, CACHE_OPTION_FACTOR);
-    Map<String, String> options = new HashMap<>(given.options());
+        reserve(
+            MemoryUse.STORE_CACHE, "engine-option " + name, requestedBytes, CACHE_OPTION_FACTOR);
+    Map<String, String> options = new HashMap<>(configured.options());
     options.put(name, Long.toString(bytes));
-    return new ConfiguredEngine(given.provider(), options, given.syncs());
+    return new ConfiguredEngine(configured.provider(), options, configured.syncs());
   }
 
   /**
    * Sizes an account from a setting that is {@code factor} times as large, and returns the
    * setting's effective value.
    */
-  private long setAside(MemoryUse use, String setting, long wantedBytes, int factor) {
+  private long reserve(MemoryUse use, String setting, long requestedBytes, int factor) {
     MemoryLedger before = new MemoryLedger(heapBytes, limits);
     long maxBytes = factor * (before.account(use).capacityBytes() + before.spareBytes());
-    if (wantedBytes > maxBytes) {
+    if (requestedBytes > maxBytes) {
       LOG.warn(
           "reduced {} from {} to {} bytes to fit the {} MiB heap; increase the heap or lower the"
               + " setting",
           setting,
-          wantedBytes,
+          requestedBytes,
           maxBytes,
           heapBytes >> 20);
     }
-    long bytes = Math.min(wantedBytes, maxBytes);
+    long bytes = Math.min(requestedBytes, maxBytes);
     limits.put(use, bytes / factor);
     return bytes;
   }
@@ -124,9 +127,12 @@ final class MemberMemory {
     ledger.lendIdle(MemoryUse.STORE, store);
     // If tombstones push a full store over its account, they are the revision that the memory was
     // reserved for, so don't count them twice.
-    long bothBytes = ledger.account(MemoryUse.STORE).capacityBytes() + revisionBytes;
+    long storeAndRevisionBytes = ledger.account(MemoryUse.STORE).capacityBytes() + revisionBytes;
     ledger.lendRevision(
-        () -> Math.min(largestRevision.getAsLong(), Math.max(0, bothBytes - store.getAsLong())),
+        () ->
+            Math.min(
+                largestRevision.getAsLong(),
+                Math.max(0, storeAndRevisionBytes - store.getAsLong())),
         largestWriteBytes);
   }
 

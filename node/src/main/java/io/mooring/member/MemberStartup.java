@@ -106,9 +106,9 @@ final class MemberStartup {
   private final MemberCore core;
   private final NodeConfig config;
   private final Loops loops;
-  private final StartedParts parts;
+  private final StartedComponents parts;
 
-  private MemberStartup(MemberCore core, StartedParts parts) {
+  private MemberStartup(MemberCore core, StartedComponents parts) {
     this.opened = core.opened;
     this.core = core;
     this.config = opened.config;
@@ -119,17 +119,17 @@ final class MemberStartup {
   /**
    * Starts a member in the given host, and waits until it is serving.
    *
-   * @param checked called once on this thread, before the Raft log is replayed
+   * @param onOpened called once on this thread, before the Raft log is replayed
    * @throws StartupException if the member cannot start; nothing is left open
    */
-  static RunningMember run(NodeConfig config, Host host, Consumer<OpenedMember> checked) {
+  static RunningMember run(NodeConfig config, Host host, Consumer<OpenedMember> onOpened) {
     MemberTls tls = MemberTls.open(config);
     ListenAddresses.checkFree(config);
     JwtKeys tokenKeys = Logins.readKeys(config.auth());
     OpenedMember opened = OpenedMember.open(config, host, tls);
-    StartedParts parts = new StartedParts(opened);
+    StartedComponents parts = new StartedComponents(opened);
     try {
-      checked.accept(opened);
+      onOpened.accept(opened);
       opened.storage.engineEvents().logFormat(opened.storage.engine());
       Auditor.Log auditLog = openAuditLog(opened, parts);
       return new MemberStartup(opened.join(), parts).serve(tokenKeys, auditLog);
@@ -147,12 +147,12 @@ final class MemberStartup {
   private RunningMember serve(@Nullable JwtKeys tokenKeys, Auditor.@Nullable Log auditLog) {
     CorruptionReporter corruption = new CorruptionReporter(core);
     parts.add("stopping corruption reporting", corruption::stop);
-    parts.add("stopping requests to former members", MembershipWiring.announce(core));
+    parts.add("stopping requests to former members", MembershipWiring.startAnnouncer(core));
 
-    GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
+    GrpcStats grpcStats = new GrpcStats(config.logs().extensiveMetrics());
     Catalogue catalogue = newCatalogue(); // starts no thread yet
     LeaseVerticle<BackgroundTasks> leaseVerticle =
-        BackgroundTasks.verticle(core, catalogue, calls::failedCalls);
+        BackgroundTasks.verticle(core, catalogue, grpcStats::failedCalls);
     deploy(leaseVerticle, "the lease clock");
     BackgroundTasks background = leaseVerticle.tasks();
 
@@ -163,11 +163,11 @@ final class MemberStartup {
     parts.add("closing the catalog", catalogue::close);
     DnsServer dns = servesDns() ? startDns(catalogue) : null;
     ClientApi api =
-        new ClientApi(core, background, calls, logins, passwords, catalogue, dns, auditLog);
+        new ClientApi(core, background, grpcStats, logins, passwords, catalogue, dns, auditLog);
     InternalListeners metrics =
         OpenedMember.startMetricsListeners(
             background.loop, config, opened.tls, api.metricsHandler(background.loop));
-    closeLater("closing the metrics listeners", metrics::close);
+    closeOnShutdown("closing the metrics listeners", metrics::close);
 
     List<Integer> clientPorts;
     if (hasRegistryListeners() && MissingQuorumDetector.await(core)) {
@@ -219,10 +219,10 @@ final class MemberStartup {
    * as leader.
    */
   private void joinCluster(BackgroundTasks background, ClientApi api) {
-    publish();
+    publishAttributes();
     MembershipWiring.awaitPromotion(core);
     BlockingFutures.awaitWithoutLimit(
-        opened.fatal.failOnFatalError(opened.storage.directories().flush(loops.caller())),
+        opened.fatal.failOnFatalError(opened.storage.directoryFileWriter().flush(loops.caller())),
         "saving the data directory IDs");
     background.replicaTasks.leases().startTtlsWhen(this::anyMemberServes);
     background.serve();
@@ -266,9 +266,9 @@ final class MemberStartup {
                 listeners,
                 loops.clientLoops(),
                 loops.connections(),
-                api::handlersOf),
+                api::createHandlers),
             "listening for clients");
-    closeLater("closing the client listeners", clients::stop);
+    closeOnShutdown("closing the client listeners", clients::stop);
     core.network().peers().setClientPortsOpen(true);
     parts.add("announcing the shutdown", () -> core.network().peers().setClientPortsOpen(false));
     loops.connections().setClientPorts(clients.ports()); // now including the ephemeral ports
@@ -283,11 +283,11 @@ final class MemberStartup {
         + (config.catalogue().probedNetworks().isEmpty() ? 0 : 2 * OpenFiles.MAX_PROBES);
   }
 
-  private void closeLater(String closing, Supplier<Future<?>> close) {
-    parts.add(closing, () -> BlockingFutures.await(close.get(), closing));
+  private void closeOnShutdown(String action, Supplier<Future<?>> close) {
+    parts.add(action, () -> BlockingFutures.await(close.get(), action));
   }
 
-  private static Auditor.@Nullable Log openAuditLog(OpenedMember opened, StartedParts parts) {
+  private static Auditor.@Nullable Log openAuditLog(OpenedMember opened, StartedComponents parts) {
     Path path = opened.config.audit().file();
     if (path == null) {
       return null;
@@ -406,8 +406,8 @@ final class MemberStartup {
   private ClientListener clientListener(List<URI> urls, Traffic traffic, String dialect) {
     SocketAddress address = ListenAddresses.of(urls.get(0));
     boolean secure = urls.stream().anyMatch(MemberUrl::isSecure);
-    boolean both = secure && !urls.stream().allMatch(MemberUrl::isSecure);
-    if (both) {
+    boolean optionalTls = secure && !urls.stream().allMatch(MemberUrl::isSecure);
+    if (optionalTls) {
       loops.acceptor().addOptionalTlsAddress(new OptionalTls(address, opened.tls.clients()));
     }
     return new ClientListener(
@@ -416,12 +416,12 @@ final class MemberStartup {
         (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
         opened.host.resources().streamWindowBytes(),
         secure ? opened.tls.clients() : null,
-        both,
+        optionalTls,
         dialect);
   }
 
   /** Publishes this member's name and client URLs to the cluster. */
-  private void publish() {
+  private void publishAttributes() {
     PublishMember attributes =
         PublishMember.newBuilder()
             .setId(opened.info.memberId())

@@ -31,13 +31,13 @@ public final class MemberStorage implements Environment.Storage {
   private final ConfiguredEngine configured;
   private final Bootstrap bootstrap;
   private final DataDirectory directory;
-  private final DirectoryFileWriter directories;
+  private final DirectoryFileWriter directoryFileWriter;
   private final SegmentLog log;
 
   private final EngineEvents engineEvents;
   private final PinRegistry pins;
-  private final StartupVerifier verification;
-  private final boolean blank;
+  private final StartupVerifier verifier;
+  private final boolean emptyAtStartup;
   private final long replayIndex;
 
   /** Null once the replica is running, because the replica may replace the engine. */
@@ -48,24 +48,25 @@ public final class MemberStorage implements Environment.Storage {
       MemberMemory memory,
       Bootstrap bootstrap,
       DataDirectory directory,
-      DirectoryFileWriter directories,
+      DirectoryFileWriter directoryFileWriter,
       SegmentLog log,
       MvccEngine engine,
       EngineEvents engineEvents,
       PinRegistry pins,
-      StartupVerifier verification) {
+      StartupVerifier verifier) {
     this.host = host;
     this.memory = memory;
     this.configured = memory.engine();
     this.bootstrap = bootstrap;
     this.directory = directory;
-    this.directories = directories;
+    this.directoryFileWriter = directoryFileWriter;
     this.log = log;
     this.engine = engine;
     this.engineEvents = engineEvents;
     this.pins = pins;
-    this.verification = verification;
-    blank = log.previous().index() == 0 && log.last().index() <= InitialEntries.FIRST_INDEX;
+    this.verifier = verifier;
+    emptyAtStartup =
+        log.previous().index() == 0 && log.last().index() <= InitialEntries.FIRST_INDEX;
     replayIndex = log.commitIndex();
   }
 
@@ -84,15 +85,15 @@ public final class MemberStorage implements Environment.Storage {
   }
 
   /** Returns the data directory IDs of this member and its peers. */
-  DirectoryFileWriter directories() {
-    return directories;
+  DirectoryFileWriter directoryFileWriter() {
+    return directoryFileWriter;
   }
 
   /**
    * Whether the directory had no data at startup: no entry from a leader and no restored backup.
    */
   boolean wasEmpty() {
-    return blank;
+    return emptyAtStartup;
   }
 
   /** Returns the Raft log's commit index at startup. */
@@ -100,8 +101,8 @@ public final class MemberStorage implements Environment.Storage {
     return replayIndex;
   }
 
-  StartupVerifier verification() {
-    return verification;
+  StartupVerifier verifier() {
+    return verifier;
   }
 
   MemberMemory memory() {
@@ -138,10 +139,10 @@ public final class MemberStorage implements Environment.Storage {
   /**
    * Returns the engine's space quota.
    *
-   * @param setBytes the configured value; see {@link SpaceQuota#of}
+   * @param configuredBytes the configured value; see {@link SpaceQuota#of}
    */
-  SpaceQuota quota(long setBytes) {
-    return SpaceQuota.of(setBytes, configured.provider(), host.resources());
+  SpaceQuota quota(long configuredBytes) {
+    return SpaceQuota.of(configuredBytes, configured.provider(), host.resources());
   }
 
   /** Returns the maximum number of file descriptors that one store uses. */
@@ -214,11 +215,11 @@ public final class MemberStorage implements Environment.Storage {
 
   /** Unlocks the directory, after the drivers have closed the log and the engine. */
   void release() {
-    release(verification, directory);
+    release(verifier, directory);
   }
 
-  static void release(StartupVerifier verification, DataDirectory directory) {
-    verification.stopped();
+  static void release(StartupVerifier verifier, DataDirectory directory) {
+    verifier.stopped();
     directory.close();
   }
 }

@@ -39,9 +39,9 @@ public record MemberTls(TlsSupport clients, TlsSupport peers) {
   }
 
   /** Reads either the client or the peer certificates and keys. Throws like {@link #open}. */
-  public static TlsSupport read(TlsConfig side) {
+  public static TlsSupport read(TlsConfig tlsConfig) {
     try {
-      return new TlsSupport(side, Instant::now);
+      return new TlsSupport(tlsConfig, Instant::now);
     } catch (TlsException e) {
       throw new StartupException(errorMessage(e));
     }
@@ -49,7 +49,7 @@ public record MemberTls(TlsSupport clients, TlsSupport peers) {
 
   static String errorMessage(TlsException fault) {
     return String.valueOf(
-        ConfigException.file(fault.setting(), fault.value(), fault.rule()).getMessage());
+        ConfigException.invalidFile(fault.setting(), fault.value(), fault.problem()).getMessage());
   }
 
   /**
@@ -62,7 +62,7 @@ public record MemberTls(TlsSupport clients, TlsSupport peers) {
     warnIfPlaintext("listen-client-urls", config.urls().listenClient(), settings.clients());
     warnIfPlaintext("listen-client-http-urls", config.urls().listenHttp(), settings.clients());
     warnIfPlaintext("listen-peer-urls", config.urls().listenPeer(), settings.peers());
-    checkDialects(config, warnings);
+    warnIfDialectsArePlaintext(config, warnings);
     if (settings.clients().hasCertificate()) {
       LOG.info("TLS provider for client connections: {}", clients.provider());
     }
@@ -90,7 +90,7 @@ public record MemberTls(TlsSupport clients, TlsSupport peers) {
    * Warns of plaintext compatibility API listeners. The migration guides use a plaintext address
    * regardless of how the client URLs are secured.
    */
-  private static void checkDialects(NodeConfig config, HealthWarnings warnings) {
+  private static void warnIfDialectsArePlaintext(NodeConfig config, HealthWarnings warnings) {
     HealthWarnings.HealthWarning warning =
         warnings.declare("plain-listener", "A listener without TLS bypasses client certificates");
     TlsConfig clients = config.tls().clients();

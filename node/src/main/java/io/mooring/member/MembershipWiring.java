@@ -40,7 +40,7 @@ final class MembershipWiring {
             config.rules().maxLearners()),
         core.raft(),
         core.raft().links(),
-        core.network()::receivesSnapshot,
+        core.network()::isReceivingSnapshot,
         (url, joiningMemberId, timeoutNs) -> probe(core, url, joiningMemberId, timeoutNs),
         config.timing().electionTimeoutNs());
   }
@@ -54,7 +54,7 @@ final class MembershipWiring {
   }
 
   /** Starts a member's {@link ClusterAnnouncer}, and returns a task that stops it. Blocks. */
-  static Runnable announce(MemberCore core) {
+  static Runnable startAnnouncer(MemberCore core) {
     NodeConfig config = core.opened.config;
     List<String> initialMemberUrls =
         config.cluster().auto()
@@ -100,7 +100,7 @@ final class MembershipWiring {
   static void awaitPromotion(MemberCore core) {
     long memberId = core.opened.info.memberId();
     Loop loop = core.loops().peer();
-    DirectoryFileWriter records = core.opened.storage.directories();
+    DirectoryFileWriter directoryFileWriter = core.opened.storage.directoryFileWriter();
     if (core.opened.config.cluster().auto()
         && MemberIds.isAutomatic(memberId)
         && !core.raft().view().members().voters().contains(memberId)) {
@@ -112,16 +112,18 @@ final class MembershipWiring {
               memberId,
               core.raft(),
               leaderId ->
-                  records
+                  directoryFileWriter
                       .endJoining(loop)
                       .compose(stored -> core.network().promoteSelf(loop, leaderId, timeoutNs)),
               electionTimeoutNs);
       BlockingFutures.awaitWithoutLimit(
           core.opened.fatal.failOnFatalError(promotion.start()), "waiting for promotion");
     }
-    if (records.isJoining()) { // an operator promoted it or switched it to manual membership
+    if (directoryFileWriter
+        .isJoining()) { // an operator promoted it or switched it to manual membership
       BlockingFutures.await(
-          core.opened.fatal.failOnFatalError(records.endJoining(loop).otherwiseEmpty()), "storing");
+          core.opened.fatal.failOnFatalError(directoryFileWriter.endJoining(loop).otherwiseEmpty()),
+          "storing");
     }
   }
 }

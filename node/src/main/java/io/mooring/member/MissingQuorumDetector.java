@@ -21,7 +21,7 @@ final class MissingQuorumDetector {
   private final Consensus consensus;
   private final long memberId;
   private final long electionTimeoutNs;
-  private final Promise<Boolean> missing = Promise.promise();
+  private final Promise<Boolean> quorumMissing = Promise.promise();
 
   private MissingQuorumDetector(MemberCore core) {
     this.loop = core.loops().caller();
@@ -36,24 +36,27 @@ final class MissingQuorumDetector {
    * @return true in that case; false as soon as it has a leader or startup is aborted
    */
   static boolean await(MemberCore core) {
-    MissingQuorumDetector quorum = new MissingQuorumDetector(core);
-    quorum.loop.execute(quorum::start);
+    MissingQuorumDetector detector = new MissingQuorumDetector(core);
+    detector.loop.execute(detector::start);
     return BlockingFutures.awaitWithoutLimit(
-        core.opened.fatal.failOnFatalError(quorum.missing.future()), "replaying the Raft log");
+        core.opened.fatal.failOnFatalError(detector.quorumMissing.future()),
+        "replaying the Raft log");
   }
 
   private void start() {
-    consensus.linearizable(loop, Long.MAX_VALUE).onComplete(ended -> missing.tryComplete(false));
+    consensus
+        .linearizable(loop, Long.MAX_VALUE)
+        .onComplete(ended -> quorumMissing.tryComplete(false));
     check(0);
   }
 
   private void check(int timeoutsWithoutLeader) {
-    if (missing.future().isComplete()) {
+    if (quorumMissing.future().isComplete()) {
       return;
     }
     boolean waitsForLeader = isReplayedWithoutLeader();
     if (waitsForLeader && timeoutsWithoutLeader == ELECTION_TIMEOUTS) {
-      missing.complete(true);
+      quorumMissing.complete(true);
     } else {
       loop.timer(electionTimeoutNs, () -> check(waitsForLeader ? timeoutsWithoutLeader + 1 : 0));
     }

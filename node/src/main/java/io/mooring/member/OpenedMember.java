@@ -116,7 +116,7 @@ final class OpenedMember {
         StorageOpener.open(
             config,
             host,
-            given -> TokenDiscovery.resolve(dns.resolve(given), host.closing()),
+            initialConfig -> TokenDiscovery.resolve(dns.resolve(initialConfig), host.closing()),
             ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
             new AutoBootstrap(
                 config, loops.peer(), loops.files(), tls.peers(), tls.clients(), host.closing()),
@@ -245,17 +245,17 @@ final class OpenedMember {
     if (config.unknownSettings().isEmpty()) {
       return;
     }
-    String meant =
+    String suggestions =
         config.unknownSettings().stream()
             .map(UnknownSetting::suggestion)
             .filter(Objects::nonNull)
             .distinct()
             .collect(Collectors.joining(", "));
     warning.raise(
-        (meant.isEmpty() ? "" : "Did you mean " + meant + "? ")
+        (suggestions.isEmpty() ? "" : "Did you mean " + suggestions + "? ")
             + "The startup log and mooring config check list each unknown setting. Correct or"
             + " remove it, then restart the member."
-            + (meant.contains("data-dir") || meant.contains("DATA_DIR")
+            + (suggestions.contains("data-dir") || suggestions.contains("DATA_DIR")
                 ? " Existing data is not moved; it stays in the current data directory."
                 : ""));
   }

@@ -55,50 +55,50 @@ import java.util.function.Supplier;
 final class RegistryParts {
 
   private final Catalogue catalogue;
-  private final ProbePolicy policy;
-  private final CredentialCache logins;
+  private final ProbePolicy probePolicy;
+  private final CredentialCache credentialCache;
   private final RegistryVerticle verticle;
-  private final AtomicInteger streams = new AtomicInteger();
+  private final AtomicInteger openStreams = new AtomicInteger();
   private final ServiceFactory services;
   private final MemberCore core;
   private final OpenedMember opened;
 
   private final Map<String, Dialect.ApiFactory> apis = new LinkedHashMap<>();
-  private final HttpMemory budget;
+  private final HttpMemory httpMemory;
   private final HttpTraffic traffic;
-  private final TaskAssignment duties;
+  private final TaskAssignment taskAssignment;
   private final DepartureSync departures;
   private final HostResolver dialectResolver = HostResolver.ofSystem();
   private final Map<String, OverrideWriter.Undrainer> undrainers = Dialect.undrainers();
-  private final DialectMeter requests = new DialectMeter();
+  private final DialectMeter dialectMeter = new DialectMeter();
 
   RegistryParts(
       MemberCore core,
       Catalogue catalogue,
       ServiceFactory services,
-      CredentialCache logins,
+      CredentialCache credentialCache,
       ReaderPool readers,
       HttpTraffic traffic,
-      Supplier<PeerQueries> inquiries) {
+      Supplier<PeerQueries> peerQueries) {
     this.traffic = traffic;
     this.catalogue = catalogue;
     this.services = services;
     this.core = core;
     this.opened = core.opened;
 
-    this.policy =
+    this.probePolicy =
         new ProbePolicy(
             opened.config.catalogue().probedNetworks(),
             ListenAddresses.ports(opened.config),
             () -> core.apply().view().members(),
             HostResolver.ofSystem()); // separate, so that hung lookups never delay peers
-    this.logins = logins;
-    this.budget = new HttpMemory(opened.ledger);
-    this.duties = new TaskAssignment(opened.info.memberId(), core.raft()::status);
+    this.credentialCache = credentialCache;
+    this.httpMemory = new HttpMemory(opened.ledger);
+    this.taskAssignment = new TaskAssignment(opened.info.memberId(), core.raft()::status);
     CheckMeter meter = new CheckMeter();
     MemberSurvey.Cluster cluster =
         new MemberSurvey.Cluster(
-            opened.info.memberId(), core.raft(), core.raft().links(), duties, inquiries);
+            opened.info.memberId(), core.raft(), core.raft().links(), taskAssignment, peerQueries);
     this.departures = new DepartureSync(opened.loops.peer(), cluster, catalogue);
     this.verticle =
         new RegistryVerticle(
@@ -106,30 +106,30 @@ final class RegistryParts {
                 opened.clock,
                 cluster,
                 catalogue,
-                policy,
+                probePolicy,
                 this::registrar,
                 meter,
                 RegistrySettings.of(opened.config),
-                holds(readers),
+                guardParts(readers),
                 opened.warnings));
     CatalogueMetrics.register(
-        opened.metrics, catalogue, streams::get, () -> core.apply().view().auth().enabled());
-    CatalogueMetrics.registerMemory(opened.metrics, budget);
+        opened.metrics, catalogue, openStreams::get, () -> core.apply().view().auth().enabled());
+    CatalogueMetrics.registerMemory(opened.metrics, httpMemory);
     CatalogueMetrics.registerChecks(opened.metrics, meter);
     HttpMetrics.register(opened.metrics, traffic);
     warnIfCompactionDisabled();
     reportFullCatalogue();
     for (DialectSettings settings : opened.config.dialects()) {
       Dialect dialect = Dialect.named(settings.name());
-      apis.put(settings.name(), dialect.open(new Dialect.Settings(settings, budget)));
+      apis.put(settings.name(), dialect.open(new Dialect.Settings(settings, httpMemory)));
     }
     if (!apis.isEmpty()) {
       HttpMetrics.registerDialects(opened.metrics, traffic, Set.copyOf(apis.keySet()));
-      CatalogueMetrics.registerDialects(opened.metrics, requests);
+      CatalogueMetrics.registerDialects(opened.metrics, dialectMeter);
     }
   }
 
-  private RegistryVerticle.GuardParts holds(ReaderPool readers) {
+  private RegistryVerticle.GuardParts guardParts(ReaderPool readers) {
     return new RegistryVerticle.GuardParts(
         opened.config.limits().guardedPrefixes(),
         core.replica().outages(),
@@ -180,26 +180,32 @@ final class RegistryParts {
   }
 
   /** Returns the components that the HTTP APIs share on a client event loop. */
-  HttpPipeline.Parts pipeline(Loop loop, ServiceFactory.Services own) {
+  HttpPipeline.Parts pipeline(Loop loop, ServiceFactory.Services loopServices) {
     return new HttpPipeline.Parts(
-        loop, own.access(), logins, budget, traffic, new SlowReaders(loop), own.auditor());
+        loop,
+        loopServices.access(),
+        credentialCache,
+        httpMemory,
+        traffic,
+        new SlowReaders(loop),
+        loopServices.auditor());
   }
 
   /** Creates the catalog API's service on a watch hub's event loop. */
-  CatalogueService catalogueService(WatchHub hub, ServiceFactory.Services own) {
+  CatalogueService catalogueService(WatchHub hub, ServiceFactory.Services loopServices) {
     return new CatalogueService(
-        opened.info, core.raft(), own.access(), services.renewalForwarder(hub.loop()));
+        opened.info, core.raft(), loopServices.access(), services.renewalForwarder(hub.loop()));
   }
 
   /** Creates a registrar for an event loop, with its own service instances. */
   private InstanceRegistrar registrar(Loop loop) {
-    ServiceFactory.Core own = services.core(loop);
+    ServiceFactory.Core loopServices = services.core(loop);
     return new InstanceRegistrar(
         loop,
         core.raft(),
         catalogue,
-        own.access(),
-        new Transactions(services.localClient(own)),
+        loopServices.access(),
+        new Transactions(services.localClient(loopServices)),
         services.renewalForwarder(loop),
         services.minTtlSeconds());
   }
@@ -209,36 +215,38 @@ final class RegistryParts {
       VertxLoop loop,
       CatalogueService service,
       ReaderPool readers,
-      HeldLeasesQuery held,
+      HeldLeasesQuery heldLeases,
       CallDispatcher calls) {
     InstanceRegistrar registrar = registrar(loop);
     return new CatalogueRoutes.Handlers(
         new CatalogueApi(
             loop,
             new CatalogueApi.Shared(
-                catalogue, readers, budget, held::queryLeader, departures, streams),
+                catalogue, readers, httpMemory, heldLeases::queryLeader, departures, openStreams),
             service,
             calls),
         new OverrideHandlers(
             loop, catalogue, service, registrar, new OverrideWriter(registrar, undrainers)),
-        new RegistrationHandlers(loop, catalogue, service, registrar, policy));
+        new RegistrationHandlers(loop, catalogue, service, registrar, probePolicy));
   }
 
   /** Builds the compatibility API servers for a client event loop, keyed by name. */
   Map<String, DialectServer> dialects(
       VertxLoop loop,
       WatchHub hub,
-      ServiceFactory.Services own,
+      ServiceFactory.Services loopServices,
       ReaderPool readers,
       boolean firstLoop) {
     Map<String, DialectServer> servers = new HashMap<>();
     apis.forEach(
         (name, factory) -> {
           DialectLoop.Shared shared =
-              new DialectLoop.Shared(name, catalogue, readers, dialectResolver, duties, requests);
-          DialectLoop ofDialect = new DialectLoop(loop, firstLoop, shared);
-          WebApi api = factory.create(access(name, loop, hub, own, readers), ofDialect);
-          servers.put(name, new DialectServer(name, ofDialect, api, pipeline(loop, own)));
+              new DialectLoop.Shared(
+                  name, catalogue, readers, dialectResolver, taskAssignment, dialectMeter);
+          DialectLoop dialectLoop = new DialectLoop(loop, firstLoop, shared);
+          WebApi api = factory.create(access(name, loop, hub, loopServices, readers), dialectLoop);
+          servers.put(
+              name, new DialectServer(name, dialectLoop, api, pipeline(loop, loopServices)));
         });
     return servers;
   }
@@ -247,7 +255,7 @@ final class RegistryParts {
       String dialect,
       VertxLoop loop,
       WatchHub hub,
-      ServiceFactory.Services own,
+      ServiceFactory.Services loopServices,
       ReaderPool readers) {
     return new RegistryAccess(
         dialect,
@@ -257,12 +265,16 @@ final class RegistryParts {
             core.raft(),
             core.replica().outages(),
             catalogue,
-            policy,
+            probePolicy,
             undrainers,
             readers),
-        catalogueService(hub, own),
+        catalogueService(hub, loopServices),
         registrar(loop),
         new StoreAccess(
-            loop, core.raft(), own.access(), services.localClient(hub, own), own.lease()));
+            loop,
+            core.raft(),
+            loopServices.access(),
+            services.localClient(hub, loopServices),
+            loopServices.lease()));
   }
 }

@@ -26,7 +26,7 @@ public final class RunningMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
   private final MemberCore core;
-  private final StartedParts parts;
+  private final StartedComponents parts;
   private final ReplicaTasks tasks;
   private final RegistryVerticle registry;
   private final @Nullable DnsServer dns;
@@ -36,7 +36,7 @@ public final class RunningMember implements AutoCloseable {
 
   RunningMember(
       MemberCore core,
-      StartedParts parts,
+      StartedComponents parts,
       ReplicaTasks tasks,
       RegistryVerticle registry,
       @Nullable DnsServer dns,
@@ -64,25 +64,25 @@ public final class RunningMember implements AutoCloseable {
    * Starts a member, with a callback for when its addresses and data directory are known to be
    * usable.
    *
-   * @param checked called once on this thread, before the member replays its Raft log or waits for
+   * @param onOpened called once on this thread, before the member replays its Raft log or waits for
    *     a quorum. Running its argument, from any thread, aborts startup and makes this method throw
    * @param removed called once, on an event loop, when this member is removed from the cluster; the
    *     member is then unusable and should be closed
    */
   public static RunningMember start(
-      NodeConfig config, FatalHandler fatal, Consumer<Runnable> checked, Runnable removed) {
-    return start(config, fatal, checked, removed, Hooks.NONE);
+      NodeConfig config, FatalHandler fatal, Consumer<Runnable> onOpened, Runnable removed) {
+    return start(config, fatal, onOpened, removed, Hooks.NONE);
   }
 
   /** Like the previous overload, but with hooks that let the host take part in startup. */
   public static RunningMember start(
       NodeConfig config,
       FatalHandler fatal,
-      Consumer<Runnable> checked,
+      Consumer<Runnable> onOpened,
       Runnable removed,
       Hooks hooks) {
     return MemberStartup.run(
-        config, Host.process(fatal, removed, hooks), opened -> checked.accept(opened::abort));
+        config, Host.process(fatal, removed, hooks), opened -> onOpened.accept(opened::abort));
   }
 
   public MemberCore core() {
@@ -94,9 +94,9 @@ public final class RunningMember implements AutoCloseable {
     return dns;
   }
 
-  /** See {@link RegistryVerticle#roundsOfProbes}. */
+  /** See {@link RegistryVerticle#runProbeRound}. */
   public Future<Integer> roundsOfProbes() {
-    return registry.roundsOfProbes(core.loops().caller());
+    return registry.runProbeRound(core.loops().caller());
   }
 
   /** Like {@link ReplicaTasks#settled}, but also waits for health checks. */
@@ -106,11 +106,12 @@ public final class RunningMember implements AutoCloseable {
         .whenProbed(caller)
         .compose(probed -> tasks.settled(caller))
         .compose(
-            led -> led ? registry.whenSettled(caller).map(true) : Future.succeededFuture(false));
+            isLeader ->
+                isLeader ? registry.whenSettled(caller).map(true) : Future.succeededFuture(false));
   }
 
   /** Returns whether a large delete is running. */
-  public boolean deletesInBackground() {
+  public boolean isLargeDeleteRunning() {
     return core.apply().meter().largeDeleteRunning();
   }
 

@@ -57,11 +57,11 @@ public record StartupCheck(NodeConfig config, Consumer<String> errors, Consumer<
     }
   }
 
-  private void checkTls(TlsConfig side) {
+  private void checkTls(TlsConfig tlsConfig) {
     try {
-      new TlsSupport(side, Instant::now).close();
+      new TlsSupport(tlsConfig, Instant::now).close();
     } catch (TlsException e) {
-      reportFile(MemberTls.errorMessage(e), Path.of(e.value()));
+      reportFileProblem(MemberTls.errorMessage(e), Path.of(e.value()));
     }
   }
 
@@ -69,7 +69,7 @@ public record StartupCheck(NodeConfig config, Consumer<String> errors, Consumer<
     try {
       var unused = Logins.readKeys(config.auth());
     } catch (StartupException | ConfigException e) {
-      reportFile(String.valueOf(e.getMessage()), null);
+      reportFileProblem(String.valueOf(e.getMessage()), null);
     }
   }
 
@@ -78,14 +78,14 @@ public record StartupCheck(NodeConfig config, Consumer<String> errors, Consumer<
     if (file == null) {
       return;
     }
-    Path needed = Files.exists(file) ? file : file.resolveSibling(".");
+    Path requiredPath = Files.exists(file) ? file : file.resolveSibling(".");
     String fault =
         AuditFile.openFailureMessage(
-            file, Files.notExists(needed) ? "no such directory" : "permission denied");
-    if (Files.notExists(needed) && Files.notExists(DataFile.MEMBER.in(config.dataDir()))) {
+            file, Files.notExists(requiredPath) ? "no such directory" : "permission denied");
+    if (Files.notExists(requiredPath) && Files.notExists(DataFile.MEMBER.in(config.dataDir()))) {
       warnings.accept(fault + ", unless the service creates it on first startup");
-    } else if (!Files.isWritable(needed)) {
-      reportFile(fault, null);
+    } else if (!Files.isWritable(requiredPath)) {
+      reportFileProblem(fault, null);
     }
   }
 
@@ -94,7 +94,7 @@ public record StartupCheck(NodeConfig config, Consumer<String> errors, Consumer<
    * A problem is therefore certain only if the file is readable, or the current user can write to
    * the data directory.
    */
-  private void reportFile(String fault, @Nullable Path file) {
+  private void reportFileProblem(String fault, @Nullable Path file) {
     if (Files.isWritable(config.dataDir()) || (file != null && Files.isReadable(file))) {
       errors.accept(fault);
     } else {
@@ -122,14 +122,14 @@ public record StartupCheck(NodeConfig config, Consumer<String> errors, Consumer<
   private void checkStore(FormatFile stored, Engines engines) {
     ConfiguredEngine storedEngine = engines.configureStored(stored.engine(), config).asReadOnly();
     EngineProvider target = engines.provider(MemberFolder.engine(config));
-    FormatFile wanted = storedEngine.format(stored.identity());
-    stored.checkReadableBy(wanted, config.dataDir());
+    FormatFile expectedFormat = storedEngine.format(stored.identity());
+    stored.checkReadableBy(expectedFormat, config.dataDir());
     if (target.name().equals(stored.engine())
         || target.defaultQuotaBytes(Resources.PROCESS.heapBytes()) <= 0) {
       return;
     }
     try (DataDirectory directory =
-        DataDirectory.openReadOnly(config.dataDir(), wanted, config.disk().walDir())) {
+        DataDirectory.openReadOnly(config.dataDir(), expectedFormat, config.disk().walDir())) {
       checkConversion(directory.engines(), storedEngine, target);
     } catch (StartupException e) {
       warnings.accept("cannot determine whether the store fits in the heap: " + e.getMessage());

@@ -98,7 +98,7 @@ final class StartupRepair {
     for (FormatFile marked = markedFormat(); marked != null; marked = markedFormat()) {
       ConfiguredEngine stored = Engines.find().configureStored(marked.engine(), config);
       ConfiguredEngine engine = MemberMemory.of(config, host.resources(), stored).engine();
-      boolean leaves;
+      boolean mustRejoin;
       try (DataDirectory directory =
               DataDirectory.open(
                   config.dataDir(),
@@ -106,11 +106,11 @@ final class StartupRepair {
                   config.disk().walDir(),
                   Syncs.of(config.disk().syncs()));
           Attempt attempt = new Attempt(directory, engine)) {
-        leaves = attempt.run();
+        mustRejoin = attempt.run();
       } catch (IOException e) {
         throw DataDirectory.error(config.dataDir(), e);
       }
-      if (leaves) {
+      if (mustRejoin) {
         OfflineDirectory.discardMember(config.dataDir().toAbsolutePath().normalize());
       }
     }
@@ -129,7 +129,7 @@ final class StartupRepair {
 
     private final DataDirectory directory;
     private final ConfiguredEngine engine;
-    private final CorruptionMarker mark;
+    private final CorruptionMarker marker;
     private final Identity identity;
     private final List<String> peerUrls;
     private final RepairNetwork network;
@@ -142,7 +142,7 @@ final class StartupRepair {
     Attempt(DataDirectory directory, ConfiguredEngine engine) throws IOException {
       this.directory = directory;
       this.engine = engine;
-      this.mark =
+      this.marker =
           Check.present(
               directory.format().corruptionMarker(),
               "another process removed the corruption marker");
@@ -150,7 +150,12 @@ final class StartupRepair {
       this.peerUrls = knownPeerUrls();
       this.network =
           new RepairNetwork(
-              loops.peer(), config, tls.peers(), identity, directory.directories().ids(), peerUrls);
+              loops.peer(),
+              config,
+              tls.peers(),
+              identity,
+              directory.directoryFile().ids(),
+              peerUrls);
       toClose.push(network::close);
     }
 
@@ -161,8 +166,8 @@ final class StartupRepair {
     private List<String> knownPeerUrls() {
       KnownCluster recorded = KnownClusterFile.PEERS.read(directory.root());
       Set<String> urls = new TreeSet<>(recorded.getPeerUrlsList());
-      boolean recordedAlone = recorded.getClusterId() != 0 && urls.isEmpty();
-      if (!recordedAlone) {
+      boolean wasSoleMember = recorded.getClusterId() != 0 && urls.isEmpty();
+      if (!wasSoleMember) {
         Map<String, List<String>> initialMembers = AutoBootstrap.initialMembers(config);
         initialMembers.remove(config.name());
         initialMembers.values().forEach(urls::addAll);
@@ -172,47 +177,47 @@ final class StartupRepair {
 
     /** Returns whether the member's data must be discarded, so that it rejoins with a new ID. */
     boolean run() throws IOException {
-      Corruption.Kind kind = mark.corruption().kind();
+      Corruption.Kind kind = marker.corruption().kind();
       String rejection =
           RepairDecision.reasonNotToRepair(
               new RepairDecision.Facts(
                   kind,
                   peerUrls.isEmpty(),
                   config.cluster().auto(),
-                  directory.repairs().isRecurrence(mark)));
+                  directory.repairs().isRecurrence(marker)));
       if (rejection != null) {
         await(search(RepairRequest.newBuilder().setNeed(Need.OPERATOR).build()).otherwiseEmpty());
         throw DataDirectory.error(
             directory.root(),
-            mark.describe() + ". " + rejection + ". See docs/reference/damage.md");
+            marker.describe() + ". " + rejection + ". See docs/reference/damage.md");
       }
-      LOG.warn("repairing this member, which was {}", mark.describe());
+      LOG.warn("repairing this member, which was {}", marker.describe());
       listenForProbes();
       if (kind == Corruption.Kind.LOG) {
-        leave();
+        prepareToRejoin();
         return true;
       }
       try {
         replaceStore();
       } catch (RuntimeException e) {
         Corruption found = Corruption.provenBy(e);
-        if (found == null || !found.isMoreSevereThan(mark.corruption())) {
+        if (found == null || !found.isMoreSevereThan(marker.corruption())) {
           throw e instanceof LogException
               ? DataDirectory.error(directory.root(), String.valueOf(e.getMessage()))
               : e;
         }
         closeParts()
             .throwIfFailed(); // a snapshot that is still in transit must not replace the log
-        directory.markCorrupt(found, mark.foundUnixMs());
+        directory.markCorrupt(found, marker.foundUnixMs());
       }
       return false;
     }
 
-    private void leave() throws IOException {
+    private void prepareToRejoin() throws IOException {
       await(search(RepairRequest.newBuilder().setNeed(Need.QUORUM).build()));
-      Path kept = directory.repairs().preserve(mark);
+      Path kept = directory.repairs().preserve(marker);
       directory.record(KnownClusterFile.MET, peerUrls);
-      directory.repairs().recordRepair(mark);
+      directory.repairs().recordRepair(marker);
       LOG.warn(
           "repair: the other members have a leader, so this member is rejoining with a new ID; its"
               + " old files are kept in {} until it is promoted",
@@ -221,20 +226,20 @@ final class StartupRepair {
 
     private void replaceStore() throws IOException {
       long beganNs = System.nanoTime();
-      Loop work = loops.transfer();
+      Loop transferLoop = loops.transfer();
       EngineGenerations engines = directory.engines();
       FileStore logFiles = StorageOpener.logFiles(directory, config, host);
       LogConfig logConfig = StorageOpener.logConfig(directory, host);
       engines.recover(SegmentLog.lastRestartPoint(logFiles, logConfig));
-      if (mark.corruption().kind() == Corruption.Kind.OUTVOTED) {
-        LOG.warn("repair: the diverged store is kept in {}", directory.repairs().preserve(mark));
+      if (marker.corruption().kind() == Corruption.Kind.OUTVOTED) {
+        LOG.warn("repair: the diverged store is kept in {}", directory.repairs().preserve(marker));
       }
       StoreRepair repair =
           new StoreRepair(
-              work,
-              mark.corruption().kind(),
+              transferLoop,
+              marker.corruption().kind(),
               engines,
-              anchor -> SegmentLog.open(logFiles, logConfig, work, anchor));
+              anchor -> SegmentLog.open(logFiles, logConfig, transferLoop, anchor));
       RepairRequest request =
           BlockingFutures.awaitWithoutLimit(
               fatal.failOnFatalError(repair.checkLog()), "checking the Raft log");
@@ -245,7 +250,7 @@ final class StartupRepair {
               .marginBytes();
       ReplacementStoreReceiver receiver =
           new ReplacementStoreReceiver(
-              work, engines, this::openEmpty, engines.liveBytes(), marginBytes, repair);
+              transferLoop, engines, this::openEmpty, engines.liveBytes(), marginBytes, repair);
       toClose.push(() -> fatal.failOnFatalError(receiver.stop()));
       InternalListeners listeners =
           BlockingFutures.await(
@@ -259,7 +264,7 @@ final class StartupRepair {
           .hashMismatchFile()
           .write(HashMismatch.NONE); // the mismatch concerned the replaced store
 
-      directory.repairs().recordRepair(mark);
+      directory.repairs().recordRepair(marker);
       directory.clearCorruptionMarker();
       LOG.info(
           "repaired the store in {} ms, using the state at {}",

@@ -35,7 +35,7 @@ final class StartupVerifier {
 
   private final Path root;
   private final BooleanSupplier closing;
-  private final CrashDetector runs;
+  private final CrashDetector crashDetector;
   private boolean verified;
 
   /**
@@ -46,7 +46,7 @@ final class StartupVerifier {
   StartupVerifier(Path root, BooleanSupplier closing) {
     this.root = root;
     this.closing = closing;
-    this.runs = new CrashDetector(root);
+    this.crashDetector = new CrashDetector(root);
   }
 
   /** Makes the next startup verify the directory's entire store. Thread-safe; never throws. */
@@ -80,9 +80,9 @@ final class StartupVerifier {
     String reason =
         Files.exists(DataFile.VERIFY.in(root))
             ? "the previous run stopped with an internal error"
-            : runs.suspectedCrash();
+            : crashDetector.suspectedCrash();
     if (reason == null) {
-      runs.started();
+      crashDetector.started();
       try {
         return engine.openChecked(config, StartupVerifier::checkLargeFiles);
       } catch (EngineException e) {
@@ -106,7 +106,7 @@ final class StartupVerifier {
   MvccEngine openVerified(ConfiguredEngine engine, EngineConfig config) throws IOException {
     MvccEngine opened = engine.openVerified(config, this::checkNotClosing);
     verified = true;
-    runs.verified();
+    crashDetector.verified();
     try {
       Files.deleteIfExists(DataFile.VERIFY.in(root));
     } catch (IOException e) {
@@ -118,12 +118,12 @@ final class StartupVerifier {
 
   /** Leaves all further verification to the scrubber. */
   void handOver(Scrubber scrubber) {
-    scrubber.start(verified, runs::verified);
+    scrubber.start(verified, crashDetector::verified);
   }
 
   /** Records that the store was closed without a crash. */
   void stopped() {
-    runs.stopped();
+    crashDetector.stopped();
   }
 
   /**

@@ -27,7 +27,7 @@ final class StateComparisonStore implements StateComparison.StoreMetadata {
   private volatile HashMismatch hashMismatch;
 
   // Confined to the log-files thread.
-  private final LogThrottle failures = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
+  private final LogThrottle failureLogThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
   private HashMismatch recordedHashMismatch;
   private Loop.Timer retry = () -> {};
 
@@ -80,7 +80,7 @@ final class StateComparisonStore implements StateComparison.StoreMetadata {
         recordedHashMismatch = newest;
       }
     } catch (IOException e) {
-      if (failures.tryAcquire(System.nanoTime())) {
+      if (failureLogThrottle.tryAcquire(System.nanoTime())) {
         LOG.warn(
             "data-dir: {}: failed to record the state hash mismatch: {}",
             directory.root(),

@@ -58,7 +58,7 @@ final class StorageOpener {
   private final ConfiguredEngine configured;
   private final DataDirectory directory;
   private final EngineEvents engineEvents;
-  private final StartupVerifier verification;
+  private final StartupVerifier verifier;
   private final PinRegistry pins = new PinRegistry();
 
   // Must be closed on failure.
@@ -86,7 +86,7 @@ final class StorageOpener {
             storedEngine.format(identity),
             config.disk().walDir(),
             Syncs.of(config.disk().syncs()));
-    this.verification = new StartupVerifier(directory.root(), host.closing());
+    this.verifier = new StartupVerifier(directory.root(), host.closing());
   }
 
   /**
@@ -95,91 +95,93 @@ final class StorageOpener {
    *
    * @param discovery finds the other members on first startup, if discovery is configured
    * @param probe queries the other members on first startup
-   * @param automatic replaces both of those if initial-cluster-state is auto or join
+   * @param autoBootstrap replaces both of those if initial-cluster-state is auto or join
    * @param listenForProbes opens the metrics URLs during a conversion or a long verification
    * @param files the thread that preallocates Raft log segments
    * @param fatal called when the engine fails in the background; also records corruption
    * @throws StartupException if a file or setting is unusable, which it names; nothing is left open
    */
   static MemberStorage open(
-      NodeConfig given,
+      NodeConfig initialConfig,
       Host host,
       UnaryOperator<NodeConfig> discovery,
       ClusterProbe probe,
-      AutoBootstrap automatic,
+      AutoBootstrap autoBootstrap,
       Function<StartupProbes, InternalListeners> listenForProbes,
       Loop files,
       MemberFatalHandler fatal) {
-    FormatFile stored = MemberFolder.format(given.dataDir());
-    EtcdDirectory.check(given, stored == null);
+    FormatFile stored = MemberFolder.format(initialConfig.dataDir());
+    EtcdDirectory.check(initialConfig, stored == null);
     Engines engines = Engines.find();
-    MemberMemory memory = MemberMemory.of(given, host.resources(), engines.configure(given));
+    MemberMemory memory =
+        MemberMemory.of(initialConfig, host.resources(), engines.configure(initialConfig));
     ConfiguredEngine configured = memory.engine();
-    boolean converts = stored != null && !stored.engine().equals(configured.provider().name());
+    boolean needsConversion =
+        stored != null && !stored.engine().equals(configured.provider().name());
     ConfiguredEngine storedEngine =
-        stored != null && converts
+        stored != null && needsConversion
             ? MemberMemory.of(
-                    given,
+                    initialConfig,
                     host.resources(),
-                    engines.configureConversionSource(stored.engine(), given))
+                    engines.configureConversionSource(stored.engine(), initialConfig))
                 .engine()
             : configured;
 
     // The identity comes from the settings only on first startup, and from the directory after
     // that.
     Identity owner = stored == null ? null : stored.identity();
-    NodeConfig config = owner == null ? discovery.apply(given) : given;
+    NodeConfig config = owner == null ? discovery.apply(initialConfig) : initialConfig;
     Bootstrap bootstrap;
     if (owner != null) {
       bootstrap = Bootstrap.forRestart(owner);
     } else {
-      bootstrap = config.cluster().auto() ? automatic.begin() : Bootstrap.of(config, probe);
+      bootstrap = config.cluster().auto() ? autoBootstrap.begin() : Bootstrap.of(config, probe);
     }
 
-    StorageOpener start =
+    StorageOpener opener =
         new StorageOpener(config, host, configured, storedEngine, bootstrap.identity(), fatal);
-    fatal.recordIn(start.directory);
+    fatal.setDataDirectory(opener.directory);
     InternalListeners probes = null;
     try {
       Store store;
-      if (converts) {
+      if (needsConversion) {
         EngineConversion conversion =
             new EngineConversion(storedEngine.provider().name(), configured, host);
         probes = listenForProbes.apply(new StartupProbes("storage", conversion::progress));
-        store = start.openConverted(storedEngine, conversion, files);
+        store = opener.openConverted(storedEngine, conversion, files);
       } else {
-        store = start.openUnchanged(listenForProbes, files);
+        store = opener.openUnchanged(listenForProbes, files);
       }
       RestoreCheck.check(config, store.log, store.engine);
-      DirectoryFileWriter directories = new DirectoryFileWriter(start.directory, files);
-      boolean forced = start.establishCluster(store, bootstrap, owner, directories.file());
+      DirectoryFileWriter directories = new DirectoryFileWriter(opener.directory, files);
+      boolean forced = opener.establishCluster(store, bootstrap, owner, directories.file());
       if (owner != null && hasCommittedNothing(store)) {
         bootstrap =
             config.cluster().auto()
-                ? automatic.resume(owner)
+                ? autoBootstrap.resume(owner)
                 : Bootstrap.rejoin(discovery.apply(config), probe, owner);
       }
-      start.recordStart(directories, forced);
+      opener.recordStart(directories, forced);
       return new MemberStorage(
           host,
           memory,
           bootstrap,
-          start.directory,
+          opener.directory,
           directories,
           store.log,
           store.engine,
-          start.engineEvents,
-          start.pins,
-          start.verification);
+          opener.engineEvents,
+          opener.pins,
+          opener.verifier);
     } catch (IOException | LogException | EngineException e) {
       fatal.record(e);
-      start.close();
-      throw new StartupException("data-dir: " + start.directory.root() + ": " + e.getMessage());
+      opener.close();
+      throw new StartupException("data-dir: " + opener.directory.root() + ": " + e.getMessage());
     } catch (AutoBootstrap.RemovedException e) {
-      throw start.closeAsRemoved(e);
+      throw opener.closeAsRemoved(e);
     } catch (RuntimeException | LinkageError e) {
       fatal.record(e);
-      start.close();
+      opener.close();
       throw e;
     } finally {
       if (probes != null) {
@@ -190,25 +192,25 @@ final class StorageOpener {
 
   private Store openUnchanged(
       Function<StartupProbes, InternalListeners> listenForProbes, Loop files) throws IOException {
-    FileStore logFiles = settleFiles();
+    FileStore logFiles = recoverEngineDirectories();
     long storeBytes = directory.engines().liveBytes();
     MvccEngine engine =
-        verification.open(configured, engineConfig(storeBytes), storeBytes, listenForProbes);
+        verifier.open(configured, engineConfig(storeBytes), storeBytes, listenForProbes);
     openEngine = engine;
     return new Store(engine, openLog(logFiles, engine.state(), files));
   }
 
   private Store openConverted(
       ConfiguredEngine storedEngine, EngineConversion conversion, Loop files) throws IOException {
-    FileStore logFiles = settleFiles();
+    FileStore logFiles = recoverEngineDirectories();
     EngineConfig engineConfig = engineConfig(directory.engines().liveBytes());
     // A store that is too large to load is converted directly from its files.
     TransferSource source =
-        storedEngine.provider() instanceof TransferSource.Provider saved
-            ? saved.oversizedStore(engineConfig)
+        storedEngine.provider() instanceof TransferSource.Provider sourceProvider
+            ? sourceProvider.oversizedStore(engineConfig)
             : null;
     if (source == null) {
-      openEngine = verification.openVerified(storedEngine, engineConfig); // never copy corrupt data
+      openEngine = verifier.openVerified(storedEngine, engineConfig); // never copy corrupt data
       source = EngineConversion.sourceOf(openEngine);
     }
     SegmentLog log = openLog(logFiles, source.state(), files);
@@ -219,7 +221,7 @@ final class StorageOpener {
   }
 
   /** Determines which engine directory is live, and returns the Raft log's file store. */
-  private FileStore settleFiles() throws IOException {
+  private FileStore recoverEngineDirectories() throws IOException {
     if (directory.format().corruptionMarker() != null) {
       throw DataDirectory.error(
           directory.root(), "another process has just marked it as corrupted");
@@ -239,7 +241,7 @@ final class StorageOpener {
   private SegmentLog openLog(FileStore logFiles, EngineState state, Loop files) throws IOException {
     LogConfig logConfig = logConfig(directory, host);
     SegmentLog log =
-        directory.fresh() && !SegmentLog.exists(logFiles)
+        directory.isFirstStartup() && !SegmentLog.exists(logFiles)
             ? SegmentLog.create(logFiles, logConfig, files)
             : SegmentLog.open(logFiles, logConfig, files, state.appliedIndex());
     openLog = log;
@@ -272,7 +274,8 @@ final class StorageOpener {
       InitialEntries.bootstrap(store.log, bootstrap.bootstrapEntry());
     } else if (owner != null) {
       forced =
-          ForcedCluster.atStart(config, directory, file.previousStart(), store.log, store.engine);
+          ForcedCluster.applyAtStartup(
+              config, directory, file.previousStart(), store.log, store.engine);
       CopyCheck.check(config, owner.memberId(), file, store.log, store.engine);
     }
     return forced;
@@ -322,7 +325,6 @@ final class StorageOpener {
     if (openEngine != null) {
       closing.then("closing the engine", openEngine::close);
     }
-    closing.then(
-        "releasing the data directory", () -> MemberStorage.release(verification, directory));
+    closing.then("releasing the data directory", () -> MemberStorage.release(verifier, directory));
   }
 }

@@ -59,7 +59,7 @@ public final class ApplyMetrics {
         "Duration of each apply thread iteration (entries, commits or maintenance), which blocks"
             + " later writes.",
         MetricsRegistrar.SECONDS,
-        meter.turnNs);
+        meter.busyPeriodNs);
     compactions(metrics, meter);
   }
 
@@ -74,7 +74,7 @@ public final class ApplyMetrics {
         "etcd_debugging_mvcc_db_compaction_last",
         "Unix time when the last compaction finished.",
         () -> {
-          if (!meter.compacted()) {
+          if (!meter.hasFinishedCompaction()) {
             return 0;
           }
           double agoSeconds = (System.nanoTime() - meter.compactionEndedNs()) / 1e9;

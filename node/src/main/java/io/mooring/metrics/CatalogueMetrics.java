@@ -27,14 +27,14 @@ public final class CatalogueMetrics {
    * Registers the metrics.
    *
    * @param streams the number of open change streams
-   * @param usersEnabled whether authentication is enabled. Namespace names then require
-   *     credentials, which a scrape doesn't have
+   * @param authEnabled whether authentication is enabled. Namespace names then require credentials,
+   *     which a scrape doesn't have
    */
   public static void register(
       MetricsRegistrar metrics,
       Catalogue catalogue,
       IntSupplier streams,
-      BooleanSupplier usersEnabled) {
+      BooleanSupplier authEnabled) {
     metrics.gauge(
         PREFIX + "services",
         "Number of services in the catalog.",
@@ -78,11 +78,11 @@ public final class CatalogueMetrics {
         "Number of services that are unavailable or degraded, or that vanished in the last 15"
             + " minutes.",
         new String[] {"registry_namespace", "problem"},
-        series -> showProblems(catalogue, usersEnabled.getAsBoolean(), series));
+        series -> addProblemSeries(catalogue, authEnabled.getAsBoolean(), series));
   }
 
   /** Only the default namespace has zero-valued series, because other namespaces come and go. */
-  private static void showProblems(
+  private static void addProblemSeries(
       Catalogue catalogue, boolean hideNames, MetricsRegistrar.Series series) {
     Map<List<String>, Integer> counts = new HashMap<>();
     for (ServiceProblem.Kind kind : ServiceProblem.Kind.values()) {
@@ -134,7 +134,7 @@ public final class CatalogueMetrics {
         "mooring_health_checks_held",
         "Number of unresponsive health checks that the expiry guard is keeping from turning"
             + " critical.",
-        meter::held);
+        meter::deferredChecks);
     metrics.gauge(
         "mooring_health_probe_delay_seconds",
         "How long the oldest overdue probe has been waiting.",

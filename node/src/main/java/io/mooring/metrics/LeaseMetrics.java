@@ -36,7 +36,7 @@ public final class LeaseMetrics {
   }
 
   /** Registers the renewal and expiry metrics, which only a leader updates. */
-  public static void registerClock(MetricsRegistrar metrics, LeaseExpiry leases) {
+  public static void registerExpiry(MetricsRegistrar metrics, LeaseExpiry leases) {
     LeaseMeter meter = leases.meter();
     metrics.counter(
         "etcd_debugging_lease_renewed_total",
@@ -53,7 +53,7 @@ public final class LeaseMetrics {
     metrics.counter(
         "mooring_leases_saved_total",
         "Total number of leases renewed while their expiry was deferred.",
-        meter.saved::sum);
+        meter.renewedWhileDeferred::sum);
     metrics.gauge(
         "mooring_leases_silent_members",
         "Number of members that the expiry guard considers unresponsive.",

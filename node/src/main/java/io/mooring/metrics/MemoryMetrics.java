@@ -53,7 +53,7 @@ public final class MemoryMetrics {
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {
-            series.add(shares.held(resource), resource.label());
+            series.add(shares.totalUsage(resource), resource.label());
           }
         });
     metrics.gauges(

@@ -148,22 +148,22 @@ public final class MetricsRegistrar {
   private static HistogramDataPointSnapshot point(
       List<Histogram> parts, double unit, Labels labels) {
     long[] bounds = parts.get(0).upperBounds();
-    double[] shown = new double[bounds.length + 1];
+    double[] scaledBounds = new double[bounds.length + 1];
     for (int i = 0; i < bounds.length; i++) {
-      shown[i] = bounds[i] / unit;
+      scaledBounds[i] = bounds[i] / unit;
     }
-    shown[bounds.length] = Double.POSITIVE_INFINITY;
-    long[] counts = new long[shown.length];
+    scaledBounds[bounds.length] = Double.POSITIVE_INFINITY;
+    long[] counts = new long[scaledBounds.length];
     double sum = 0;
     for (Histogram part : parts) {
-      long[] more = part.counts();
+      long[] partCounts = part.counts();
       for (int i = 0; i < counts.length; i++) {
-        counts[i] += more[i];
+        counts[i] += partCounts[i];
       }
       sum += part.sum();
     }
     return HistogramDataPointSnapshot.builder()
-        .classicHistogramBuckets(ClassicHistogramBuckets.of(shown, counts))
+        .classicHistogramBuckets(ClassicHistogramBuckets.of(scaledBounds, counts))
         .sum(sum / unit)
         .labels(labels)
         .build();

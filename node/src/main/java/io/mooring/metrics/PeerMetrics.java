@@ -15,7 +15,7 @@ public final class PeerMetrics {
 
   private static final String[] TO = {"To"};
   private static final String[] FROM = {"From"};
-  private static final String[] BOTH = {"Local", "Remote"};
+  private static final String[] LOCAL_AND_REMOTE = {"Local", "Remote"};
 
   private final MetricsRegistrar metrics;
   private final Supplier<View> view;
@@ -65,24 +65,26 @@ public final class PeerMetrics {
         "Round-trip time between peers.",
         MetricsRegistrar.SECONDS,
         TO,
-        all -> each((to, meter) -> all.add(List.of(meter.roundTripsNs), to)));
+        all -> forEachPeer((to, meter) -> all.add(List.of(meter.roundTripsNs), to)));
   }
 
   private void links(String local) {
     metrics.counters(
         "etcd_network_disconnected_peers_total",
         "Total number of peer connections lost.",
-        BOTH,
-        series -> each((remote, meter) -> series.add(meter.disconnects.sum(), local, remote)));
+        LOCAL_AND_REMOTE,
+        series ->
+            forEachPeer((remote, meter) -> series.add(meter.disconnects.sum(), local, remote)));
     metrics.gauges(
         "etcd_network_active_peers",
         "Number of active peer connections.",
-        BOTH,
-        series -> each((remote, meter) -> series.add(meter.isActive() ? 1 : 0, local, remote)));
+        LOCAL_AND_REMOTE,
+        series ->
+            forEachPeer((remote, meter) -> series.add(meter.isActive() ? 1 : 0, local, remote)));
     metrics.gauges(
         "etcd_network_known_peers",
         "1 for each cluster member, including this one, and 0 for each removed member.",
-        BOTH,
+        LOCAL_AND_REMOTE,
         series -> {
           MemberTable members = view.get().members();
           members.list().forEach(member -> series.add(1, local, hex(member.getID())));
@@ -95,34 +97,43 @@ public final class PeerMetrics {
    * because etcd has no equivalent.
    */
   private void snapshots(
-      String direction, String doing, String[] label, Function<PeerMeter, SnapshotMeter> of) {
+      String direction,
+      String helpPhrase,
+      String[] label,
+      Function<PeerMeter, SnapshotMeter> snapshotMeter) {
     String name = "etcd_network_snapshot_" + direction;
     metrics.countersWithoutTotal(
         name + "_success",
-        "Total number of Raft snapshots " + doing + " peers.",
+        "Total number of Raft snapshots " + helpPhrase + " peers.",
         label,
-        series -> each((id, meter) -> series.add(of.apply(meter).succeeded.sum(), id)));
+        series ->
+            forEachPeer((id, meter) -> series.add(snapshotMeter.apply(meter).succeeded.sum(), id)));
     metrics.countersWithoutTotal(
         name + "_failures",
-        "Total number of Raft snapshots that failed while being " + doing + " peers.",
+        "Total number of Raft snapshots that failed while being " + helpPhrase + " peers.",
         label,
-        series -> each((id, meter) -> series.add(of.apply(meter).failed.sum(), id)));
+        series ->
+            forEachPeer((id, meter) -> series.add(snapshotMeter.apply(meter).failed.sum(), id)));
     metrics.gauges(
         name + "_inflights_total",
-        "Number of Raft snapshots currently being " + doing + " peers.",
+        "Number of Raft snapshots currently being " + helpPhrase + " peers.",
         label,
-        series -> each((id, meter) -> series.add(of.apply(meter).inFlight(), id)));
+        series ->
+            forEachPeer((id, meter) -> series.add(snapshotMeter.apply(meter).inFlight(), id)));
     metrics.histograms(
         name + "_total_duration_seconds",
-        "Time to transfer and install Raft snapshots " + doing + " peers.",
+        "Time to transfer and install Raft snapshots " + helpPhrase + " peers.",
         MetricsRegistrar.SECONDS,
         label,
-        all -> each((id, meter) -> all.add(List.of(of.apply(meter).durationsNs), id)));
+        all ->
+            forEachPeer(
+                (id, meter) -> all.add(List.of(snapshotMeter.apply(meter).durationsNs), id)));
     metrics.counters(
         "mooring_network_snapshot_" + direction + "_bytes_total",
-        "Total bytes of Raft snapshots " + doing + " peers.",
+        "Total bytes of Raft snapshots " + helpPhrase + " peers.",
         label,
-        series -> each((id, meter) -> series.add(of.apply(meter).bytes.sum(), id)));
+        series ->
+            forEachPeer((id, meter) -> series.add(snapshotMeter.apply(meter).bytes.sum(), id)));
   }
 
   private void counters(
@@ -131,7 +142,7 @@ public final class PeerMetrics {
         "etcd_network_peer_" + name + "_total",
         help,
         label,
-        series -> each((id, meter) -> series.add(value.applyAsDouble(meter), id)));
+        series -> forEachPeer((id, meter) -> series.add(value.applyAsDouble(meter), id)));
   }
 
   private interface Visitor {
@@ -139,7 +150,7 @@ public final class PeerMetrics {
   }
 
   /** Visits all members except those that were removed from the cluster. */
-  private void each(Visitor visitor) {
+  private void forEachPeer(Visitor visitor) {
     MemberTable members = view.get().members();
     meters.forEach(
         (id, meter) -> {

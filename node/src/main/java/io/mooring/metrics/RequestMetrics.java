@@ -46,12 +46,12 @@ public final class RequestMetrics {
         MetricsRegistrar.SECONDS,
         new String[] {"type", "success"},
         all -> {
-          show(all, services.rangeRequests, "Range");
-          show(all, services.readOnlyTxns, "ReadonlyTxn");
+          addSeries(all, services.rangeRequests, "Range");
+          addSeries(all, services.readOnlyTxns, "ReadonlyTxn");
           services.forEachWrite(
               (kind, durations) -> {
                 if (kind != Command.BodyCase.BODY_NOT_SET) {
-                  show(all, durations, typeName(kind));
+                  addSeries(all, durations, typeName(kind));
                 }
               });
         });
@@ -66,7 +66,7 @@ public final class RequestMetrics {
         });
   }
 
-  private static void show(
+  private static void addSeries(
       MetricsRegistrar.HistogramSeries all, DurationsByResult durations, String type) {
     all.add(List.of(durations.succeeded), type, "true");
     all.add(List.of(durations.failed), type, "false");

@@ -96,12 +96,12 @@ public final class ServerMetrics {
         "Unix time when the certificate expires.",
         new String[] {"listener"},
         series -> {
-          show(series, clients.get(), "client");
-          show(series, peers.get(), "peer");
+          addExpirySeries(series, clients.get(), "client");
+          addExpirySeries(series, peers.get(), "peer");
         });
   }
 
-  private static void show(
+  private static void addExpirySeries(
       MetricsRegistrar.Series series, @Nullable Instant expiry, String listener) {
     if (expiry != null) {
       series.add((double) expiry.getEpochSecond(), listener);

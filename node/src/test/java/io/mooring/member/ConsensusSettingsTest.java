@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ConsensusSettingsTest {
 
   private static DriverConfig settings(String... flags) {
-    return ConsensusSettings.of(
+    return ConsensusSettings.driverConfig(
         NodeConfig.read(
             Settings.resolve(CommandLineParser.parse(flags).flags(), Map.of()), Set.of("lmdb")),
         Resources.PROCESS,

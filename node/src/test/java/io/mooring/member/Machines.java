@@ -181,7 +181,7 @@ final class Machines implements AutoCloseable {
     void forgetStarts() throws IOException {
       FormatFile format = Objects.requireNonNull(MemberFolder.format(dataDir));
       try (DataDirectory opened = DataDirectory.open(dataDir, format)) {
-        opened.store(new DirectoryFile(opened.directories().ids(), false));
+        opened.store(new DirectoryFile(opened.directoryFile().ids(), false));
       }
     }
 

@@ -47,7 +47,7 @@ import org.awaitility.Awaitility;
  * real. It has no Raft: tests apply commands directly, and it installs each snapshot that is newer
  * than its own state.
  */
-final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
+final class SnapshotMember implements AutoCloseable, SnapshotService.RaftConnector {
 
   private static final long TERM = 3;
   private static final long LEASE = 77;

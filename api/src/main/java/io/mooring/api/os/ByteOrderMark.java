@@ -29,8 +29,8 @@ public final class ByteOrderMark {
       return new String(bytes, StandardCharsets.UTF_16).getBytes(StandardCharsets.UTF_8);
     }
     int length = IN_UTF_8.length;
-    boolean marked = Arrays.equals(bytes, 0, Math.min(length, bytes.length), IN_UTF_8, 0, length);
-    return marked ? Arrays.copyOfRange(bytes, length, bytes.length) : bytes;
+    boolean hasBom = Arrays.equals(bytes, 0, Math.min(length, bytes.length), IN_UTF_8, 0, length);
+    return hasBom ? Arrays.copyOfRange(bytes, length, bytes.length) : bytes;
   }
 
   /**

@@ -18,16 +18,16 @@ public final class ProcessTree {
   private static final int MAX_SUSPEND_ROUNDS = 4;
 
   /** Parents come before their children. */
-  private final Set<ProcessHandle> known = new LinkedHashSet<>();
+  private final Set<ProcessHandle> tracked = new LinkedHashSet<>();
 
   /** Tracks a process and whatever it starts. */
   public ProcessTree(ProcessHandle root) {
-    known.add(root);
+    tracked.add(root);
   }
 
   /** Returns whether the root, or a descendant that has been signaled, is still running. */
   public boolean isRunning() {
-    return known.stream().anyMatch(ProcessTree::isRunning);
+    return tracked.stream().anyMatch(ProcessTree::isRunning);
   }
 
   /** An orphan stays a zombie in a container whose first process does not reap children. */
@@ -63,13 +63,13 @@ public final class ProcessTree {
 
   private List<ProcessHandle> refresh() {
     Set<ProcessHandle> found = new LinkedHashSet<>();
-    for (ProcessHandle process : known) {
+    for (ProcessHandle process : tracked) {
       if (process.isAlive() && found.add(process)) {
         process.descendants().forEach(found::add);
       }
     }
-    known.clear();
-    known.addAll(found);
+    tracked.clear();
+    tracked.addAll(found);
     return List.copyOf(found);
   }
 

@@ -34,7 +34,7 @@ public final class TemporaryDirectory implements AutoCloseable {
    * The names of the directories that this process owns. Cleanup skips them, because closing any
    * channel to a LOCK file would release its lock.
    */
-  private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
+  private static final Set<Path> OWNED_NAMES = ConcurrentHashMap.newKeySet();
 
   private final Path path;
   private final FileChannel lock;
@@ -55,7 +55,7 @@ public final class TemporaryDirectory implements AutoCloseable {
    */
   public static TemporaryDirectory create(Path parent, String prefix) throws IOException {
     Path path = Files.createTempDirectory(parent.toAbsolutePath(), prefix);
-    HELD.add(path.getFileName());
+    OWNED_NAMES.add(path.getFileName());
     Path unlocked = path.resolve(LOCK + ".new");
     FileChannel lock =
         FileChannel.open(unlocked, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
@@ -86,7 +86,7 @@ public final class TemporaryDirectory implements AutoCloseable {
     try {
       delete(path, lock);
     } finally {
-      HELD.remove(path.getFileName());
+      OWNED_NAMES.remove(path.getFileName());
     }
   }
 
@@ -95,7 +95,7 @@ public final class TemporaryDirectory implements AutoCloseable {
     try (DirectoryStream<Path> found =
         Files.newDirectoryStream(own.resolveSibling("."), prefix + "*")) {
       for (Path other : found) {
-        if (!HELD.contains(other.getFileName())) {
+        if (!OWNED_NAMES.contains(other.getFileName())) {
           deleteIfAbandoned(other, own);
         }
       }

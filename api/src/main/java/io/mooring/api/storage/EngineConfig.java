@@ -156,7 +156,7 @@ public record EngineConfig(
    * machine, because caches eventually fill whatever they are given.
    */
   static long cacheBytesFor(long storeBytes, long heapBytes) {
-    long wanted = Math.max(DEFAULT_CACHE_BYTES, storeBytes / CACHE_STORE_DIVISOR);
-    return Math.max(MIN_CACHE_BYTES, Math.min(wanted, heapBytes / CACHE_HEAP_DIVISOR));
+    long desiredBytes = Math.max(DEFAULT_CACHE_BYTES, storeBytes / CACHE_STORE_DIVISOR);
+    return Math.max(MIN_CACHE_BYTES, Math.min(desiredBytes, heapBytes / CACHE_HEAP_DIVISOR));
   }
 }

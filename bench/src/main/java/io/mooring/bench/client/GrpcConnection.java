@@ -52,10 +52,10 @@ public final class GrpcConnection extends ByteToMessageDecoder {
   private final String authority;
   private final boolean tls;
   private @Nullable String token;
-  private final Runnable opened;
+  private final Runnable onOpen;
   private final HpackCodec headers = new HpackCodec();
   private final IntObjectHashMap<Call> calls = new IntObjectHashMap<>();
-  private final ArrayDeque<BlockedBody> waiting = new ArrayDeque<>();
+  private final ArrayDeque<BlockedBody> blockedBodies = new ArrayDeque<>();
 
   private @Nullable ChannelHandlerContext context;
   private ByteBuf out = Unpooled.EMPTY_BUFFER;
@@ -79,7 +79,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
   /** One gRPC call. It is usable until {@link ResponseListener#end} has been called. */
   public final class Call {
     private final int stream;
-    private final ResponseListener replies;
+    private final ResponseListener listener;
     private long sendWindow = initialSendWindow;
     private long unacknowledgedBytes;
     private @Nullable ByteBuf partial;
@@ -87,9 +87,9 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     private int httpStatus;
     private String reason = "";
 
-    private Call(int stream, ResponseListener replies) {
+    private Call(int stream, ResponseListener listener) {
       this.stream = stream;
-      this.replies = replies;
+      this.listener = listener;
     }
 
     /**
@@ -110,7 +110,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
      */
     public void cancel() {
       if (calls.remove(stream) != null && failureReason == null) {
-        frame(4, Http2FrameTypes.RST_STREAM, 0, stream);
+        writeFrameHeader(4, Http2FrameTypes.RST_STREAM, 0, stream);
         out.writeInt(CANCEL);
         release();
       }
@@ -128,13 +128,13 @@ public final class GrpcConnection extends ByteToMessageDecoder {
    * Creates the channel handler.
    *
    * @param token the authentication token, or null
-   * @param opened runs once calls can be made
+   * @param onOpen runs once calls can be made
    */
-  GrpcConnection(Endpoint server, @Nullable String token, Runnable opened) {
+  GrpcConnection(Endpoint server, @Nullable String token, Runnable onOpen) {
     this.authority = server.host() + ":" + server.port();
     this.tls = server.tls();
     this.token = token;
-    this.opened = opened;
+    this.onOpen = onOpen;
     setCumulator(MERGE_CUMULATOR);
   }
 
@@ -164,25 +164,25 @@ public final class GrpcConnection extends ByteToMessageDecoder {
   }
 
   /** Opens a call without sending a message. */
-  public Call open(String path, ResponseListener replies) {
-    Call call = new Call(nextStream, replies);
+  public Call open(String path, ResponseListener listener) {
+    Call call = new Call(nextStream, listener);
     nextStream += 2;
     @Nullable String gone = failureReason;
     if (gone != null) {
-      replies.end(ResponseListener.UNAVAILABLE, gone);
+      listener.end(ResponseListener.UNAVAILABLE, gone);
       return call;
     }
     calls.put(call.stream, call);
     int start = out.writerIndex();
-    frame(0, Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, call.stream);
+    writeFrameHeader(0, Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, call.stream);
     headers.write(out, path, authority, tls, token);
     out.setMedium(start, out.writerIndex() - start - FRAME_HEADER_BYTES);
     return call;
   }
 
   /** Starts a call with a single request. */
-  public Call call(String path, ByteBuf request, ResponseListener replies) {
-    Call call = open(path, replies);
+  public Call call(String path, ByteBuf request, ResponseListener listener) {
+    Call call = open(path, listener);
     call.send(request, true);
     return call;
   }
@@ -210,11 +210,11 @@ public final class GrpcConnection extends ByteToMessageDecoder {
   private void sendBody(Call call, ByteBuf message, boolean last) {
     int length = message.readableBytes();
     int bytes = GRPC_PREFIX_BYTES + length;
-    if (waiting.isEmpty()
+    if (blockedBodies.isEmpty()
         && bytes <= MAX_FRAME_BYTES
         && bytes <= sendWindow
         && bytes <= call.sendWindow) {
-      frame(bytes, Http2FrameTypes.DATA, last ? Http2Flags.END_STREAM : 0, call.stream);
+      writeFrameHeader(bytes, Http2FrameTypes.DATA, last ? Http2Flags.END_STREAM : 0, call.stream);
       out.writeByte(0).writeInt(length).writeBytes(message, message.readerIndex(), length);
       sendWindow -= bytes;
       call.sendWindow -= bytes;
@@ -222,15 +222,15 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     }
     ByteBuf body = Unpooled.buffer(bytes);
     body.writeByte(0).writeInt(length).writeBytes(message, message.readerIndex(), length);
-    waiting.add(new BlockedBody(call, body, last));
-    sendWaiting();
+    blockedBodies.add(new BlockedBody(call, body, last));
+    sendBlockedBodies();
   }
 
-  private void sendWaiting() {
-    for (BlockedBody next = waiting.peek(); next != null; next = waiting.peek()) {
+  private void sendBlockedBodies() {
+    for (BlockedBody next = blockedBodies.peek(); next != null; next = blockedBodies.peek()) {
       Call call = next.call();
       if (calls.get(call.stream) != call) {
-        waiting.remove();
+        blockedBodies.remove();
         continue;
       }
       long room = Math.min(MAX_FRAME_BYTES, Math.min(sendWindow, call.sendWindow));
@@ -239,7 +239,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
         return;
       }
       boolean complete = bytes == next.body().readableBytes();
-      frame(
+      writeFrameHeader(
           bytes,
           Http2FrameTypes.DATA,
           complete && next.last() ? Http2Flags.END_STREAM : 0,
@@ -248,12 +248,12 @@ public final class GrpcConnection extends ByteToMessageDecoder {
       sendWindow -= bytes;
       call.sendWindow -= bytes;
       if (complete) {
-        waiting.remove();
+        blockedBodies.remove();
       }
     }
   }
 
-  private void frame(int length, int type, int flags, int stream) {
+  private void writeFrameHeader(int length, int type, int flags, int stream) {
     out.writeMedium(length).writeByte(type).writeByte(flags).writeInt(stream);
   }
 
@@ -280,12 +280,12 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     }
     out = ctx.alloc().directBuffer(SMALL_OUT_BYTES);
     out.writeBytes(PREFACE);
-    frame(12, Http2FrameTypes.SETTINGS, 0, 0);
+    writeFrameHeader(12, Http2FrameTypes.SETTINGS, 0, 0);
     out.writeShort(SETTING_TABLE_SIZE).writeInt(0);
     out.writeShort(SETTING_INITIAL_WINDOW).writeInt(RECEIVE_WINDOW_BYTES);
-    frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
+    writeFrameHeader(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
     out.writeInt(RECEIVE_WINDOW_BYTES - FIRST_WINDOW_BYTES);
-    opened.run();
+    onOpen.run();
     flush();
   }
 
@@ -338,7 +338,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     int length = Math.min(missingDataBytes, in.readableBytes());
     int end = in.readerIndex() + length;
     missingDataBytes -= length;
-    data(missingDataBytes == 0 ? dataFlags : 0, dataStream, in, length);
+    onData(missingDataBytes == 0 ? dataFlags : 0, dataStream, in, length);
     in.readerIndex(end);
   }
 
@@ -372,7 +372,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
   private void onFrame(int type, int flags, int stream, ByteBuf in, int length)
       throws Http2Exception {
     switch (type) {
-      case Http2FrameTypes.DATA -> data(flags, stream, in, length);
+      case Http2FrameTypes.DATA -> onData(flags, stream, in, length);
       case Http2FrameTypes.HEADERS -> headers(flags, stream, in, length);
       case Http2FrameTypes.RST_STREAM -> {
         @Nullable Call call = calls.remove(stream);
@@ -385,12 +385,12 @@ public final class GrpcConnection extends ByteToMessageDecoder {
       }
       case Http2FrameTypes.SETTINGS -> {
         if ((flags & Http2Flags.ACK) == 0) {
-          settings(in, length);
+          onSettings(in, length);
         }
       }
       case Http2FrameTypes.PING -> {
         if ((flags & Http2Flags.ACK) == 0) {
-          frame(length, Http2FrameTypes.PING, Http2Flags.ACK, 0);
+          writeFrameHeader(length, Http2FrameTypes.PING, Http2Flags.ACK, 0);
           out.writeBytes(in, in.readerIndex(), length);
         } else {
           pinging = false;
@@ -398,16 +398,16 @@ public final class GrpcConnection extends ByteToMessageDecoder {
       }
       case Http2FrameTypes.GO_AWAY -> fail("the server is closing the connection (GOAWAY)");
       case Http2FrameTypes.WINDOW_UPDATE -> {
-        int more = in.readInt() & Integer.MAX_VALUE;
+        int windowDelta = in.readInt() & Integer.MAX_VALUE;
         if (stream == 0) {
-          sendWindow += more;
+          sendWindow += windowDelta;
         } else {
           @Nullable Call call = calls.get(stream);
           if (call != null) {
-            call.sendWindow += more;
+            call.sendWindow += windowDelta;
           }
         }
-        sendWaiting();
+        sendBlockedBodies();
       }
       default -> {
         // Other frames, such as PRIORITY, need no action.
@@ -415,18 +415,18 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     }
   }
 
-  private void settings(ByteBuf in, int length) {
+  private void onSettings(ByteBuf in, int length) {
     for (int i = 0; i < length; i += 6) {
       int setting = in.readUnsignedShort();
       int value = in.readInt();
       if (setting == SETTING_INITIAL_WINDOW) {
-        int more = value - initialSendWindow;
+        int windowDelta = value - initialSendWindow;
         initialSendWindow = value;
-        calls.values().forEach(call -> call.sendWindow += more);
+        calls.values().forEach(call -> call.sendWindow += windowDelta);
       }
     }
-    frame(0, Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0);
-    sendWaiting();
+    writeFrameHeader(0, Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0);
+    sendBlockedBodies();
   }
 
   private void headers(int flags, int stream, ByteBuf in, int length) throws Http2Exception {
@@ -451,11 +451,11 @@ public final class GrpcConnection extends ByteToMessageDecoder {
       call.reason = outcome.reason();
     }
     if ((flags & Http2Flags.END_STREAM) != 0) {
-      ended(call);
+      onEndOfStream(call);
     }
   }
 
-  private void data(int flags, int stream, ByteBuf in, int length) {
+  private void onData(int flags, int stream, ByteBuf in, int length) {
     int bodyLength = length;
     if ((flags & Http2Flags.PADDED) != 0) {
       bodyLength -= 1 + in.readUnsignedByte();
@@ -463,13 +463,13 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     unacknowledgedBytes += length;
     boolean ping = pingsAfterData && !pinging && length > 0;
     if (ping || unacknowledgedBytes > RECEIVE_WINDOW_BYTES / 4) {
-      frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
+      writeFrameHeader(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
       out.writeInt((int) unacknowledgedBytes);
       unacknowledgedBytes = 0;
     }
     if (ping) {
       pinging = true;
-      frame(Long.BYTES, Http2FrameTypes.PING, 0, 0);
+      writeFrameHeader(Long.BYTES, Http2FrameTypes.PING, 0, 0);
       out.writeLong(GO_PING);
     }
     @Nullable Call call = calls.get(stream);
@@ -478,18 +478,18 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     }
     call.unacknowledgedBytes += length;
     if (call.unacknowledgedBytes > RECEIVE_WINDOW_BYTES / 4) {
-      frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, stream);
+      writeFrameHeader(4, Http2FrameTypes.WINDOW_UPDATE, 0, stream);
       out.writeInt((int) call.unacknowledgedBytes);
       call.unacknowledgedBytes = 0;
     }
-    messages(call, in, bodyLength);
+    deliverMessages(call, in, bodyLength);
     if ((flags & Http2Flags.END_STREAM) != 0 && calls.get(stream) == call) {
-      ended(call);
+      onEndOfStream(call);
     }
   }
 
   /** Delivers a call's messages, reassembling any that span several frames. */
-  private void messages(Call call, ByteBuf in, int length) {
+  private void deliverMessages(Call call, ByteBuf in, int length) {
     ByteBuf from = in;
     int end = in.readerIndex() + length;
     @Nullable ByteBuf partial = call.partial;
@@ -506,7 +506,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
         break;
       }
       from.setIndex(messageStart, messageStart + messageBytes);
-      call.replies.message(from);
+      call.listener.message(from);
       boolean cancelled = calls.get(call.stream) != call;
       if (!cancelled || from == in) {
         from.setIndex(messageStart + messageBytes, writerIndex);
@@ -528,7 +528,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     }
   }
 
-  private void ended(Call call) {
+  private void onEndOfStream(Call call) {
     calls.remove(call.stream);
     if (call.grpcStatus >= 0) {
       end(call, call.grpcStatus, call.reason);
@@ -539,7 +539,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
 
   private static void end(Call call, int status, String reason) {
     call.release();
-    call.replies.end(status, reason);
+    call.listener.end(status, reason);
   }
 
   @Override
@@ -567,7 +567,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
       return;
     }
     failureReason = why;
-    waiting.clear();
+    blockedBodies.clear();
     Call[] open = calls.values().toArray(Call[]::new);
     calls.clear();
     if (out != Unpooled.EMPTY_BUFFER) {

@@ -108,8 +108,8 @@ public final class GrpcConnector implements AutoCloseable {
    * Returns a connector with other credentials. It shares this one's event loops, and so closes
    * with it.
    */
-  public GrpcConnector with(Credentials others) throws SSLException {
-    return new GrpcConnector(loops, others, tlsContext(others));
+  public GrpcConnector with(Credentials otherCredentials) throws SSLException {
+    return new GrpcConnector(loops, otherCredentials, tlsContext(otherCredentials));
   }
 
   /**
@@ -178,7 +178,9 @@ public final class GrpcConnector implements AutoCloseable {
     @Nullable String user = credentials.user();
     try {
       if (user != null) {
-        token = call(server, AUTHENTICATE, login(user), AuthenticateResponse.parser()).getToken();
+        token =
+            call(server, AUTHENTICATE, authenticateRequest(user), AuthenticateResponse.parser())
+                .getToken();
       }
       return true;
     } catch (IOException e) {
@@ -201,7 +203,9 @@ public final class GrpcConnector implements AutoCloseable {
     CompletableFuture<ByteString> reply = new CompletableFuture<>();
     connection.setToken(null);
     connection.call(
-        AUTHENTICATE, Unpooled.wrappedBuffer(login(user).toByteArray()), new LastResponse(reply));
+        AUTHENTICATE,
+        Unpooled.wrappedBuffer(authenticateRequest(user).toByteArray()),
+        new LastResponse(reply));
     connection.flush();
     return reply.thenAccept(
         response -> {
@@ -213,7 +217,7 @@ public final class GrpcConnector implements AutoCloseable {
         });
   }
 
-  private static AuthenticateRequest login(String user) {
+  private static AuthenticateRequest authenticateRequest(String user) {
     int colon = user.indexOf(':');
     return AuthenticateRequest.newBuilder()
         .setName(user.substring(0, colon))
@@ -240,7 +244,7 @@ public final class GrpcConnector implements AutoCloseable {
               @Override
               protected void initChannel(Channel channel) {
                 if (server.tls()) {
-                  secure(channel, server, connection, result);
+                  addTls(channel, server, connection, result);
                 }
                 channel.pipeline().addLast(connection);
               }
@@ -257,7 +261,7 @@ public final class GrpcConnector implements AutoCloseable {
   }
 
   /** Adds TLS, and starts the connection once the server certificate has been verified. */
-  private void secure(
+  private void addTls(
       Channel channel, Endpoint server, GrpcConnection connection, CompletableFuture<?> result) {
     String host = server.host();
     SslHandler handler = tls.newHandler(channel.alloc(), host, server.port());

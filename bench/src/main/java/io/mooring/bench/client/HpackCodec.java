@@ -63,9 +63,9 @@ final class HpackCodec {
    * #clearRequestCache} is called in between.
    */
   void write(ByteBuf out, String path, String authority, boolean tls, @Nullable String token) {
-    byte @Nullable [] ready = blocks.get(path);
-    if (ready != null) {
-      out.writeBytes(ready);
+    byte @Nullable [] cachedBlock = blocks.get(path);
+    if (cachedBlock != null) {
+      out.writeBytes(cachedBlock);
       return;
     }
     int start = out.writerIndex();

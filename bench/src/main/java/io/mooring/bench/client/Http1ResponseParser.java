@@ -7,7 +7,7 @@ import java.util.Locale;
 /** Finds the response boundaries on one HTTP/1.1 connection, skipping the bodies. */
 final class Http1ResponseParser {
 
-  private enum Part {
+  private enum State {
     STATUS,
     HEADERS,
     BODY,
@@ -17,8 +17,8 @@ final class Http1ResponseParser {
   }
 
   private final StringBuilder line = new StringBuilder();
-  private Part part = Part.STATUS;
-  private long leftBytes;
+  private State state = State.STATUS;
+  private long remainingBytes;
   private boolean chunked;
   private boolean closing;
   private int status;
@@ -36,8 +36,8 @@ final class Http1ResponseParser {
   /** Consumes bytes up to the end of a response, and returns whether the response is complete. */
   boolean read(ByteBuffer bytes) throws IOException {
     while (bytes.hasRemaining()) {
-      if (part == Part.BODY || part == Part.CHUNK ? skip(bytes) : readLine(bytes)) {
-        part = Part.STATUS;
+      if (state == State.BODY || state == State.CHUNK ? skip(bytes) : readLine(bytes)) {
+        state = State.STATUS;
         return true;
       }
     }
@@ -45,13 +45,13 @@ final class Http1ResponseParser {
   }
 
   private boolean skip(ByteBuffer bytes) {
-    int count = (int) Math.min(leftBytes, bytes.remaining());
+    int count = (int) Math.min(remainingBytes, bytes.remaining());
     bytes.position(bytes.position() + count);
-    leftBytes -= count;
-    if (leftBytes == 0 && part == Part.CHUNK) {
-      part = Part.CHUNK_SIZE;
+    remainingBytes -= count;
+    if (remainingBytes == 0 && state == State.CHUNK) {
+      state = State.CHUNK_SIZE;
     }
-    return leftBytes == 0 && part == Part.BODY;
+    return remainingBytes == 0 && state == State.BODY;
   }
 
   private boolean readLine(ByteBuffer bytes) throws IOException {
@@ -72,27 +72,27 @@ final class Http1ResponseParser {
   }
 
   private boolean onLine(String text) {
-    switch (part) {
+    switch (state) {
       case STATUS -> {
         status = Integer.parseInt(text, "HTTP/1.1 ".length(), "HTTP/1.1 200".length(), 10);
         chunked = false;
         closing = false;
-        part = Part.HEADERS;
+        state = State.HEADERS;
       }
       case HEADERS -> {
         if (text.isEmpty()) {
-          part = chunked ? Part.CHUNK_SIZE : Part.BODY;
-          return !chunked && leftBytes == 0;
+          state = chunked ? State.CHUNK_SIZE : State.BODY;
+          return !chunked && remainingBytes == 0;
         } else if (text.startsWith("content-length:")) {
-          leftBytes = Long.parseLong(text.substring(text.indexOf(':') + 1).strip());
+          remainingBytes = Long.parseLong(text.substring(text.indexOf(':') + 1).strip());
         }
         chunked |= text.startsWith("transfer-encoding:");
         closing |= text.startsWith("connection:") && text.endsWith("close");
       }
       case CHUNK_SIZE -> {
         long size = Long.parseLong(text, 16);
-        leftBytes = size == 0 ? 0 : size + "\r\n".length();
-        part = size == 0 ? Part.TRAILERS : Part.CHUNK;
+        remainingBytes = size == 0 ? 0 : size + "\r\n".length();
+        state = size == 0 ? State.TRAILERS : State.CHUNK;
       }
       default -> {
         return text.isEmpty();

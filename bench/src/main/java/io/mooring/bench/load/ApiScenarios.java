@@ -108,9 +108,9 @@ public final class ApiScenarios {
     addRanges(all, " (old)", true);
     all.addAll(
         List.of(
-            read("Serializable get", s -> range(s, some(s, 1).setSerializable(true), 1)),
+            read("Serializable get", s -> range(s, randomRange(s, 1).setSerializable(true), 1)),
             read("Get 1 MiB", ApiScenarios::getLarge),
-            read("Get all keys", s -> range(s, everything(s), keys(s))),
+            read("Get all keys", s -> range(s, allKeysRange(s), keys(s))),
             read("Stream all keys", ApiScenarios::streamRange),
             read("Newest 10 of all keys", s -> range(s, newest(s), 10)),
             read("Filter all keys by revision", ApiScenarios::filter),
@@ -154,12 +154,12 @@ public final class ApiScenarios {
     record Query(String name, Function<ApiSession, RangeRequest.Builder> request, int results) {}
     for (Query query :
         List.of(
-            new Query("Get", s -> some(s, 1), 1),
-            new Query("List 10", s -> some(s, 10), 10),
-            new Query("List 500", s -> some(s, LIST_KEYS), LIST_KEYS),
-            new Query("Page of 500 from all keys", s -> everything(s).setLimit(500), LIST_KEYS),
-            new Query("Count all keys", s -> everything(s).setCountOnly(true), 0),
-            new Query("All keys without values", s -> everything(s).setKeysOnly(true), -1))) {
+            new Query("Get", s -> randomRange(s, 1), 1),
+            new Query("List 10", s -> randomRange(s, 10), 10),
+            new Query("List 500", s -> randomRange(s, LIST_KEYS), LIST_KEYS),
+            new Query("Page of 500 from all keys", s -> allKeysRange(s).setLimit(500), LIST_KEYS),
+            new Query("Count all keys", s -> allKeysRange(s).setCountOnly(true), 0),
+            new Query("All keys without values", s -> allKeysRange(s).setKeysOnly(true), -1))) {
       Script script =
           s -> {
             long revision = old ? s.store.oldRevision() : 0;
@@ -174,19 +174,19 @@ public final class ApiScenarios {
     return s.store.data().count();
   }
 
-  private static RangeRequest.Builder everything(ApiSession s) {
+  private static RangeRequest.Builder allKeysRange(ApiSession s) {
     return RangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(keys(s)));
   }
 
-  private static RangeRequest.Builder some(ApiSession s, int wanted) {
-    int length = Math.min(wanted, keys(s));
+  private static RangeRequest.Builder randomRange(ApiSession s, int maxKeys) {
+    int length = Math.min(maxKeys, keys(s));
     int first = s.randomStart(length);
     RangeRequest.Builder request = RangeRequest.newBuilder().setKey(key(first));
     return length == 1 ? request : request.setRangeEnd(key(first + length));
   }
 
   private static RangeRequest.Builder newest(ApiSession s) {
-    return everything(s)
+    return allKeysRange(s)
         .setSortTarget(RangeRequest.SortTarget.MOD)
         .setSortOrder(RangeRequest.SortOrder.DESCEND)
         .setLimit(10);
@@ -209,7 +209,7 @@ public final class ApiScenarios {
   private static void streamRange(ApiSession s) throws IOException {
     long received = 0;
     try (Stream stream = s.client.stream(path("KV/RangeStream"))) {
-      stream.send(everything(s).build(), true);
+      stream.send(allKeysRange(s).build(), true);
       for (ByteString chunk = stream.poll(); chunk != null; chunk = stream.poll()) {
         received += RangeStreamResponse.parseFrom(chunk).getRangeResponse().getKvsCount();
       }
@@ -222,14 +222,14 @@ public final class ApiScenarios {
   private static void filter(ApiSession s) throws IOException {
     long revision = s.store.oldRevision() + 1;
     RangeRequest.Builder request =
-        everything(s).setMinModRevision(revision).setMaxModRevision(revision);
+        allKeysRange(s).setMinModRevision(revision).setMaxModRevision(revision);
     range(s, request, Math.min(TXN_OPERATIONS, s.store.overwritten()));
   }
 
   private static void getInTransaction(ApiSession s) throws IOException {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (int i = 0; i < TXN_OPERATIONS; i++) {
-      txn.addSuccessBuilder().setRequestRange(some(s, 1));
+      txn.addSuccessBuilder().setRequestRange(randomRange(s, 1));
     }
     List<ResponseOp> results = TxnResponse.parseFrom(s.time("", "KV/Txn", txn)).getResponsesList();
     long found = results.stream().mapToInt(it -> it.getResponseRange().getKvsCount()).sum();

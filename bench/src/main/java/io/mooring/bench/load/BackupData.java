@@ -70,24 +70,26 @@ public final class BackupData implements Dataset {
    */
   public BackupData(Source entries, Path directory) throws IOException {
     Path path = Files.createTempFile(directory, "mooring-bench", ".keys");
-    LongStream.Builder ends = LongStream.builder().add(0);
+    LongStream.Builder endOffsets = LongStream.builder().add(0);
     try (FileChannel file = FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE)) {
       OutputStream out = new BufferedOutputStream(Channels.newOutputStream(file));
       ByteString prefix = ByteString.copyFromUtf8(PREFIX);
       entries.forEach(
           entry -> {
-            ends.add(append(prefix.concat(entry.getKey()), out)).add(append(entry.getValue(), out));
+            endOffsets
+                .add(append(prefix.concat(entry.getKey()), out))
+                .add(append(entry.getValue(), out));
             int bytes = entry.getKey().size() + entry.getValue().size();
             totalBytes += bytes;
             largestBytes = Math.max(largestBytes, prefix.size() + bytes);
           });
-      ends.add(append(ByteString.copyFromUtf8(PREFIX.replaceFirst("/$", "0")), out));
+      endOffsets.add(append(ByteString.copyFromUtf8(PREFIX.replaceFirst("/$", "0")), out));
       out.flush();
       for (long at = 0; at < fileBytes; at += MAPPING_BYTES) {
         mappings.add(file.map(READ_ONLY, at, Math.min(Integer.MAX_VALUE, fileBytes - at)));
       }
     }
-    offsets = ends.build().toArray();
+    offsets = endOffsets.build().toArray();
   }
 
   private long append(ByteString bytes, OutputStream out) {

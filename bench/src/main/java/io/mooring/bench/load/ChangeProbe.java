@@ -42,7 +42,7 @@ public final class ChangeProbe implements AutoCloseable {
   private final Instances instances;
   private final DnsLoad dns;
   private final EventLoop loop;
-  private final ClientChannel link;
+  private final ClientChannel channel;
   private final Socket stream = new Socket(Proxy.NO_PROXY);
   private final BlockingQueue<Line> lines = new LinkedBlockingQueue<>();
   private final SplittableRandom random = new SplittableRandom(1);
@@ -54,7 +54,7 @@ public final class ChangeProbe implements AutoCloseable {
     this.instances = instances;
     this.dns = dns;
     this.loop = connector.nextLoop();
-    this.link = new ClientChannel(connector, loop, List.of(server), 0);
+    this.channel = new ClientChannel(connector, loop, List.of(server), 0);
     stream.connect(new InetSocketAddress(server.host(), server.port()));
     // HTTP/1.0 avoids chunked encoding.
     String request = "GET /catalogue/v1/watch HTTP/1.0\r\nHost: " + server.host() + "\r\n\r\n";
@@ -86,8 +86,8 @@ public final class ChangeProbe implements AutoCloseable {
       long sentNs = System.nanoTime();
       loop.execute(
           () -> {
-            link.callUntilDone("/etcdserverpb.KV/Put", Unpooled.wrappedBuffer(put), () -> {});
-            link.flush();
+            channel.callUntilSuccess("/etcdserverpb.KV/Put", Unpooled.wrappedBuffer(put), () -> {});
+            channel.flush();
           });
       Waits.Condition isInDns = () -> dns.hasAddress(instance % instances.services(), address);
       Waits.until(isInDns, POLL_MS, TIMEOUT_SECONDS, "a change has not reached DNS");
@@ -120,7 +120,7 @@ public final class ChangeProbe implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    loop.execute(link::close);
+    loop.execute(channel::close);
     stream.close();
   }
 }

@@ -88,7 +88,8 @@ public final class CheckedInstances implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       String service = "mortal-" + failingCount++;
       HttpServer server = calls.newServer();
-      AtomicInteger left = new AtomicInteger(2); // the first probe comes ahead of schedule
+      AtomicInteger remainingProbes =
+          new AtomicInteger(2); // the first probe comes ahead of schedule
       server.requestHandler(
           request ->
               request
@@ -96,7 +97,7 @@ public final class CheckedInstances implements AutoCloseable {
                   .end()
                   .onComplete(
                       sent -> {
-                        if (left.decrementAndGet() == 0) {
+                        if (remainingProbes.decrementAndGet() == 0) {
                           diedNs.put(service, System.nanoTime());
                           server.close();
                         }
@@ -104,11 +105,11 @@ public final class CheckedInstances implements AutoCloseable {
       await(register(service, 0, listen(server)));
     }
     Map<String, Long> tookNs = new HashMap<>();
-    try (DnsLoad names = new DnsLoad(dns, new Instances(count))) {
+    try (DnsLoad dnsClient = new DnsLoad(dns, new Instances(count))) {
       Waits.Condition allGone =
           () -> {
             for (Map.Entry<String, Long> death : diedNs.entrySet()) {
-              if (!tookNs.containsKey(death.getKey()) && names.hasNoAddresses(death.getKey())) {
+              if (!tookNs.containsKey(death.getKey()) && dnsClient.hasNoAddresses(death.getKey())) {
                 tookNs.put(death.getKey(), System.nanoTime() - death.getValue());
               }
             }

@@ -36,8 +36,8 @@ final class ClientChannel {
   private final List<Slot> slots = new ArrayList<>();
   private int nextSlot;
   private boolean closed;
-  private String failure = "";
-  private String rejection = "";
+  private String lastFailure = "";
+  private String lastRejection = "";
   private long rejections;
 
   /** Holds one connection, and reopens it on demand. */
@@ -160,10 +160,10 @@ final class ClientChannel {
    * @param request the encoded message, which is not released
    * @param done runs when the call has succeeded
    */
-  void callUntilDone(String path, ByteBuf request, Runnable done) {
+  void callUntilSuccess(String path, ByteBuf request, Runnable done) {
     @Nullable GrpcConnection open = nextConnection();
     if (open == null) {
-      retry(() -> callUntilDone(path, request, done));
+      retry(() -> callUntilSuccess(path, request, done));
       return;
     }
     open.call(
@@ -175,23 +175,24 @@ final class ClientChannel {
               || reason.matches(".*lease (already exists|not found).*")) {
             done.run();
           } else {
-            failure = reason;
+            lastFailure = reason;
             if (status == Code.RESOURCE_EXHAUSTED.number()) {
-              rejection = reason;
+              lastRejection = reason;
               rejections++;
             }
-            retry(() -> callUntilDone(path, request, done));
+            retry(() -> callUntilSuccess(path, request, done));
           }
         });
   }
 
   /**
-   * Like {@link #callUntilDone}, but returns a future. The request is sent by the next {@link
+   * Like {@link #callUntilSuccess}, but returns a future. The request is sent by the next {@link
    * #flush}.
    */
   CompletableFuture<Void> call(String path, MessageLite request) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    callUntilDone(path, Unpooled.wrappedBuffer(request.toByteArray()), () -> done.complete(null));
+    callUntilSuccess(
+        path, Unpooled.wrappedBuffer(request.toByteArray()), () -> done.complete(null));
     return done;
   }
 
@@ -242,8 +243,8 @@ final class ClientChannel {
   }
 
   /** Returns the error of the most recent failed call; empty if none has failed. */
-  String failure() {
-    return failure;
+  String lastFailure() {
+    return lastFailure;
   }
 
   /**
@@ -254,8 +255,8 @@ final class ClientChannel {
   }
 
   /** Returns the reason for the most recent rejection; empty if there was none. */
-  String rejection() {
-    return rejection;
+  String lastRejection() {
+    return lastRejection;
   }
 
   /** Writes the buffered requests. */

@@ -57,19 +57,19 @@ public final class ClientPool implements AutoCloseable {
   public static ClientPool connect(
       GrpcConnector connector, List<Endpoint> endpoints, KeySpace space, int clients, int loops)
       throws IOException {
-    ClientPool load = new ClientPool(connector, endpoints, space);
+    ClientPool pool = new ClientPool(connector, endpoints, space);
     List<CompletableFuture<Void>> opened = new ArrayList<>();
-    int used = Math.min(loops, clients);
-    for (int i = 0; i < used; i++) {
+    int workerCount = Math.min(loops, clients);
+    for (int i = 0; i < workerCount; i++) {
       Worker worker = new Worker(connector.nextLoop(), i);
-      int first = clients * i / used;
-      int count = clients * (i + 1) / used - first;
-      int connections = Math.max(1, Math.min(count, MAX_CONNECTIONS / used));
+      int first = clients * i / workerCount;
+      int count = clients * (i + 1) / workerCount - first;
+      int connections = Math.max(1, Math.min(count, MAX_CONNECTIONS / workerCount));
       opened.add(worker.connect(connector, endpoints, connections, first, count));
-      load.workers.add(worker);
+      pool.workers.add(worker);
     }
     Waits.await(Waits.all(opened), WAIT_SECONDS);
-    return load;
+    return pool;
   }
 
   /**
@@ -206,7 +206,7 @@ public final class ClientPool implements AutoCloseable {
   }
 
   /** Makes numbered calls to one method on a new connection, with bounded concurrency. */
-  private void callAll(String path, IntPredicate more, ObjIntConsumer<ByteBuf> writer)
+  private void callAll(String path, IntPredicate shouldContinue, ObjIntConsumer<ByteBuf> writer)
       throws IOException {
     EventLoop loop = connector.nextLoop();
     GrpcConnection connection =
@@ -214,14 +214,14 @@ public final class ClientPool implements AutoCloseable {
     ByteBuf request = Unpooled.buffer(1 << 10);
     ConcurrentSteps calls =
         new ConcurrentSteps(
-            more,
+            shouldContinue,
             number -> {
               writer.accept(request.clear(), number);
               return call(connection, path, request);
             });
     try {
-      int atOnce = path.equals(TXN) ? LOADING_TXNS : LOADING_CALLS;
-      Waits.await(calls.start(atOnce, loop), LOADING_SECONDS);
+      int concurrency = path.equals(TXN) ? LOADING_TXNS : LOADING_CALLS;
+      Waits.await(calls.start(concurrency, loop), LOADING_SECONDS);
     } finally {
       loop.execute(connection::close);
     }
@@ -230,13 +230,13 @@ public final class ClientPool implements AutoCloseable {
   private static CompletableFuture<Void> call(
       GrpcConnection connection, String path, ByteBuf request) {
     // A killed benchmark leaves its leases behind, and an interrupted one has not granted them all.
-    String harmless = path.equals(REVOKE) ? "lease not found" : "lease already exists";
+    String ignoredError = path.equals(REVOKE) ? "lease not found" : "lease already exists";
     CompletableFuture<Void> done = new CompletableFuture<>();
     connection.call(
         path,
         request,
         (status, reason) -> {
-          if (status == ResponseListener.OK || reason.contains(harmless)) {
+          if (status == ResponseListener.OK || reason.contains(ignoredError)) {
             done.complete(null);
           } else {
             done.completeExceptionally(new IOException(path + ": " + reason));

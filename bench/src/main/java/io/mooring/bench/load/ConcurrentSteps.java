@@ -12,7 +12,7 @@ import java.util.function.IntPredicate;
  */
 final class ConcurrentSteps {
 
-  private final IntPredicate more;
+  private final IntPredicate shouldContinue;
   private final IntFunction<CompletionStage<?>> step;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
   private int started;
@@ -22,8 +22,8 @@ final class ConcurrentSteps {
    * Creates the steps without starting them. The predicate tests whether to run the step with a
    * given number, and {@code step} starts it.
    */
-  ConcurrentSteps(IntPredicate more, IntFunction<CompletionStage<?>> step) {
-    this.more = more;
+  ConcurrentSteps(IntPredicate shouldContinue, IntFunction<CompletionStage<?>> step) {
+    this.shouldContinue = shouldContinue;
     this.step = step;
   }
 
@@ -45,7 +45,7 @@ final class ConcurrentSteps {
   }
 
   private void next() {
-    if (!done.isDone() && more.test(started)) {
+    if (!done.isDone() && shouldContinue.test(started)) {
       var unused =
           step.apply(started++)
               .thenRun(this::next)

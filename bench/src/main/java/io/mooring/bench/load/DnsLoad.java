@@ -91,7 +91,9 @@ public final class DnsLoad implements AutoCloseable {
       int service = i;
       String failure = "DNS is missing instances of " + instances.nameOf(service);
       Waits.until(
-          () -> queryIsComplete(service, Type.A) && queryIsComplete(service, Type.SRV),
+          () ->
+              queryReturnsAllInstances(service, Type.A)
+                  && queryReturnsAllInstances(service, Type.SRV),
           0,
           seconds,
           failure);
@@ -99,9 +101,9 @@ public final class DnsLoad implements AutoCloseable {
   }
 
   /** Sends one query, and returns whether the response lists all instances. */
-  private boolean queryIsComplete(int service, Type type) throws IOException {
+  private boolean queryReturnsAllInstances(int service, Type type) throws IOException {
     send(service, type);
-    return receive() && isComplete();
+    return receive() && responseHasAllInstances();
   }
 
   /** Queries a service by name, and returns whether the server responded with no addresses. */
@@ -120,26 +122,27 @@ public final class DnsLoad implements AutoCloseable {
   public Outcome run(Type type, double seconds) throws IOException {
     long startNs = System.nanoTime();
     long endNs = startNs + (long) (seconds * 1e9);
-    long whole = 0;
+    long completeResponses = 0;
     long sent = 0;
-    int waiting = 0;
+    int inFlight = 0;
     do {
-      for (; waiting < WINDOW && System.nanoTime() - endNs < 0; waiting++, sent++) {
+      for (; inFlight < WINDOW && System.nanoTime() - endNs < 0; inFlight++, sent++) {
         send(random.nextInt(instances.services()), type);
       }
       if (receive()) {
-        waiting--;
-        whole += isComplete() ? 1 : 0;
+        inFlight--;
+        completeResponses += responseHasAllInstances() ? 1 : 0;
       } else {
-        waiting = 0;
+        inFlight = 0;
       }
-    } while (waiting > 0 || System.nanoTime() - endNs < 0);
-    return new Outcome(whole * 1e9 / (System.nanoTime() - startNs), sent - whole);
+    } while (inFlight > 0 || System.nanoTime() - endNs < 0);
+    return new Outcome(
+        completeResponses * 1e9 / (System.nanoTime() - startNs), sent - completeResponses);
   }
 
   /** Sends one query, and returns whether the response is complete and contains the address. */
   boolean hasAddress(int service, int address) throws IOException {
-    if (!queryIsComplete(service, Type.A)) {
+    if (!queryReturnsAllInstances(service, Type.A)) {
       return false;
     }
     int end = HEADER_BYTES;
@@ -182,7 +185,7 @@ public final class DnsLoad implements AutoCloseable {
     return true;
   }
 
-  private boolean isComplete() {
+  private boolean responseHasAllInstances() {
     return response.getShort(2) == GOOD_FLAGS
         && response.getShort(6) == instances.sizeOf(serviceByQueryId[response.getChar(0)]);
   }

@@ -42,7 +42,7 @@ public final class FanOut implements AutoCloseable {
   private static final int TICK_MS = 5;
 
   private final EventLoop loop;
-  private final ClientChannel writerLink;
+  private final ClientChannel writerChannel;
   private final KeySpace space;
   private final List<WatcherGroup> groups = new ArrayList<>();
 
@@ -67,7 +67,7 @@ public final class FanOut implements AutoCloseable {
 
   private static final class Change {
     final long intendedNs;
-    int groups;
+    int deliveredGroups;
     long firstNs;
     long lastNs;
 
@@ -95,9 +95,9 @@ public final class FanOut implements AutoCloseable {
     }
   }
 
-  private FanOut(EventLoop loop, ClientChannel writerLink, KeySpace space) {
+  private FanOut(EventLoop loop, ClientChannel writerChannel, KeySpace space) {
     this.loop = loop;
-    this.writerLink = writerLink;
+    this.writerChannel = writerChannel;
     this.space = space;
   }
 
@@ -118,18 +118,18 @@ public final class FanOut implements AutoCloseable {
     EventLoop loop = connector.nextLoop();
     FanOut fanOut = new FanOut(loop, new ClientChannel(connector, loop, endpoints, 0), space);
     int connections = connections(watchers);
-    int used = Math.min(loops, connections);
+    int groupCount = Math.min(loops, connections);
     List<CompletableFuture<Void>> accepted = new ArrayList<>();
-    for (int i = 0; i < used; i++) {
+    for (int i = 0; i < groupCount; i++) {
       WatcherGroup group =
           new WatcherGroup(
               connector,
               i == 0 ? loop : connector.nextLoop(),
               endpoints,
               PREFIX,
-              watchers * (i + 1) / used - watchers * i / used,
-              connections * (i + 1) / used - connections * i / used,
-              fanOut::seenByGroup);
+              watchers * (i + 1) / groupCount - watchers * i / groupCount,
+              connections * (i + 1) / groupCount - connections * i / groupCount,
+              fanOut::onGroupDelivery);
       fanOut.groups.add(group);
       accepted.add(group.start());
     }
@@ -175,14 +175,14 @@ public final class FanOut implements AutoCloseable {
     return groups.stream().mapToLong(WatcherGroup::events).sum();
   }
 
-  private void sendDue(Phase now) {
-    while (now.arrivals.isDue(System.nanoTime())) {
-      change(now.arrivals.take());
+  private void sendDue(Phase currentPhase) {
+    while (currentPhase.arrivals.isDue(System.nanoTime())) {
+      change(currentPhase.arrivals.take());
     }
   }
 
-  private void fillWindow(Phase now) {
-    while (!now.hasFixedRate && !now.ended && inFlight < WINDOW) {
+  private void fillWindow(Phase currentPhase) {
+    while (!currentPhase.hasFixedRate && !currentPhase.ended && inFlight < WINDOW) {
       change(System.nanoTime());
     }
   }
@@ -198,7 +198,7 @@ public final class FanOut implements AutoCloseable {
     put.writeBytes(PREFIX_BYTES);
     GeneratedData.writeDigits(put, number % space.count());
     space.writeNumberedValue(put, number, number * 0x9E3779B97F4A7C15L);
-    writerLink.callUntilDone("/etcdserverpb.KV/Put", put, () -> {});
+    writerChannel.callUntilSuccess("/etcdserverpb.KV/Put", put, () -> {});
     if (!flushing) {
       // Flush after the event loop has processed this iteration's reads, so that many puts share
       // one write.
@@ -206,14 +206,14 @@ public final class FanOut implements AutoCloseable {
       loop.execute(
           () -> {
             flushing = false;
-            writerLink.flush();
+            writerChannel.flush();
           });
     }
   }
 
-  private void seenByGroup(int number, long firstNs, long lastNs) {
+  private void onGroupDelivery(int number, long firstNs, long lastNs) {
     if (!loop.inEventLoop()) {
-      loop.execute(() -> seenByGroup(number, firstNs, lastNs));
+      loop.execute(() -> onGroupDelivery(number, firstNs, lastNs));
       return;
     }
     if (number >= changes.size()) {
@@ -221,46 +221,56 @@ public final class FanOut implements AutoCloseable {
       return;
     }
     Change change = changes.get(number);
-    boolean earliest = change.groups == 0 || firstNs - change.firstNs < 0;
-    boolean latest = change.groups == 0 || lastNs - change.lastNs > 0;
+    boolean earliest = change.deliveredGroups == 0 || firstNs - change.firstNs < 0;
+    boolean latest = change.deliveredGroups == 0 || lastNs - change.lastNs > 0;
     change.firstNs = earliest ? firstNs : change.firstNs;
     change.lastNs = latest ? lastNs : change.lastNs;
-    change.groups++;
-    @Nullable Phase now = phase;
-    if (change.groups == groups.size() && now != null && number >= now.firstChange) {
-      Recorder.record(now.first, change.intendedNs, change.firstNs);
-      Recorder.record(now.last, change.intendedNs, change.lastNs);
+    change.deliveredGroups++;
+    @Nullable Phase currentPhase = phase;
+    if (change.deliveredGroups == groups.size()
+        && currentPhase != null
+        && number >= currentPhase.firstChange) {
+      Recorder.record(currentPhase.first, change.intendedNs, change.firstNs);
+      Recorder.record(currentPhase.last, change.intendedNs, change.lastNs);
       inFlight--;
-      fillWindow(now);
+      fillWindow(currentPhase);
     }
   }
 
-  private void end(Phase now) {
-    if (!now.ended) {
-      sendDue(now); // the event loop may be late in sending the last changes
-      now.ended = true;
-      long events = events() - now.eventsBefore;
-      awaitWatchers(now, events, System.nanoTime() + DELIVERY_TIMEOUT_NS);
+  private void end(Phase currentPhase) {
+    if (!currentPhase.ended) {
+      sendDue(currentPhase); // the event loop may be late in sending the last changes
+      currentPhase.ended = true;
+      long events = events() - currentPhase.eventsBefore;
+      awaitWatchers(currentPhase, events, System.nanoTime() + DELIVERY_TIMEOUT_NS);
     }
   }
 
-  private void awaitWatchers(Phase now, long events, long deadlineNs) {
+  private void awaitWatchers(Phase currentPhase, long events, long deadlineNs) {
     if (inFlight > 0 && System.nanoTime() - deadlineNs < 0) {
-      loop.schedule(() -> awaitWatchers(now, events, deadlineNs), TICK_MS, TimeUnit.MILLISECONDS);
+      loop.schedule(
+          () -> awaitWatchers(currentPhase, events, deadlineNs), TICK_MS, TimeUnit.MILLISECONDS);
       return;
     }
     CompletableFuture<Long> missed = CompletableFuture.completedFuture(0L);
     for (WatcherGroup group : groups) {
-      missed = missed.thenCombine(group.missing(now.firstChange, changes.size()), Long::sum);
+      missed =
+          missed.thenCombine(group.missing(currentPhase.firstChange, changes.size()), Long::sum);
     }
     missed.thenAccept(
         sum ->
-            now.done.complete(new Outcome(events, now.first, now.last, sum, writerLink.failure())));
+            currentPhase.done.complete(
+                new Outcome(
+                    events,
+                    currentPhase.first,
+                    currentPhase.last,
+                    sum,
+                    writerChannel.lastFailure())));
   }
 
   @Override
   public void close() {
-    loop.execute(writerLink::close);
+    loop.execute(writerChannel::close);
     groups.forEach(WatcherGroup::close);
   }
 }

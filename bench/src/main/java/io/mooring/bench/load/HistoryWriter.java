@@ -28,14 +28,14 @@ public final class HistoryWriter implements AutoCloseable {
   private static final int RECORD_BYTES = Values.RECORDS.defaultBytes();
 
   private final EventLoop loop;
-  private final ClientChannel link;
+  private final ClientChannel channel;
   private final Dataset records = new GeneratedData(PER_TXN, RECORD_BYTES, Values.RECORDS);
   private final SplittableRandom random = new SplittableRandom(1);
-  private long names;
+  private long nextKeyNumber;
 
   public HistoryWriter(GrpcConnector connector, Endpoint member) {
     loop = connector.nextLoop();
-    link = new ClientChannel(connector, loop, List.of(member), 0);
+    channel = new ClientChannel(connector, loop, List.of(member), 0);
   }
 
   /** Writes about {@code bytes} of records, in at least one transaction. */
@@ -49,9 +49,10 @@ public final class HistoryWriter implements AutoCloseable {
     TxnRequest.Builder puts = TxnRequest.newBuilder();
     TxnRequest.Builder deletes = TxnRequest.newBuilder();
     ByteBuf record = Unpooled.buffer(RECORD_BYTES);
-    for (int i = 0; i < PER_TXN; i++, names++) {
+    for (int i = 0; i < PER_TXN; i++, nextKeyNumber++) {
       ByteString key =
-          ByteString.copyFromUtf8(Text.format("bench-past/s%03d/%010d", names % SERVICES, names));
+          ByteString.copyFromUtf8(
+              Text.format("bench-past/s%03d/%010d", nextKeyNumber % SERVICES, nextKeyNumber));
       records.writeValue(record.clear(), i, random.nextLong());
       PutRequest.Builder put =
           PutRequest.newBuilder().setKey(key).setValue(ByteString.copyFrom(record.nioBuffer()));
@@ -64,11 +65,11 @@ public final class HistoryWriter implements AutoCloseable {
   }
 
   private CompletableFuture<Void> send(TxnRequest txn) {
-    return link.send("/etcdserverpb.KV/Txn", txn);
+    return channel.send("/etcdserverpb.KV/Txn", txn);
   }
 
   @Override
   public void close() {
-    loop.execute(link::close);
+    loop.execute(channel::close);
   }
 }

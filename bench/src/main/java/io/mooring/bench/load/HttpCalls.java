@@ -110,9 +110,9 @@ public final class HttpCalls implements AutoCloseable {
   /**
    * Runs numbered steps concurrently in {@link ConcurrentSteps}. Must be called on the event loop.
    */
-  public Future<Void> repeat(int lanes, IntPredicate more, IntFunction<Future<?>> step) {
+  public Future<Void> repeat(int lanes, IntPredicate shouldContinue, IntFunction<Future<?>> step) {
     ConcurrentSteps steps =
-        new ConcurrentSteps(more, number -> step.apply(number).toCompletionStage());
+        new ConcurrentSteps(shouldContinue, number -> step.apply(number).toCompletionStage());
     return Future.fromCompletionStage(steps.start(lanes, Runnable::run), context);
   }
 

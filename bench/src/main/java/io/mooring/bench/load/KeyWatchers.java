@@ -16,7 +16,7 @@ public final class KeyWatchers implements AutoCloseable {
   private static final int WAIT_SECONDS = 60;
 
   private final EventLoop loop;
-  private final List<ClientChannel> links = new ArrayList<>();
+  private final List<ClientChannel> channels = new ArrayList<>();
   private final List<ResumingWatcher> watchers = new ArrayList<>();
 
   /**
@@ -29,12 +29,12 @@ public final class KeyWatchers implements AutoCloseable {
       throws IOException {
     loop = connector.nextLoop();
     for (int i = 0; i < Math.min(count, MAX_CONNECTIONS); i++) {
-      links.add(new ClientChannel(connector, loop, members, i));
+      channels.add(new ClientChannel(connector, loop, members, i));
     }
     for (int i = 0; i < count; i++) {
       ByteString from = space.key((int) ((long) space.count() * i / count));
       ByteString to = space.key((int) ((long) space.count() * (i + 1) / count));
-      watchers.add(new ResumingWatcher(links.get(i % links.size()), from, to, null));
+      watchers.add(new ResumingWatcher(channels.get(i % channels.size()), from, to, null));
     }
     try {
       Waits.await(ResumingWatcher.startAll(watchers, loop, revision), WAIT_SECONDS);
@@ -53,6 +53,6 @@ public final class KeyWatchers implements AutoCloseable {
 
   @Override
   public void close() {
-    loop.execute(() -> links.forEach(ClientChannel::close));
+    loop.execute(() -> channels.forEach(ClientChannel::close));
   }
 }

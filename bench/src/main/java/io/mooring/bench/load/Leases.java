@@ -23,21 +23,20 @@ final class Leases {
   /** Renews a random lease. */
   record Renew(Style style, int leases) implements Operation {
     @Override
-    public String path(OperationState exchange) {
+    public String path(OperationState state) {
       return "/etcdserverpb.Lease/LeaseKeepAlive";
     }
 
     @Override
-    public void write(ByteBuf out, OperationState exchange) {
-      Protobuf.writeNumber(out, 1, FIRST_LEASE + exchange.pick(leases));
+    public void write(ByteBuf out, OperationState state) {
+      Protobuf.writeNumber(out, 1, FIRST_LEASE + state.pick(leases));
     }
 
     @Override
-    public void read(ByteBuf reply, OperationState exchange) {
+    public void read(ByteBuf reply, OperationState state) {
       long ttlSeconds = Protobuf.number(reply, 3);
       if (ttlSeconds != TTL_SECONDS) {
-        exchange.error =
-            "a renewed lease has a TTL of " + ttlSeconds + " s instead of " + TTL_SECONDS;
+        state.error = "a renewed lease has a TTL of " + ttlSeconds + " s instead of " + TTL_SECONDS;
       }
     }
   }
@@ -45,16 +44,14 @@ final class Leases {
   /** Grants a lease and revokes it. */
   record GrantAndRevoke() implements Writes.Write {
     @Override
-    public String path(OperationState exchange) {
-      return exchange.step == 0
-          ? "/etcdserverpb.Lease/LeaseGrant"
-          : "/etcdserverpb.Lease/LeaseRevoke";
+    public String path(OperationState state) {
+      return state.step == 0 ? "/etcdserverpb.Lease/LeaseGrant" : "/etcdserverpb.Lease/LeaseRevoke";
     }
 
     @Override
-    public void write(ByteBuf out, OperationState exchange) {
-      long id = FIRST_LEASE - 1 - exchange.client;
-      if (exchange.step == 0) {
+    public void write(ByteBuf out, OperationState state) {
+      long id = FIRST_LEASE - 1 - state.client;
+      if (state.step == 0) {
         grant(out, id);
       } else {
         revoke(out, id);
@@ -62,8 +59,8 @@ final class Leases {
     }
 
     @Override
-    public boolean complete(OperationState exchange) {
-      return exchange.step == 1 || exchange.error != null;
+    public boolean finishStep(OperationState state) {
+      return state.step == 1 || state.error != null;
     }
   }
 }

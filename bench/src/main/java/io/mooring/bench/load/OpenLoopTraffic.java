@@ -145,9 +145,9 @@ public final class OpenLoopTraffic {
   /** Moves the clients that started on a member back to it, spread evenly over {@code seconds}. */
   public void returnClients(int member, int members, double seconds) {
     for (int i = member; i < streams.size(); i += members) {
-      ClientChannel link = streams.get(i).link;
+      ClientChannel channel = streams.get(i).channel;
       long delayNs = (long) (seconds * 1e9 * i / streams.size());
-      var unused = loop.schedule(() -> link.moveTo(member), delayNs, NANOSECONDS);
+      var unused = loop.schedule(() -> channel.moveTo(member), delayNs, NANOSECONDS);
     }
   }
 
@@ -172,30 +172,30 @@ public final class OpenLoopTraffic {
 
   /** One client's keepalive stream. If it ends, it is reopened and pending renewals are resent. */
   private final class KeepAlives implements ResponseListener {
-    final ClientChannel link;
+    final ClientChannel channel;
     private final List<Renewal> pending = new ArrayList<>();
     private GrpcConnection.@Nullable Call stream;
 
-    KeepAlives(ClientChannel link) {
-      this.link = link;
+    KeepAlives(ClientChannel channel) {
+      this.channel = channel;
     }
 
     void open() {
-      @Nullable GrpcConnection connection = link.nextConnection();
+      @Nullable GrpcConnection connection = channel.nextConnection();
       if (connection == null) {
-        link.retry(this::open);
+        channel.retry(this::open);
         return;
       }
       stream = connection.open("/etcdserverpb.Lease/LeaseKeepAlive", this);
       pending.forEach(this::write);
-      link.flush();
+      channel.flush();
     }
 
     CompletableFuture<Void> renew(long lease) {
       Renewal renewal = new Renewal(lease, new CompletableFuture<>());
       pending.add(renewal);
       write(renewal);
-      link.flush();
+      channel.flush();
       return renewal.response;
     }
 
@@ -221,7 +221,7 @@ public final class OpenLoopTraffic {
     @Override
     public void end(int status, String reason) {
       stream = null;
-      link.retry(this::open);
+      channel.retry(this::open);
     }
   }
 }

@@ -30,15 +30,15 @@ interface Operation {
   /** The ID of a key space's first lease. The others are numbered consecutively. */
   long FIRST_LEASE = 7_587_869_134_000L;
 
-  String path(OperationState exchange);
+  String path(OperationState state);
 
-  void write(ByteBuf out, OperationState exchange);
+  void write(ByteBuf out, OperationState state);
 
   /** Reads one response message, and records any error in the {@link OperationState}. */
-  void read(ByteBuf reply, OperationState exchange);
+  void read(ByteBuf reply, OperationState state);
 
   /** Verifies the responses of a finished step, and returns whether the operation is complete. */
-  default boolean complete(OperationState exchange) {
+  default boolean finishStep(OperationState state) {
     return true;
   }
 

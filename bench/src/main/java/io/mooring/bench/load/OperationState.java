@@ -12,10 +12,10 @@ final class OperationState {
   int step;
 
   /** Number of correct keys in the responses so far. */
-  int found;
+  int foundKeys;
 
   /** A value carried from one step to the next, such as a revision. */
-  long carried;
+  long carriedValue;
 
   /** This client's index among all clients. */
   final int client;
@@ -29,8 +29,8 @@ final class OperationState {
   void begin(long chosen) {
     random = chosen;
     step = 0;
-    found = 0;
-    carried = 0;
+    foundKeys = 0;
+    carriedValue = 0;
     error = null;
   }
 

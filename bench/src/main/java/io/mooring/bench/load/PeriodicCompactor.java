@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class PeriodicCompactor {
   private final GrpcConnector admin;
-  private final double wantedSeconds;
+  private final double intervalSeconds;
   private final Set<String> problems = ConcurrentHashMap.newKeySet();
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
 
@@ -30,11 +30,11 @@ public final class PeriodicCompactor {
   /**
    * Creates a compactor for one store.
    *
-   * @param wantedSeconds the approximate period, or 0 to disable compaction
+   * @param intervalSeconds the approximate period, or 0 to disable compaction
    */
-  public PeriodicCompactor(GrpcConnector admin, double wantedSeconds) {
+  public PeriodicCompactor(GrpcConnector admin, double intervalSeconds) {
     this.admin = admin;
-    this.wantedSeconds = wantedSeconds;
+    this.intervalSeconds = intervalSeconds;
   }
 
   /**
@@ -43,13 +43,17 @@ public final class PeriodicCompactor {
    */
   public ClientPool.PhaseListener during(
       double seconds, List<Endpoint> members, ClientPool.PhaseListener listener) {
-    long periods = wantedSeconds == 0 ? 0 : Math.max(1, Math.round(seconds / wantedSeconds));
-    AtomicLong begun = new AtomicLong();
+    long periods = intervalSeconds == 0 ? 0 : Math.max(1, Math.round(seconds / intervalSeconds));
+    AtomicLong startedPeriods = new AtomicLong();
     return (elapsed, succeeded) -> {
-      if (begun.get() < periods && elapsed >= begun.get() * seconds / periods && running.isDone()) {
-        begun.set(1 + Math.max(begun.get(), (long) (elapsed * periods / seconds)));
-        Endpoint asked = members.get((int) (begun.get() % members.size())); // one may be down
-        running = CompletableFuture.runAsync(() -> compact(asked, seconds / periods));
+      if (startedPeriods.get() < periods
+          && elapsed >= startedPeriods.get() * seconds / periods
+          && running.isDone()) {
+        startedPeriods.set(
+            1 + Math.max(startedPeriods.get(), (long) (elapsed * periods / seconds)));
+        Endpoint recipient =
+            members.get((int) (startedPeriods.get() % members.size())); // one may be down
+        running = CompletableFuture.runAsync(() -> compact(recipient, seconds / periods));
       }
       return listener.mayStop(elapsed, succeeded);
     };
@@ -60,7 +64,7 @@ public final class PeriodicCompactor {
    * off.
    */
   public void compactAll(Endpoint member) {
-    if (wantedSeconds > 0) {
+    if (intervalSeconds > 0) {
       running.join();
       compact(member, Double.POSITIVE_INFINITY); // records the revision for the next call
       compact(member, Double.POSITIVE_INFINITY);

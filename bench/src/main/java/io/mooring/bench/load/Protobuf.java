@@ -80,10 +80,10 @@ final class Protobuf {
    * Advances to the value of the next field with the given tag. Returns false if there is none
    * before {@code end}.
    */
-  static boolean seek(ByteBuf in, int wanted, int end) {
+  static boolean seek(ByteBuf in, int expectedTag, int end) {
     while (in.readerIndex() < end) {
       int tag = (int) readVarint(in);
-      if (tag == wanted) {
+      if (tag == expectedTag) {
         return true;
       }
       skip(in, tag);

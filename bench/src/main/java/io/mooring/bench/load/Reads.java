@@ -42,19 +42,19 @@ final class Reads {
     }
 
     @Override
-    public String path(OperationState exchange) {
+    public String path(OperationState state) {
       return RANGE;
     }
 
-    int firstKey(OperationState exchange) {
+    int firstKey(OperationState state) {
       // Ranges start at multiples of their size, so they are disjoint, like the instances of
       // different services.
-      return ranges.applyAsInt(exchange.random) * keys;
+      return ranges.applyAsInt(state.random) * keys;
     }
 
     @Override
-    public void write(ByteBuf out, OperationState exchange) {
-      int first = firstKey(exchange);
+    public void write(ByteBuf out, OperationState state) {
+      int first = firstKey(state);
       space.writeKey(out, 1, first);
       if (keys > 1) {
         space.writeKey(out, 2, first + keys);
@@ -66,23 +66,23 @@ final class Reads {
 
     /** Parses from an array, because a {@link ByteBuf} checks its state on every byte. */
     @Override
-    public void read(ByteBuf reply, OperationState exchange) {
+    public void read(ByteBuf reply, OperationState state) {
       int length = reply.readableBytes();
       boolean shared = reply.hasArray();
       byte[] bytes = shared ? reply.array() : ByteBufUtil.getBytes(reply);
       int start = shared ? reply.arrayOffset() + reply.readerIndex() : 0;
       CodedInputStream in = CodedInputStream.newInstance(bytes, start, length);
-      int first = firstKey(exchange);
+      int first = firstKey(state);
       try {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
           switch (tag) {
-            case KEY_VALUES -> keyValue(in, bytes, start, first + exchange.found, exchange);
-            case COUNT -> exchange.carried = in.readInt64();
+            case KEY_VALUES -> keyValue(in, bytes, start, first + state.foundKeys, state);
+            case COUNT -> state.carriedValue = in.readInt64();
             default -> in.skipField(tag);
           }
         }
       } catch (IOException e) {
-        exchange.error = "cannot decode a response";
+        state.error = "cannot decode a response";
       }
       reply.skipBytes(length);
     }
@@ -92,7 +92,7 @@ final class Reads {
      * corresponds to {@code bytes[start]}.
      */
     private void keyValue(
-        CodedInputStream in, byte[] bytes, int start, int index, OperationState exchange)
+        CodedInputStream in, byte[] bytes, int start, int index, OperationState state)
         throws IOException {
       int length = in.readRawVarint32();
       int end = in.getTotalBytesRead() + length;
@@ -115,16 +115,16 @@ final class Reads {
         }
       }
       if (space.data().isCorrect(index, bytes, keyAt, keyBytes, valueAt, valueBytes)) {
-        exchange.found++;
+        state.foundKeys++;
       } else {
-        exchange.error = "a key has another key's value";
+        state.error = "a key has another key's value";
       }
     }
 
     @Override
-    public boolean complete(OperationState exchange) {
-      if (exchange.found != keys && exchange.error == null) {
-        exchange.error = "found " + exchange.found + " keys instead of " + keys;
+    public boolean finishStep(OperationState state) {
+      if (state.foundKeys != keys && state.error == null) {
+        state.error = "found " + state.foundKeys + " keys instead of " + keys;
       }
       return true;
     }
@@ -137,21 +137,21 @@ final class Reads {
     }
 
     @Override
-    int firstKey(OperationState exchange) {
+    int firstKey(OperationState state) {
       return 0;
     }
 
     @Override
-    public void write(ByteBuf out, OperationState exchange) {
+    public void write(ByteBuf out, OperationState state) {
       writePage(out, space, 0, space.count(), keys);
     }
 
     @Override
-    public boolean complete(OperationState exchange) {
-      if (exchange.carried != space.count()) {
-        exchange.error = "counted " + exchange.carried + " keys instead of " + space.count();
+    public boolean finishStep(OperationState state) {
+      if (state.carriedValue != space.count()) {
+        state.error = "counted " + state.carriedValue + " keys instead of " + space.count();
       }
-      return super.complete(exchange);
+      return super.finishStep(state);
     }
   }
 
@@ -168,18 +168,18 @@ final class Reads {
     }
 
     @Override
-    public void write(ByteBuf out, OperationState exchange) {
-      int first = firstKey(exchange);
-      writePage(out, space, first + exchange.step * PAGE, first + keys, PAGE);
+    public void write(ByteBuf out, OperationState state) {
+      int first = firstKey(state);
+      writePage(out, space, first + state.step * PAGE, first + keys, PAGE);
     }
 
     @Override
-    public boolean complete(OperationState exchange) {
-      int pages = exchange.step + 1;
-      if (exchange.found < Math.min(keys, pages * PAGE)) {
-        exchange.error = "found " + exchange.found + " keys on " + pages + " pages";
+    public boolean finishStep(OperationState state) {
+      int pages = state.step + 1;
+      if (state.foundKeys < Math.min(keys, pages * PAGE)) {
+        state.error = "found " + state.foundKeys + " keys on " + pages + " pages";
       }
-      return exchange.found >= keys || exchange.error != null;
+      return state.foundKeys >= keys || state.error != null;
     }
   }
 
@@ -190,15 +190,15 @@ final class Reads {
     }
 
     @Override
-    public String path(OperationState exchange) {
+    public String path(OperationState state) {
       return "/etcdserverpb.KV/RangeStream";
     }
 
     @Override
-    public void read(ByteBuf reply, OperationState exchange) {
+    public void read(ByteBuf reply, OperationState state) {
       if (Protobuf.seek(reply, 1 << 3 | Protobuf.BYTES, reply.writerIndex())) {
         Protobuf.readVarint(reply);
-        super.read(reply, exchange);
+        super.read(reply, state);
       }
     }
   }

@@ -45,7 +45,7 @@ public final class RegistryClients implements AutoCloseable {
   final EventLoop loop;
   final RegistryShape shape;
   private final List<ClientChannel> clients = new ArrayList<>();
-  private final List<ClientChannel> allLinks = new ArrayList<>();
+  private final List<ClientChannel> allChannels = new ArrayList<>();
   private final List<Service> services = new ArrayList<>();
   private final List<ResumingWatcher> watchers = new ArrayList<>();
   private final Renewals renewals;
@@ -109,39 +109,43 @@ public final class RegistryClients implements AutoCloseable {
             ? new GeneratedData(shape.instances(), Values.RECORDS.defaultBytes(), Values.RECORDS)
             : new GeneratedData(shape.instances(), shape.valueBytes(), Values.RANDOM);
     unseenDeletes = new int[shape.instances()];
-    IntFunction<ClientChannel> newLink =
+    IntFunction<ClientChannel> newChannel =
         number -> {
-          ClientChannel link = new ClientChannel(connector, loop, members, number, shape.style());
-          allLinks.add(link);
-          return link;
+          ClientChannel channel =
+              new ClientChannel(connector, loop, members, number, shape.style());
+          allChannels.add(channel);
+          return channel;
         };
     for (int i = 0; i < shape.clients(); i++) {
-      clients.add(newLink.apply(i));
+      clients.add(newChannel.apply(i));
     }
     List<ClientChannel> renewing =
-        shape.style() == Style.BATCHED ? List.of(newLink.apply(1)) : clients;
+        shape.style() == Style.BATCHED ? List.of(newChannel.apply(1)) : clients;
     renewals = new Renewals(loop, shape, renewing, lostInstances::set);
     for (int i = 0; i < shape.services(); i++) {
       services.add(new Service(shape.prefix(i)));
     }
-    List<ClientChannel> watchLinks = new ArrayList<>();
+    List<ClientChannel> watchChannels = new ArrayList<>();
     for (int i = 0; i < shape.watchConnections(); i++) {
-      watchLinks.add(newLink.apply(i));
+      watchChannels.add(newChannel.apply(i));
     }
-    addWatchers(watchLinks);
+    addWatchers(watchChannels);
   }
 
-  private void addWatchers(List<ClientChannel> own) {
+  private void addWatchers(List<ClientChannel> dedicatedChannels) {
     int lastClient = -1;
     for (int i = 0; i < shape.watchers(); i++) {
       Service service = service(i);
       service.watcherCount++;
       int client = (int) ((long) i * clients.size() / shape.watchers());
-      if (own.isEmpty() && client == lastClient) {
+      if (dedicatedChannels.isEmpty() && client == lastClient) {
         watchers.get(watchers.size() - 1).add(service.prefix, service);
       } else {
-        ClientChannel link = own.isEmpty() ? clients.get(client) : own.get(i % own.size());
-        watchers.add(new ResumingWatcher(link, service.prefix, service));
+        ClientChannel channel =
+            dedicatedChannels.isEmpty()
+                ? clients.get(client)
+                : dedicatedChannels.get(i % dedicatedChannels.size());
+        watchers.add(new ResumingWatcher(channel, service.prefix, service));
       }
       lastClient = client;
     }
@@ -151,14 +155,14 @@ public final class RegistryClients implements AutoCloseable {
    * Opens all connections, for a limited number of channels at a time. The future fails if any
    * cannot be opened.
    */
-  public CompletableFuture<Void> connect(int atOnce) {
-    return new ConcurrentSteps(i -> i < allLinks.size(), i -> allLinks.get(i).connect())
-        .start(atOnce, loop);
+  public CompletableFuture<Void> connect(int concurrency) {
+    return new ConcurrentSteps(i -> i < allChannels.size(), i -> allChannels.get(i).connect())
+        .start(concurrency, loop);
   }
 
   /** Closes all connections and immediately reopens them. */
   public void reconnect() {
-    loop.execute(() -> allLinks.forEach(ClientChannel::reconnect));
+    loop.execute(() -> allChannels.forEach(ClientChannel::reconnect));
   }
 
   /**
@@ -249,24 +253,26 @@ public final class RegistryClients implements AutoCloseable {
   }
 
   /** Restarts instances as fast as the members respond, and returns how many were restarted. */
-  public CompletableFuture<Integer> reregisterAtFullSpeed(IntPredicate more) {
-    return runAtFullSpeed(more, number -> replace(nextIdle(), this::delete));
+  public CompletableFuture<Integer> reregisterAtFullSpeed(IntPredicate shouldContinue) {
+    return runAtFullSpeed(shouldContinue, number -> replace(nextIdle(), this::delete));
   }
 
   /** Like {@link #reregisterAtFullSpeed}, but each instance deregisters by revoking its lease. */
-  public CompletableFuture<Integer> replaceAtFullSpeed(IntPredicate more) {
-    return runAtFullSpeed(more, number -> replace(nextIdle(), this::revoke));
+  public CompletableFuture<Integer> replaceAtFullSpeed(IntPredicate shouldContinue) {
+    return runAtFullSpeed(shouldContinue, number -> replace(nextIdle(), this::revoke));
   }
 
   /** Lists services as fast as the members respond, and returns the number of lists. */
-  public CompletableFuture<Integer> list(IntPredicate more) {
+  public CompletableFuture<Integer> list(IntPredicate shouldContinue) {
     return runAtFullSpeed(
-        more, number -> client(number).list(service(random.nextInt(services.size())).prefix));
+        shouldContinue,
+        number -> client(number).list(service(random.nextInt(services.size())).prefix));
   }
 
   private CompletableFuture<Integer> runAtFullSpeed(
-      IntPredicate more, IntFunction<CompletionStage<?>> job) {
-    ConcurrentSteps lanes = new ConcurrentSteps(number -> !closed && more.test(number), job);
+      IntPredicate shouldContinue, IntFunction<CompletionStage<?>> job) {
+    ConcurrentSteps lanes =
+        new ConcurrentSteps(number -> !closed && shouldContinue.test(number), job);
     return lanes
         .start(Math.min(shape.concurrency(), shape.instances()), loop)
         .thenApply(end -> lanes.started());
@@ -300,15 +306,18 @@ public final class RegistryClients implements AutoCloseable {
    */
   CompletableFuture<Void> replaceRolling(int instance) {
     long old = lease(instance);
-    return replacing(instance, () -> register(instance).thenCompose(up -> revoke(instance, old)));
+    return trackReplacement(
+        instance, () -> register(instance).thenCompose(up -> revoke(instance, old)));
   }
 
   private CompletableFuture<Void> replace(
-      int instance, IntFunction<CompletableFuture<Void>> leave) {
-    return replacing(instance, () -> leave.apply(instance).thenCompose(left -> register(instance)));
+      int instance, IntFunction<CompletableFuture<Void>> deregister) {
+    return trackReplacement(
+        instance, () -> deregister.apply(instance).thenCompose(left -> register(instance)));
   }
 
-  private CompletableFuture<Void> replacing(int instance, Supplier<CompletableFuture<Void>> calls) {
+  private CompletableFuture<Void> trackReplacement(
+      int instance, Supplier<CompletableFuture<Void>> calls) {
     reregistering.set(instance);
     renewals.stopRenewing(instance);
     unseenDeletes[instance] += service(instance).watcherCount;
@@ -347,7 +356,7 @@ public final class RegistryClients implements AutoCloseable {
   private Outcome outcome() {
     long rejected = clients.stream().mapToLong(ClientChannel::rejections).sum();
     String reason =
-        clients.stream().map(ClientChannel::rejection).max(String::compareTo).orElse("");
+        clients.stream().map(ClientChannel::lastRejection).max(String::compareTo).orElse("");
     return new Outcome(
         take(delaysToLastWatcher),
         unseenEvents,
@@ -396,7 +405,7 @@ public final class RegistryClients implements AutoCloseable {
         () -> {
           closed = true;
           renewals.stop();
-          allLinks.forEach(ClientChannel::close);
+          allChannels.forEach(ClientChannel::close);
         });
   }
 

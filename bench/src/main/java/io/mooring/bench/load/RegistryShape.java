@@ -66,7 +66,7 @@ public record RegistryShape(
    * counts, to cap the renewal rate.
    */
   public static RegistryShape oneService(int instances, int watchers) {
-    int ttlSeconds = Math.max(10, instances * Renewals.PER_TTL / MAX_RENEWALS_PER_SECOND);
+    int ttlSeconds = Math.max(10, instances * Renewals.RENEWALS_PER_TTL / MAX_RENEWALS_PER_SECOND);
     return new RegistryShape(
         instances, 1, watchers, 1, Style.BATCHED, ttlSeconds, "bench-registry/", 0, 8, 100);
   }
@@ -108,7 +108,9 @@ public record RegistryShape(
   public static RegistryShape productionOnHosts(int instances) {
     RegistryShape shape = production(instances, 200, 1);
     return shape.withTtl(
-        Math.max(shape.ttlSeconds, instances * Renewals.PER_TTL / MAX_RENEWAL_CALLS_PER_SECOND));
+        Math.max(
+            shape.ttlSeconds,
+            instances * Renewals.RENEWALS_PER_TTL / MAX_RENEWAL_CALLS_PER_SECOND));
   }
 
   /**

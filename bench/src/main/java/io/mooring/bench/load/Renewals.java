@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Renewals {
 
-  static final int PER_TTL = 3;
+  static final int RENEWALS_PER_TTL = 3;
 
   private static final String PATH = "/etcdserverpb.Lease/LeaseKeepAlive";
 
@@ -67,22 +67,23 @@ final class Renewals {
   /**
    * Creates the renewal state for instances that have no leases yet.
    *
-   * @param links the channels, to which instances are assigned round-robin
+   * @param channels the channels, to which instances are assigned round-robin
    * @param onExpired receives each instance whose renewal response says that its lease has expired
    */
-  Renewals(EventLoop loop, RegistryShape shape, List<ClientChannel> links, IntConsumer onExpired) {
+  Renewals(
+      EventLoop loop, RegistryShape shape, List<ClientChannel> channels, IntConsumer onExpired) {
     this.loop = loop;
     this.style = shape.style();
     this.ttlNs = SECONDS.toNanos(shape.ttlSeconds());
-    this.periodNs = ttlNs / PER_TTL;
+    this.periodNs = ttlNs / RENEWALS_PER_TTL;
     this.onExpired = onExpired;
     leases = new long[shape.instances()];
     sentNs = new long[leases.length];
     timers = new Future<?>[leases.length];
     int count =
-        style == Style.BATCHED ? (leases.length - 1) / BATCHED_PER_STREAM + 1 : links.size();
+        style == Style.BATCHED ? (leases.length - 1) / BATCHED_PER_STREAM + 1 : channels.size();
     for (int i = 0; i < count; i++) {
-      streams.add(new Stream(links.get(i % links.size()), phases.nextLong(GO_TICK_NS)));
+      streams.add(new Stream(channels.get(i % channels.size()), phases.nextLong(GO_TICK_NS)));
     }
   }
 
@@ -142,17 +143,18 @@ final class Renewals {
     if (stopped) {
       return;
     }
-    ClientChannel link = streams.get(0).link;
-    if (link.nextConnection() != null) {
+    ClientChannel channel = streams.get(0).channel;
+    if (channel.nextConnection() != null) {
       long due =
-          (long) ((double) (System.nanoTime() - createdNs) / ttlNs * PER_TTL * leases.length);
+          (long)
+              ((double) (System.nanoTime() - createdNs) / ttlNs * RENEWALS_PER_TTL * leases.length);
       for (batched = Math.max(batched, due - leases.length); batched < due; batched++) {
         int instance = (int) (batched % leases.length);
         if (renewing.get(instance)) {
           stream(instance).send(instance);
         }
       }
-      link.flush();
+      channel.flush();
     }
     var unused = loop.schedule(this::sendBatch, BATCH_MS, MILLISECONDS);
   }
@@ -172,7 +174,7 @@ final class Renewals {
   private void renew(int instance) {
     Stream stream = stream(instance);
     stream.send(instance);
-    loop.execute(stream.link::flush); // after this client's other renewals in the same tick
+    loop.execute(stream.channel::flush); // after this client's other renewals in the same tick
     // Both client libraries resend a renewal that gets no response.
     renewAt(instance, System.nanoTime() + (style == Style.GO ? 1 : JAVA_RESEND_NS));
   }
@@ -192,24 +194,24 @@ final class Renewals {
    * A keepalive stream that is opened on demand. A Java client opens a new one for each renewal.
    */
   private final class Stream implements ResponseListener {
-    final ClientChannel link;
+    final ClientChannel channel;
     final long phaseNs;
-    private GrpcConnection.@Nullable Call open;
+    private GrpcConnection.@Nullable Call openCall;
 
-    Stream(ClientChannel link, long phaseNs) {
-      this.link = link;
+    Stream(ClientChannel channel, long phaseNs) {
+      this.channel = channel;
       this.phaseNs = phaseNs;
     }
 
     void send(int instance) {
-      GrpcConnection.@Nullable Call call = open;
+      GrpcConnection.@Nullable Call call = openCall;
       if (call == null) {
-        @Nullable GrpcConnection connection = link.nextConnection();
+        @Nullable GrpcConnection connection = channel.nextConnection();
         if (connection == null) {
           return;
         }
         call = connection.open(PATH, this);
-        open = style == Style.JAVA ? null : call;
+        openCall = style == Style.JAVA ? null : call;
       }
       Protobuf.writeNumber(request.clear(), LeaseKeepAliveRequest.ID_FIELD_NUMBER, lease(instance));
       call.send(request, style == Style.JAVA);
@@ -237,7 +239,7 @@ final class Renewals {
 
     @Override
     public void end(int status, String reason) {
-      open = null;
+      openCall = null;
     }
   }
 }

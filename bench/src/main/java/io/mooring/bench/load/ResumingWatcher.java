@@ -70,7 +70,7 @@ final class ResumingWatcher implements ResponseListener {
   /** Completes when the server has accepted all watches for the first time. */
   private final CompletableFuture<Void> accepted = new CompletableFuture<>();
 
-  private final ClientChannel link;
+  private final ClientChannel channel;
 
   /** Indexed by watch ID. */
   private final List<Watch> watches = new ArrayList<>(1);
@@ -83,13 +83,14 @@ final class ResumingWatcher implements ResponseListener {
    * @param prefix the prefix to watch, which must end with a slash
    * @param observer null if the values are not numbered, in which case events are only counted
    */
-  ResumingWatcher(ClientChannel link, String prefix, @Nullable Observer observer) {
-    this.link = link;
+  ResumingWatcher(ClientChannel channel, String prefix, @Nullable Observer observer) {
+    this.channel = channel;
     add(prefix, observer);
   }
 
-  ResumingWatcher(ClientChannel link, ByteString from, ByteString to, @Nullable Observer observer) {
-    this.link = link;
+  ResumingWatcher(
+      ClientChannel channel, ByteString from, ByteString to, @Nullable Observer observer) {
+    this.channel = channel;
     watches.add(new Watch(from, to, observer));
   }
 
@@ -117,7 +118,7 @@ final class ResumingWatcher implements ResponseListener {
             watcher.watches.forEach(watch -> watch.nextRevision = revision);
             watcher.start();
           }
-          watchers.forEach(watcher -> watcher.link.flush());
+          watchers.forEach(watcher -> watcher.channel.flush());
         });
     return Waits.all(watchers.stream().map(watcher -> watcher.accepted).toList());
   }
@@ -128,9 +129,9 @@ final class ResumingWatcher implements ResponseListener {
 
   /** Opens the stream, retrying until there is a connection. */
   private void start() {
-    @Nullable GrpcConnection connection = link.nextConnection();
+    @Nullable GrpcConnection connection = channel.nextConnection();
     if (connection == null) {
-      link.retry(this::start);
+      channel.retry(this::start);
       return;
     }
     GrpcConnection.Call stream = connection.open("/etcdserverpb.Watch/Watch", this);
@@ -227,6 +228,6 @@ final class ResumingWatcher implements ResponseListener {
 
   @Override
   public void end(int status, String reason) {
-    link.retry(this::start);
+    channel.retry(this::start);
   }
 }

@@ -40,8 +40,8 @@ public final class RetryStorm {
 
   private final EventLoop loop;
   private final Operation put;
-  private final List<ClientChannel> links = new ArrayList<>();
-  private final OperationState exchange = new OperationState(0);
+  private final List<ClientChannel> channels = new ArrayList<>();
+  private final OperationState state = new OperationState(0);
   private final ByteBuf request = Unpooled.buffer();
   private final SplittableRandom random;
 
@@ -87,7 +87,7 @@ public final class RetryStorm {
     this.outcome =
         new Outcome(new long[rates.length], new long[rates.length], new long[rates.length]);
     for (int i = 0; i < members.size(); i++) {
-      links.add(new ClientChannel(connector, loop, members, i));
+      channels.add(new ClientChannel(connector, loop, members, i));
     }
   }
 
@@ -109,8 +109,8 @@ public final class RetryStorm {
     List<RetryStorm> storms = new ArrayList<>();
     for (int i = 0; i < connector.threads(); i++) {
       storms.add(new RetryStorm(connector, members, write, shares, retriesRejected, i));
-      for (ClientChannel link : storms.get(i).links) {
-        Waits.await(link.connect(), 60);
+      for (ClientChannel channel : storms.get(i).channels) {
+        Waits.await(channel.connect(), 60);
       }
     }
     var all =
@@ -127,7 +127,7 @@ public final class RetryStorm {
         .whenCompleteAsync(
             (ended, failure) -> {
               ticks.cancel(false);
-              links.forEach(ClientChannel::close);
+              channels.forEach(ClientChannel::close);
             },
             loop);
   }
@@ -150,7 +150,7 @@ public final class RetryStorm {
       arrivals.take();
       new Put().send(nowNs);
     }
-    links.forEach(ClientChannel::flush);
+    channels.forEach(ClientChannel::flush);
   }
 
   private boolean isOldestDue(long nowNs) {
@@ -172,12 +172,12 @@ public final class RetryStorm {
       outcome.sent[secondOf(nowNs)]++;
       sentNs = nowNs;
       sent.add(this);
-      GrpcConnection connection = links.get(random.nextInt(links.size())).nextConnection();
+      GrpcConnection connection = channels.get(random.nextInt(channels.size())).nextConnection();
       if (connection != null) {
         connection.setTimeout(1);
-        exchange.begin(random.nextLong());
-        put.write(request.clear(), exchange);
-        call = connection.call(put.path(exchange), request, this);
+        state.begin(random.nextLong());
+        put.write(request.clear(), state);
+        call = connection.call(put.path(state), request, this);
       }
     }
 

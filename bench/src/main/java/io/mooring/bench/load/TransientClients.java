@@ -42,53 +42,56 @@ public final class TransientClients implements AutoCloseable {
   /**
    * Runs clients that already have a token, and only connect and watch.
    *
-   * @param more whether to run the client with a given number
+   * @param shouldContinue whether to run the client with a given number
    * @return the number of clients that ran
    */
-  public CompletableFuture<Integer> connect(IntPredicate more) {
-    return run(more, this::watch);
+  public CompletableFuture<Integer> connect(IntPredicate shouldContinue) {
+    return run(shouldContinue, this::watch);
   }
 
   /** Like {@link #connect}, but each client first authenticates and lists its services. */
-  public CompletableFuture<Integer> start(IntPredicate more) {
+  public CompletableFuture<Integer> start(IntPredicate shouldContinue) {
     return run(
-        more,
-        (link, prefixes) ->
+        shouldContinue,
+        (channel, prefixes) ->
             connector
                 .logIn(
-                    Objects.requireNonNull(link.nextConnection(), "the member closed a connection"))
-                .thenCompose(in -> Waits.all(prefixes.stream().map(link::list).toList()))
-                .thenCompose(listed -> watch(link, prefixes)));
+                    Objects.requireNonNull(
+                        channel.nextConnection(), "the member closed a connection"))
+                .thenCompose(in -> Waits.all(prefixes.stream().map(channel::list).toList()))
+                .thenCompose(listed -> watch(channel, prefixes)));
   }
 
   private CompletableFuture<Integer> run(
-      IntPredicate more, BiFunction<ClientChannel, List<String>, CompletableFuture<Void>> job) {
+      IntPredicate shouldContinue,
+      BiFunction<ClientChannel, List<String>, CompletableFuture<Void>> job) {
     ConcurrentSteps lanes =
         new ConcurrentSteps(
-            number -> !closed && more.test(number),
+            number -> !closed && shouldContinue.test(number),
             number -> {
-              ClientChannel link = new ClientChannel(connector, loop, members, number);
-              running.add(link);
-              return link.connect()
-                  .thenCompose(open -> job.apply(link, prefixes(number)))
+              ClientChannel channel = new ClientChannel(connector, loop, members, number);
+              running.add(channel);
+              return channel
+                  .connect()
+                  .thenCompose(open -> job.apply(channel, prefixes(number)))
                   .whenCompleteAsync(
                       (done, failure) -> {
-                        running.remove(link);
-                        link.close();
+                        running.remove(channel);
+                        channel.close();
                       },
                       loop);
             });
     return lanes.start(concurrency, loop).thenApply(end -> lanes.started());
   }
 
-  private List<String> prefixes(int program) {
-    return IntStream.range(program * SERVICES, (program + 1) * SERVICES)
+  private List<String> prefixes(int client) {
+    return IntStream.range(client * SERVICES, (client + 1) * SERVICES)
         .mapToObj(service -> shape.prefix(service % shape.services()))
         .toList();
   }
 
-  private CompletableFuture<Void> watch(ClientChannel link, List<String> prefixes) {
-    ResumingWatcher watcher = new ResumingWatcher(link, prefixes.get(0), null);
+  private CompletableFuture<Void> watch(ClientChannel channel, List<String> prefixes) {
+    ResumingWatcher watcher = new ResumingWatcher(channel, prefixes.get(0), null);
     prefixes.stream().skip(1).forEach(prefix -> watcher.add(prefix, null));
     return ResumingWatcher.startAll(List.of(watcher), Runnable::run, 0);
   }

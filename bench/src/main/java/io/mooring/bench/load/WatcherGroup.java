@@ -32,14 +32,14 @@ final class WatcherGroup implements ResumingWatcher.Observer {
 
   private final EventLoop loop;
   private final Observer observer;
-  private final List<ClientChannel> links = new ArrayList<>();
+  private final List<ClientChannel> channels = new ArrayList<>();
   private final List<ResumingWatcher> watchers = new ArrayList<>();
 
   /** The number of watchers that have received each change, indexed by change number. */
   private int[] deliveries = new int[1 << 10];
 
   /** When the first watcher received each change. */
-  private long[] firstsNs = new long[deliveries.length];
+  private long[] firstDeliveryNs = new long[deliveries.length];
 
   private final AtomicLong events = new AtomicLong();
 
@@ -59,10 +59,10 @@ final class WatcherGroup implements ResumingWatcher.Observer {
     this.loop = loop;
     this.observer = observer;
     for (int i = 0; i < connections; i++) {
-      links.add(new ClientChannel(connector, loop, endpoints, i));
+      channels.add(new ClientChannel(connector, loop, endpoints, i));
     }
     for (int i = 0; i < watcherCount; i++) {
-      watchers.add(new ResumingWatcher(links.get(i % connections), prefix, this));
+      watchers.add(new ResumingWatcher(channels.get(i % connections), prefix, this));
     }
   }
 
@@ -96,7 +96,7 @@ final class WatcherGroup implements ResumingWatcher.Observer {
 
   /** Stops all watchers and closes their connections. */
   void close() {
-    loop.execute(() -> links.forEach(ClientChannel::close));
+    loop.execute(() -> channels.forEach(ClientChannel::close));
   }
 
   @Override
@@ -105,14 +105,14 @@ final class WatcherGroup implements ResumingWatcher.Observer {
     if (change >= deliveries.length) {
       int length = Math.max(change + 1, 2 * deliveries.length);
       deliveries = Arrays.copyOf(deliveries, length);
-      firstsNs = Arrays.copyOf(firstsNs, length);
+      firstDeliveryNs = Arrays.copyOf(firstDeliveryNs, length);
     }
     deliveries[change]++;
     if (deliveries[change] == 1) {
-      firstsNs[change] = System.nanoTime();
+      firstDeliveryNs[change] = System.nanoTime();
     }
     if (deliveries[change] == watchers.size()) {
-      observer.seenByAll(change, firstsNs[change], System.nanoTime());
+      observer.seenByAll(change, firstDeliveryNs[change], System.nanoTime());
     }
   }
 }

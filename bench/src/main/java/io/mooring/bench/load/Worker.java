@@ -34,12 +34,12 @@ final class Worker {
   private static final long RETRY_MS = 20;
 
   private final EventLoop loop;
-  private final List<ClientChannel> links = new ArrayList<>();
+  private final List<ClientChannel> channels = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
   private final ArrayDeque<Client> idle = new ArrayDeque<>();
   private final SplittableRandom random;
   private final ByteBuf request = Unpooled.directBuffer(1 << 10);
-  private final AtomicLong progress = new AtomicLong();
+  private final AtomicLong succeededCount = new AtomicLong();
   private @Nullable Phase phase;
 
   /** One period of load, with a single mix and rate. */
@@ -72,12 +72,12 @@ final class Worker {
       int firstClient,
       int count) {
     for (int i = 0; i < connections; i++) {
-      links.add(new ClientChannel(connector, loop, endpoints, i));
+      channels.add(new ClientChannel(connector, loop, endpoints, i));
     }
     for (int i = 0; i < count; i++) {
-      clients.add(new Client(links.get(i % connections), firstClient + i));
+      clients.add(new Client(channels.get(i % connections), firstClient + i));
     }
-    return Waits.all(links.stream().map(ClientChannel::connect).toList());
+    return Waits.all(channels.stream().map(ClientChannel::connect).toList());
   }
 
   /** Runs one phase. The future completes when every response has arrived or timed out. */
@@ -86,7 +86,7 @@ final class Worker {
     loop.execute(
         () -> {
           phase = next;
-          progress.set(0);
+          succeededCount.set(0);
           idle.clear();
           idle.addAll(clients);
           loop.schedule(() -> finish(next), endNs - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -97,13 +97,13 @@ final class Worker {
               client.begin(next, System.nanoTime());
             }
           }
-          links.forEach(ClientChannel::flush);
+          channels.forEach(ClientChannel::flush);
         });
     return next.done;
   }
 
   void rebalance() {
-    loop.execute(() -> IntStream.range(0, links.size()).forEach(i -> links.get(i).moveTo(i)));
+    loop.execute(() -> IntStream.range(0, channels.size()).forEach(i -> channels.get(i).moveTo(i)));
   }
 
   /** Ends the phase early. */
@@ -121,93 +121,94 @@ final class Worker {
    * thread.
    */
   long succeededSoFar() {
-    return progress.get();
+    return succeededCount.get();
   }
 
   void close() {
     loop.execute(
         () -> {
-          links.forEach(ClientChannel::close);
+          channels.forEach(ClientChannel::close);
           request.release();
         });
   }
 
   /** Starts the operations that are due, as long as there are idle clients. */
-  private void startDue(Phase now) {
-    while (!idle.isEmpty() && now.arrivals.isDue(System.nanoTime())) {
-      idle.remove().begin(now, now.arrivals.take());
+  private void startDue(Phase currentPhase) {
+    while (!idle.isEmpty() && currentPhase.arrivals.isDue(System.nanoTime())) {
+      idle.remove().begin(currentPhase, currentPhase.arrivals.take());
     }
-    links.forEach(ClientChannel::flush);
+    channels.forEach(ClientChannel::flush);
   }
 
-  private void finish(Phase now) {
-    if (now != phase || now.stopped) {
+  private void finish(Phase currentPhase) {
+    if (currentPhase != phase || currentPhase.stopped) {
       return;
     }
-    now.stopped = true;
+    currentPhase.stopped = true;
     long endNs = System.nanoTime();
-    while (now.arrivals.isDue(endNs)) {
-      now.recorder.unsent(now.mix.choose(random.nextLong()), now.arrivals.take(), endNs);
+    while (currentPhase.arrivals.isDue(endNs)) {
+      currentPhase.recorder.unsent(
+          currentPhase.mix.choose(random.nextLong()), currentPhase.arrivals.take(), endNs);
     }
-    awaitReplies(now, endNs + RESPONSE_TIMEOUT_NS);
+    awaitReplies(currentPhase, endNs + RESPONSE_TIMEOUT_NS);
   }
 
-  private void awaitReplies(Phase now, long deadlineNs) {
-    boolean late = System.nanoTime() - deadlineNs >= 0;
-    boolean open = false;
+  private void awaitReplies(Phase currentPhase, long deadlineNs) {
+    boolean timedOut = System.nanoTime() - deadlineNs >= 0;
+    boolean anyBusy = false;
     for (Client client : clients) {
-      if (client.busy && late) {
-        client.giveUp(now);
+      if (client.busy && timedOut) {
+        client.giveUp(currentPhase);
       }
-      open |= client.busy;
+      anyBusy |= client.busy;
     }
-    if (open) {
-      loop.schedule(() -> awaitReplies(now, deadlineNs), 5, TimeUnit.MILLISECONDS);
+    if (anyBusy) {
+      loop.schedule(() -> awaitReplies(currentPhase, deadlineNs), 5, TimeUnit.MILLISECONDS);
     } else {
       clients.forEach(Client::closeStream);
-      links.forEach(ClientChannel::flush);
-      now.done.complete(now.recorder);
+      channels.forEach(ClientChannel::flush);
+      currentPhase.done.complete(currentPhase.recorder);
     }
   }
 
   private final class Client implements ResponseListener {
-    private final ClientChannel link;
-    private final OperationState exchange;
+    private final ClientChannel channel;
+    private final OperationState state;
     private boolean busy;
     private boolean hasResponse;
-    private int index;
+    private int operationIndex;
     private long intendedNs;
     private GrpcConnection.@Nullable Call call;
     private GrpcConnection.@Nullable Call sharedStream;
 
-    Client(ClientChannel link, int number) {
-      this.link = link;
-      this.exchange = new OperationState(number);
+    Client(ClientChannel channel, int number) {
+      this.channel = channel;
+      this.state = new OperationState(number);
     }
 
-    void begin(Phase now, long intended) {
+    void begin(Phase currentPhase, long intended) {
       busy = true;
       intendedNs = intended;
-      exchange.begin(random.nextLong());
-      index = now.mix.choose(exchange.random);
-      step(now);
+      state.begin(random.nextLong());
+      operationIndex = currentPhase.mix.choose(state.random);
+      step(currentPhase);
     }
 
-    private Operation operation(Phase now) {
-      return now.mix.operation(index);
+    private Operation operation(Phase currentPhase) {
+      return currentPhase.mix.operation(operationIndex);
     }
 
-    private void step(Phase now) {
-      @Nullable GrpcConnection connection = link.nextConnection();
+    private void step(Phase currentPhase) {
+      @Nullable GrpcConnection connection = channel.nextConnection();
       if (connection == null) {
-        failed(now, "no connection");
+        failed(currentPhase, "no connection");
         return;
       }
-      Operation operation = operation(now);
+      Operation operation = operation(currentPhase);
       hasResponse = false;
       request.clear();
-      operation.write(request, exchange);
-      String path = operation.path(exchange);
+      operation.write(request, state);
+      String path = operation.path(state);
       switch (operation.style()) {
         case UNARY -> call = connection.call(path, request, this);
         case STREAM_EACH -> {
@@ -227,57 +228,57 @@ final class Worker {
 
     @Override
     public void message(ByteBuf message) {
-      @Nullable Phase now = phase;
-      if (now == null || !busy) {
+      @Nullable Phase currentPhase = phase;
+      if (currentPhase == null || !busy) {
         return;
       }
       hasResponse = true;
-      operation(now).read(message, exchange);
-      if (operation(now).style() == Operation.Style.STREAM_EACH) {
+      operation(currentPhase).read(message, state);
+      if (operation(currentPhase).style() == Operation.Style.STREAM_EACH) {
         if (call != null) {
           call.cancel();
         }
-        stepEnded(now);
+        stepEnded(currentPhase);
       }
     }
 
     @Override
     public void end(int status, String reason) {
-      @Nullable Phase now = phase;
-      if (now == null || !busy) {
+      @Nullable Phase currentPhase = phase;
+      if (currentPhase == null || !busy) {
         return;
       }
       if (status != OK) {
-        failed(now, reason.isEmpty() ? "gRPC status " + status : reason);
+        failed(currentPhase, reason.isEmpty() ? "gRPC status " + status : reason);
       } else if (!hasResponse) {
-        failed(now, "empty response");
+        failed(currentPhase, "empty response");
       } else {
-        stepEnded(now);
+        stepEnded(currentPhase);
       }
     }
 
-    private void stepEnded(Phase now) {
-      boolean complete = operation(now).complete(exchange);
-      if (exchange.error != null) {
-        failed(now, "incorrect response: " + exchange.error);
+    private void stepEnded(Phase currentPhase) {
+      boolean complete = operation(currentPhase).finishStep(state);
+      if (state.error != null) {
+        failed(currentPhase, "incorrect response: " + state.error);
       } else if (complete) {
         long nowNs = System.nanoTime();
-        now.recorder.succeeded(index, intendedNs, nowNs);
-        progress.lazySet(now.recorder.succeededCalls());
-        next(now, nowNs);
+        currentPhase.recorder.succeeded(operationIndex, intendedNs, nowNs);
+        succeededCount.lazySet(currentPhase.recorder.succeededCalls());
+        next(currentPhase, nowNs);
       } else {
-        exchange.step++;
-        step(now);
+        state.step++;
+        step(currentPhase);
       }
     }
 
-    private void next(Phase now, long nowNs) {
-      if (now.stopped) {
+    private void next(Phase currentPhase, long nowNs) {
+      if (currentPhase.stopped) {
         busy = false;
-      } else if (!now.hasFixedRate) {
-        begin(now, nowNs);
-      } else if (now.arrivals.isDue(nowNs)) {
-        begin(now, now.arrivals.take());
+      } else if (!currentPhase.hasFixedRate) {
+        begin(currentPhase, nowNs);
+      } else if (currentPhase.arrivals.isDue(nowNs)) {
+        begin(currentPhase, currentPhase.arrivals.take());
       } else {
         busy = false;
         idle.add(this);
@@ -285,19 +286,19 @@ final class Worker {
     }
 
     /** Records a failure and backs off, to avoid flooding a server that rejects everything. */
-    private void failed(Phase now, String reason) {
-      now.recorder.failed(reason);
+    private void failed(Phase currentPhase, String reason) {
+      currentPhase.recorder.failed(reason);
       loop.schedule(
           () -> {
-            next(now, System.nanoTime());
-            link.flush();
+            next(currentPhase, System.nanoTime());
+            channel.flush();
           },
           RETRY_MS,
           TimeUnit.MILLISECONDS);
     }
 
-    private void giveUp(Phase now) {
-      now.recorder.failed("no response within 10 s");
+    private void giveUp(Phase currentPhase) {
+      currentPhase.recorder.failed("no response within 10 s");
       if (call != null) {
         call.cancel();
       }
@@ -315,19 +316,21 @@ final class Worker {
     private final class SharedReplies implements ResponseListener {
       @Override
       public void message(ByteBuf message) {
-        @Nullable Phase now = phase;
-        if (now != null && busy) {
-          operation(now).read(message, exchange);
-          stepEnded(now);
+        @Nullable Phase currentPhase = phase;
+        if (currentPhase != null && busy) {
+          operation(currentPhase).read(message, state);
+          stepEnded(currentPhase);
         }
       }
 
       @Override
       public void end(int status, String reason) {
         sharedStream = null;
-        @Nullable Phase now = phase;
-        if (now != null && busy && operation(now).style() == Operation.Style.SHARED_STREAM) {
-          failed(now, reason.isEmpty() ? "the server closed the stream" : reason);
+        @Nullable Phase currentPhase = phase;
+        if (currentPhase != null
+            && busy
+            && operation(currentPhase).style() == Operation.Style.SHARED_STREAM) {
+          failed(currentPhase, reason.isEmpty() ? "the server closed the stream" : reason);
         }
       }
     }

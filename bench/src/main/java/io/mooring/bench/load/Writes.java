@@ -68,9 +68,9 @@ final class Writes {
   /** An operation that writes. */
   interface Write extends Operation {
     @Override
-    default void read(ByteBuf reply, OperationState exchange) {
+    default void read(ByteBuf reply, OperationState state) {
       if (revision(reply) <= 0) {
-        exchange.error = "the response to a write has no revision";
+        state.error = "the response to a write has no revision";
       }
     }
 
@@ -87,13 +87,13 @@ final class Writes {
     }
 
     @Override
-    public String path(OperationState exchange) {
+    public String path(OperationState state) {
       return PUT;
     }
 
     @Override
-    public void write(ByteBuf out, OperationState exchange) {
-      put(out, space, keys.applyAsInt(exchange.random), exchange.random);
+    public void write(ByteBuf out, OperationState state) {
+      put(out, space, keys.applyAsInt(state.random), state.random);
     }
   }
 
@@ -105,25 +105,25 @@ final class Writes {
     private static final int CONDITION_BYTES = 4;
 
     @Override
-    public String path(OperationState exchange) {
+    public String path(OperationState state) {
       return "/etcdserverpb.KV/Txn";
     }
 
     @Override
-    public void write(ByteBuf out, OperationState exchange) {
-      int key = put.keys.applyAsInt(exchange.random);
+    public void write(ByteBuf out, OperationState state) {
+      int key = put.keys.applyAsInt(state.random);
       int keyBytes = Protobuf.fieldSize(put.space.data().keyBytes(key));
       Protobuf.writeBytesHeader(out, TxnRequest.COMPARE_FIELD_NUMBER, keyBytes + CONDITION_BYTES);
       Protobuf.writeNumber(out, Compare.RESULT_FIELD_NUMBER, Compare.CompareResult.GREATER_VALUE);
       put.space.writeKey(out, Compare.KEY_FIELD_NUMBER, key);
       Protobuf.writeNumber(out, Compare.VERSION_FIELD_NUMBER, 0);
-      putOnSuccess(out, put.space, key, exchange.random);
+      putOnSuccess(out, put.space, key, state.random);
     }
 
     @Override
-    public void read(ByteBuf reply, OperationState exchange) {
+    public void read(ByteBuf reply, OperationState state) {
       if (Protobuf.number(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER) != 1) {
-        exchange.error = "a transaction's comparison did not find its key";
+        state.error = "a transaction's comparison did not find its key";
       }
     }
   }
@@ -134,33 +134,33 @@ final class Writes {
     private static final int FIRST_KEY = 2_000_000_000;
 
     @Override
-    public String path(OperationState exchange) {
-      return exchange.step == 0 ? PUT : "/etcdserverpb.KV/DeleteRange";
+    public String path(OperationState state) {
+      return state.step == 0 ? PUT : "/etcdserverpb.KV/DeleteRange";
     }
 
     @Override
-    public void write(ByteBuf out, OperationState exchange) {
+    public void write(ByteBuf out, OperationState state) {
       Protobuf.writeBytesHeader(out, 1, GeneratedData.KEY_BYTES);
-      GeneratedData.writeNumberedKey(out, FIRST_KEY + exchange.client);
-      if (exchange.step == 0) {
-        space.writeValue(out, exchange.pick(space.count()), exchange.random);
+      GeneratedData.writeNumberedKey(out, FIRST_KEY + state.client);
+      if (state.step == 0) {
+        space.writeValue(out, state.pick(space.count()), state.random);
       }
     }
 
     @Override
-    public void read(ByteBuf reply, OperationState exchange) {
-      Write.super.read(reply, exchange);
-      if (exchange.step == 1) {
-        exchange.found = (int) Protobuf.number(reply, DeleteRangeResponse.DELETED_FIELD_NUMBER);
+    public void read(ByteBuf reply, OperationState state) {
+      Write.super.read(reply, state);
+      if (state.step == 1) {
+        state.foundKeys = (int) Protobuf.number(reply, DeleteRangeResponse.DELETED_FIELD_NUMBER);
       }
     }
 
     @Override
-    public boolean complete(OperationState exchange) {
-      if (exchange.step == 1 && exchange.found != 1) {
-        exchange.error = "deleted " + exchange.found + " keys instead of 1";
+    public boolean finishStep(OperationState state) {
+      if (state.step == 1 && state.foundKeys != 1) {
+        state.error = "deleted " + state.foundKeys + " keys instead of 1";
       }
-      return exchange.step == 1 || exchange.error != null;
+      return state.step == 1 || state.error != null;
     }
   }
 
@@ -175,19 +175,19 @@ final class Writes {
     private static final int COUNTERS = 16;
     private static final int MAX_ATTEMPTS = 1_000;
 
-    private static ByteString key(OperationState exchange) {
-      return ByteString.copyFromUtf8(PREFIX + exchange.pick(COUNTERS));
+    private static ByteString key(OperationState state) {
+      return ByteString.copyFromUtf8(PREFIX + state.pick(COUNTERS));
     }
 
     @Override
-    public String path(OperationState exchange) {
-      return exchange.step % 2 == 0 ? "/etcdserverpb.KV/Range" : "/etcdserverpb.KV/Txn";
+    public String path(OperationState state) {
+      return state.step % 2 == 0 ? "/etcdserverpb.KV/Range" : "/etcdserverpb.KV/Txn";
     }
 
     @Override
-    public void write(ByteBuf out, OperationState exchange) {
-      ByteString key = key(exchange);
-      if (exchange.step % 2 == 0) {
+    public void write(ByteBuf out, OperationState state) {
+      ByteString key = key(state);
+      if (state.step % 2 == 0) {
         Protobuf.writeBytesHeader(out, 1, key.size());
         out.writeBytes(key.asReadOnlyByteBuffer());
         return;
@@ -199,30 +199,30 @@ final class Writes {
                   Compare.newBuilder()
                       .setKey(key)
                       .setTarget(Compare.CompareTarget.MOD)
-                      .setModRevision(exchange.carried))
+                      .setModRevision(state.carriedValue))
               .addSuccess(RequestOp.newBuilder().setRequestPut(put))
               .build();
       out.writeBytes(txn.toByteArray());
     }
 
     @Override
-    public void read(ByteBuf reply, OperationState exchange) {
-      Write.super.read(reply, exchange);
-      if (exchange.step % 2 == 0) {
-        exchange.carried =
+    public void read(ByteBuf reply, OperationState state) {
+      Write.super.read(reply, state);
+      if (state.step % 2 == 0) {
+        state.carriedValue =
             Protobuf.nestedNumber(
                 reply, RangeResponse.KVS_FIELD_NUMBER, KeyValue.MOD_REVISION_FIELD_NUMBER);
       } else {
-        exchange.found = (int) Protobuf.number(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER);
+        state.foundKeys = (int) Protobuf.number(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER);
       }
     }
 
     @Override
-    public boolean complete(OperationState exchange) {
-      if (exchange.step >= MAX_ATTEMPTS) {
-        exchange.error = "no success in " + MAX_ATTEMPTS / 2 + " attempts";
+    public boolean finishStep(OperationState state) {
+      if (state.step >= MAX_ATTEMPTS) {
+        state.error = "no success in " + MAX_ATTEMPTS / 2 + " attempts";
       }
-      return exchange.found == 1 || exchange.error != null;
+      return state.foundKeys == 1 || state.error != null;
     }
   }
 
@@ -230,17 +230,17 @@ final class Writes {
   record SameTxn(ByteString request) implements Operation {
 
     @Override
-    public String path(OperationState exchange) {
+    public String path(OperationState state) {
       return "/etcdserverpb.KV/Txn";
     }
 
     @Override
-    public void write(ByteBuf out, OperationState exchange) {
+    public void write(ByteBuf out, OperationState state) {
       out.writeBytes(request.asReadOnlyByteBuffer());
     }
 
     @Override
-    public void read(ByteBuf reply, OperationState exchange) {
+    public void read(ByteBuf reply, OperationState state) {
       // Only the status matters.
     }
 

@@ -91,20 +91,20 @@ final class Converters {
     };
   }
 
-  private static Type number(int least, int most) {
-    return new Type("N", text -> wholeNumber(text, least, most));
+  private static Type number(int min, int max) {
+    return new Type("N", text -> wholeNumber(text, min, max));
   }
 
-  private static int wholeNumber(String text, int least, int most) {
+  private static int wholeNumber(String text, int min, int max) {
     try {
       int number = Integer.parseInt(text);
-      if (number >= least && number <= most) {
+      if (number >= min && number <= max) {
         return number;
       }
     } catch (NumberFormatException e) {
       // Rejected below, with the same message as an out-of-range number.
     }
-    throw new IllegalArgumentException("must be an integer from %s to %s".formatted(least, most));
+    throw new IllegalArgumentException("must be an integer from %s to %s".formatted(min, max));
   }
 
   /** Finds an enum constant by its lowercase name. */

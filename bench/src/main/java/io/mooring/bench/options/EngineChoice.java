@@ -40,8 +40,8 @@ public record EngineChoice(String engine, List<String> settings) {
    * Returns the {@code --engine-option} values for this target's members. Its own settings come
    * last, so they override the shared ones.
    */
-  public List<String> options(List<String> ofAllTargets) {
-    List<String> options = new ArrayList<>(ofAllTargets);
+  public List<String> options(List<String> sharedOptions) {
+    List<String> options = new ArrayList<>(sharedOptions);
     settings.forEach(setting -> options.add(engine + "." + setting));
     return options;
   }

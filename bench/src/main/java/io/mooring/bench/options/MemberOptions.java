@@ -28,9 +28,9 @@ public final class MemberOptions {
   }
 
   /** Rejects a workload that stops a member, unless a quorum would remain. */
-  public void requireCluster(String load) {
+  public void requireCluster(String workload) {
     if (count() < 3) {
-      throw new IllegalArgumentException(load + " requires a cluster; use --members 3");
+      throw new IllegalArgumentException(workload + " requires a cluster; use --members 3");
     }
   }
 }

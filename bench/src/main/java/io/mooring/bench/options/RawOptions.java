@@ -22,7 +22,7 @@ public final class RawOptions {
   /**
    * Options that accept a list of values, to produce a growth curve. Only one may do so in a run.
    */
-  public static final List<String> GROWING =
+  public static final List<String> MULTI_VALUE_OPTIONS =
       List.of(
           "--keys",
           "--value-size",
@@ -33,7 +33,7 @@ public final class RawOptions {
           "--clients",
           "--members");
 
-  private final Map<String, List<String>> texts;
+  private final Map<String, List<String>> valuesByOption;
   private final HostApplication program;
   private final Converters converters;
   private final Map<String, Object> converted = new HashMap<>();
@@ -41,30 +41,30 @@ public final class RawOptions {
   /**
    * Wraps the given options.
    *
-   * @param texts the values given for each option, keyed by its name including the dashes
+   * @param valuesByOption the values given for each option, keyed by its name including the dashes
    */
-  public RawOptions(Map<String, List<String>> texts, HostApplication program) {
-    texts.forEach(
+  public RawOptions(Map<String, List<String>> valuesByOption, HostApplication program) {
+    valuesByOption.forEach(
         (name, values) -> {
           if (values.contains("")) {
             throw new IllegalArgumentException(name + " requires a value");
           }
         });
-    this.texts = texts;
+    this.valuesByOption = valuesByOption;
     this.program = program;
     this.converters = new Converters(program);
   }
 
   /** Returns a copy with default values added for the options that were not given. */
   public RawOptions withDefaults(Map<String, String> defaults) {
-    Map<String, List<String>> all = new LinkedHashMap<>(texts);
+    Map<String, List<String>> all = new LinkedHashMap<>(valuesByOption);
     defaults.forEach((name, text) -> all.putIfAbsent(name, List.of(text)));
     return new RawOptions(all, program);
   }
 
   /** Returns the names of the options that were given. */
   public Set<String> names() {
-    return texts.keySet();
+    return valuesByOption.keySet();
   }
 
   /** Returns the options that an object declares with picocli annotations. */
@@ -84,7 +84,7 @@ public final class RawOptions {
     List<String> words = new ArrayList<>();
     for (OptionSpec option : parser.getCommandSpec().options()) {
       String name = option.longestName();
-      texts.getOrDefault(name, List.of()).forEach(text -> words.add(name + "=" + text));
+      valuesByOption.getOrDefault(name, List.of()).forEach(text -> words.add(name + "=" + text));
     }
     words.removeIf(word -> word.matches("--rate=[+-]?0+")); // 0 means the default
     try {
@@ -109,8 +109,9 @@ public final class RawOptions {
   }
 
   /** Returns the option that has several values, or null. */
-  public @Nullable String growing() {
-    List<String> lists = GROWING.stream().filter(name -> values(name).size() > 1).toList();
+  public @Nullable String multiValueOption() {
+    List<String> lists =
+        MULTI_VALUE_OPTIONS.stream().filter(name -> values(name).size() > 1).toList();
     if (lists.size() > 1) {
       throw new IllegalArgumentException(
           "only one option can have multiple values, but got " + String.join(" and ", lists));
@@ -119,11 +120,11 @@ public final class RawOptions {
   }
 
   /**
-   * Returns one set of options per value of the {@link #growing} option, or just this set if there
-   * is no such option.
+   * Returns one set of options per value of the {@link #multiValueOption} option, or just this set
+   * if there is no such option.
    */
   public List<RawOptions> steps() {
-    @Nullable String name = growing();
+    @Nullable String name = multiValueOption();
     if (name == null) {
       return List.of(this);
     }
@@ -133,19 +134,21 @@ public final class RawOptions {
         throw new IllegalArgumentException(
             name + ": commas separate multiple values; use 10000 instead of 10,000");
       }
-      Map<String, List<String>> ofStep = new LinkedHashMap<>(texts);
-      ofStep.put(name, List.of(value));
-      steps.add(new RawOptions(ofStep, program));
+      Map<String, List<String>> stepValues = new LinkedHashMap<>(valuesByOption);
+      stepValues.put(name, List.of(value));
+      steps.add(new RawOptions(stepValues, program));
     }
     return steps;
   }
 
-  /** Returns the value of one of the {@link #GROWING} options, once it has been applied. */
+  /**
+   * Returns the value of one of the {@link #MULTI_VALUE_OPTIONS} options, once it has been applied.
+   */
   public int number(String name) {
     return (Integer) Objects.requireNonNull(converted.get(name), name);
   }
 
   private List<String> values(String name) {
-    return List.of(String.join(",", texts.getOrDefault(name, List.of())).split(",", -1));
+    return List.of(String.join(",", valuesByOption.getOrDefault(name, List.of())).split(",", -1));
   }
 }

@@ -111,7 +111,7 @@ public final class RunOptions {
   }
 
   /** Returns the server whose request mix should be imitated, or null. */
-  public @Nullable Endpoint like() {
+  public @Nullable Endpoint mixSource() {
     return like;
   }
 

@@ -38,13 +38,14 @@ record CriterionResult(
         Criterion criterion = metric.criterion;
         if (criterion != null && metric.targets().containsAll(engines)) {
           results.removeIf(earlier -> criterion.isSize() && earlier.criterion == criterion);
-          long loads =
+          long workloadCount =
               sections.stream()
                   .filter(
                       other -> other.metrics().stream().anyMatch(it -> it.criterion == criterion))
                   .count();
           List<String> ranking = metric.ranking().stream().filter(engines::contains).toList();
-          results.add(new CriterionResult(criterion, section.name(), loads > 1, metric, ranking));
+          results.add(
+              new CriterionResult(criterion, section.name(), workloadCount > 1, metric, ranking));
         }
       }
     }
@@ -57,7 +58,7 @@ record CriterionResult(
   }
 
   /** Returns the targets that beat the best engine but are not candidates, such as etcd. */
-  List<String> behind() {
+  List<String> betterNonCandidates() {
     return metric.ranking().stream()
         .filter(target -> Ratio.between(metric, target, best()).value() > 1)
         .toList();
@@ -65,7 +66,9 @@ record CriterionResult(
 
   /** Names the best engine, and any non-candidate target that beat it. */
   String winner() {
-    return behind().isEmpty() ? best() : best() + " (behind " + Text.join(behind(), "and") + ")";
+    return betterNonCandidates().isEmpty()
+        ? best()
+        : best() + " (behind " + Text.join(betterNonCandidates(), "and") + ")";
   }
 
   /** Appends the workload's name to a text that would otherwise be ambiguous. */

@@ -93,8 +93,10 @@ public final class HtmlReport {
     if (!report.growth().isEmpty()) {
       return "Scaling with --" + report.growth().get(0).option();
     }
-    int loads = report.sections().size();
-    return loads == 1 ? report.sections().get(0).headline() : loads + " workloads compared";
+    int workloadCount = report.sections().size();
+    return workloadCount == 1
+        ? report.sections().get(0).headline()
+        : workloadCount + " workloads compared";
   }
 
   private void verdict(Verdict verdict) {
@@ -104,8 +106,8 @@ public final class HtmlReport {
       table(verdict.table());
       out.append("</div>\n");
     }
-    openCard("card wide", verdict.advice().text(), verdict.advice().steps());
-    element("pre", "", verdict.advice().setting());
+    openCard("card wide", verdict.recommendation().text(), verdict.recommendation().instructions());
+    element("pre", "", verdict.recommendation().configYaml());
     out.append("</div>\n</div>\n");
   }
 
@@ -170,8 +172,8 @@ public final class HtmlReport {
             .filter(part -> !part.isEmpty())
             .collect(Collectors.joining(" · "));
     openCard(wide ? "card wide" : "card", metric.label(), sentence(caption));
-    double most = metric.targets().stream().mapToDouble(metric::highest).max().orElse(1);
-    double scale = most > 0 ? 100 / most : 0;
+    double max = metric.targets().stream().mapToDouble(metric::highest).max().orElse(1);
+    double scale = max > 0 ? 100 / max : 0;
     String best = metric.ranked ? metric.ranking().get(0) : "";
     for (String target : report.targetsIn(List.of(metric))) {
       double low = metric.lowest(target) * scale;
@@ -203,9 +205,9 @@ public final class HtmlReport {
 
   /** Returns a target's CSS color class. The common targets have the same color in every report. */
   private String color(String target) {
-    int usual = COMMON_TARGETS.indexOf(target);
-    if (usual >= 0) {
-      return "c" + usual;
+    int commonIndex = COMMON_TARGETS.indexOf(target);
+    if (commonIndex >= 0) {
+      return "c" + commonIndex;
     }
     List<String> others =
         report.targets().stream()

@@ -40,16 +40,15 @@ public final class JsonReport {
         .encode();
   }
 
-  private static JsonObject target(Report.TargetInfo facts) {
-    return JsonObject.of(
-        "name", facts.name(), "version", facts.version(), "command", facts.command());
+  private static JsonObject target(Report.TargetInfo info) {
+    return JsonObject.of("name", info.name(), "version", info.version(), "command", info.command());
   }
 
   private static @Nullable JsonObject verdict(@Nullable Verdict verdict) {
     if (verdict == null) {
       return null;
     }
-    Recommendation advice = verdict.advice();
+    Recommendation advice = verdict.recommendation();
     return new JsonObject()
         .put("target", advice.choice().name())
         .put("engine", advice.choice().engine())
@@ -57,17 +56,17 @@ public final class JsonReport {
         .put("reasons", advice.text())
         .put(
             "doubts",
-            verdict.doubts().affecting(verdict.results()).stream()
+            verdict.issues().affecting(verdict.results()).stream()
                 .map(JsonReport::lowerCaseName)
                 .toList())
         .put(
             "answers",
-            verdict.results().stream().map(it -> criterionResult(it, verdict.doubts())).toList())
+            verdict.results().stream().map(it -> criterionResult(it, verdict.issues())).toList())
         .put("scores", scores(verdict.results()))
-        .put("setting", advice.setting());
+        .put("setting", advice.configYaml());
   }
 
-  private static JsonObject criterionResult(CriterionResult result, ReliabilityIssues doubts) {
+  private static JsonObject criterionResult(CriterionResult result, ReliabilityIssues issues) {
     JsonObject leads = new JsonObject();
     for (String other : result.ranking().subList(1, result.ranking().size())) {
       Ratio lead = result.leadOver(other);
@@ -80,9 +79,9 @@ public final class JsonReport {
         .put("need", lowerCaseName(result.criterion()))
         .put("load", result.workload())
         .put("best", result.best())
-        .put("behind", result.behind())
+        .put("behind", result.betterNonCandidates())
         .put("shown", result.hasWinner())
-        .put("reliable", doubts.isReliable(result))
+        .put("reliable", issues.isReliable(result))
         .put("leads", leads);
   }
 
@@ -98,7 +97,9 @@ public final class JsonReport {
     results.stream()
         .collect(
             Collectors.groupingBy(CriterionResult::criterion, TreeMap::new, Collectors.toList()))
-        .forEach((need, ofNeed) -> scores.put(lowerCaseName(need), percentOfBest(ofNeed)));
+        .forEach(
+            (criterion, criterionResults) ->
+                scores.put(lowerCaseName(criterion), percentOfBest(criterionResults)));
     return scores.put("all together", percentOfBest(results));
   }
 
@@ -109,9 +110,9 @@ public final class JsonReport {
         lags.merge(engine, Math.log(result.leadOver(engine).value()) / results.size(), Double::sum);
       }
     }
-    double least = Collections.min(lags.values());
+    double minLag = Collections.min(lags.values());
     JsonObject percent = new JsonObject();
-    lags.forEach((engine, lag) -> percent.put(engine, Math.round(100 * Math.exp(least - lag))));
+    lags.forEach((engine, lag) -> percent.put(engine, Math.round(100 * Math.exp(minLag - lag))));
     return percent;
   }
 
@@ -156,13 +157,13 @@ public final class JsonReport {
         .put("warnings", new JsonArray(section.warnings()));
   }
 
-  private static JsonArray metrics(List<Metric> metrics, String valuesAre) {
+  private static JsonArray metrics(List<Metric> metrics, String valuesKey) {
     Function<Metric, JsonObject> json =
         metric ->
             JsonObject.of("title", metric.title, "unit", metric.unit.name())
                 .put("moreIsBetter", metric.moreIsBetter)
                 .put("notes", byTarget(metric, metric::note))
-                .put(valuesAre, byTarget(metric, metric::values));
+                .put(valuesKey, byTarget(metric, metric::values));
     return new JsonArray(metrics.stream().map(json).toList());
   }
 }

@@ -29,8 +29,9 @@ public final class MarkdownReport {
       paragraph("## Verdict");
       table(verdict.table());
       paragraph(Verdict.METHOD);
-      paragraph("**" + verdict.advice().text() + "** " + verdict.advice().steps());
-      paragraph("```yaml\n" + verdict.advice().setting() + "```");
+      paragraph(
+          "**" + verdict.recommendation().text() + "** " + verdict.recommendation().instructions());
+      paragraph("```yaml\n" + verdict.recommendation().configYaml() + "```");
     }
     for (Section section : report.sections()) {
       paragraph("## " + Labels.of(section.name()));

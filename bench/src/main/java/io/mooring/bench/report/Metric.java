@@ -89,8 +89,8 @@ public final class Metric {
   }
 
   /** Makes this the metric by which the {@link Verdict} ranks the engines for a criterion. */
-  public Metric forCriterion(Criterion responded) {
-    criterion = responded;
+  public Metric forCriterion(Criterion rankedCriterion) {
+    criterion = rankedCriterion;
     return this;
   }
 
@@ -199,8 +199,8 @@ public final class Metric {
 
   /** Returns the targets from the best median to the worst. */
   List<String> ranking() {
-    Comparator<String> rising = Comparator.comparingDouble(this::median);
-    return targets().stream().sorted(moreIsBetter ? rising.reversed() : rising).toList();
+    Comparator<String> ascending = Comparator.comparingDouble(this::median);
+    return targets().stream().sorted(moreIsBetter ? ascending.reversed() : ascending).toList();
   }
 
   /** Formats a target's median with its unit and note, or returns a dash if it has no values. */

@@ -34,9 +34,10 @@ public record Ratio(double value, double low, double high) {
    * Compares two series by their unrounded medians, for values that no report prints. Each series
    * must have at least one round.
    */
-  public static Ratio of(List<Double> dividends, List<Double> divisors, @Nullable Criterion need) {
+  public static Ratio of(
+      List<Double> dividends, List<Double> divisors, @Nullable Criterion criterion) {
     double value = quotient(Metric.median(dividends), Metric.median(divisors));
-    return withInterval(value, dividends, divisors, need);
+    return withInterval(value, dividends, divisors, criterion);
   }
 
   /** Two zeros are a tie. */
@@ -45,19 +46,19 @@ public record Ratio(double value, double low, double high) {
   }
 
   private static Ratio withInterval(
-      double value, List<Double> dividends, List<Double> divisors, @Nullable Criterion need) {
+      double value, List<Double> dividends, List<Double> divisors, @Nullable Criterion criterion) {
     int rounds = Math.min(dividends.size(), divisors.size());
     double[] logs =
         IntStream.range(0, rounds)
             .mapToDouble(i -> log(dividends.get(i)) - log(divisors.get(i)))
             .toArray();
     double mean = Arrays.stream(logs).sum() / rounds;
-    double noise = need != null && need.isSize() ? 0 : Double.POSITIVE_INFINITY;
+    double noise = criterion != null && criterion.isSize() ? 0 : Double.POSITIVE_INFINITY;
     if (rounds > 1) {
       double variance = Arrays.stream(logs).map(it -> Math.pow(it - mean, 2)).sum() / (rounds - 1);
       noise = quantile(rounds - 1) * Math.sqrt(variance / rounds);
     }
-    double margin = need == null ? 1 : need.margin;
+    double margin = criterion == null ? 1 : criterion.margin;
     double width = Math.hypot(noise, Math.log(margin));
     return new Ratio(
         value,

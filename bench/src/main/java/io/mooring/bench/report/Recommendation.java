@@ -30,33 +30,33 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
       String name, String engine, Map<String, String> settings, boolean isCurrent) {}
 
   /** Returns advice without a recommendation, for a run with no reliable result. */
-  static Recommendation none(Candidate baseline, List<ReliabilityIssue> doubts) {
+  static Recommendation none(Candidate baseline, List<ReliabilityIssue> issues) {
     return new Recommendation(
-        baseline, false, "No recommendation from this run: " + causes(doubts));
+        baseline, false, "No recommendation from this run: " + causes(issues));
   }
 
   /**
    * Appends a note on the criteria that the advice leaves out because their results are unreliable.
    */
-  Recommendation withCaveats(List<CriterionResult> results, ReliabilityIssues doubts) {
+  Recommendation withCaveats(List<CriterionResult> results, ReliabilityIssues issues) {
     List<String> subjects =
         results.stream()
-            .filter(it -> !doubts.isReliable(it))
+            .filter(it -> !issues.isReliable(it))
             .map(it -> it.withWorkload(it.criterion().name().toLowerCase(Locale.ROOT)))
             .toList();
     if (subjects.isEmpty()) {
       return this;
     }
-    String gap =
+    String caveat =
         "No recommendation on "
             + Text.join(subjects, "or")
             + ": "
-            + causes(doubts.affecting(results));
-    return new Recommendation(choice, decided, text + " " + gap);
+            + causes(issues.affecting(results));
+    return new Recommendation(choice, decided, text + " " + caveat);
   }
 
-  private static String causes(List<ReliabilityIssue> doubts) {
-    return Text.join(doubts.stream().map(doubt -> doubt.cause).toList(), "and") + ".";
+  private static String causes(List<ReliabilityIssue> issues) {
+    return Text.join(issues.stream().map(issue -> issue.cause).toList(), "and") + ".";
   }
 
   /**
@@ -72,7 +72,7 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
             .map(CriterionResult::metric)
             .filter(metric -> metric.requiredRate > 0)
             .toList();
-    List<Candidate> able =
+    List<Candidate> eligible =
         measured.stream()
             .filter(it -> rates.stream().allMatch(rate -> sustainsRate(it, rate)))
             .toList();
@@ -81,15 +81,15 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
             ? ""
             : "sustain twice your rate of " + Unit.PER_SECOND.format(rates.get(0).requiredRate);
     Recommendation advice;
-    if (!rates.isEmpty() && !able.isEmpty()) {
-      advice = cheapest(results, able, baseline, demand);
+    if (!rates.isEmpty() && !eligible.isEmpty()) {
+      advice = cheapest(results, eligible, baseline, demand);
     } else if (measured.contains(baseline)) {
       advice = new Recommendation(baseline, false, describeWhenToSwitch(results, baseline));
     } else {
       advice = cheapest(results, measured, baseline, "hold this store");
     }
     String tooSlow =
-        able.isEmpty() ? "No engine was shown to " + demand + " on this machine. " : "";
+        eligible.isEmpty() ? "No engine was shown to " + demand + " on this machine. " : "";
     boolean onHeap = advice.choice.engine.equals("memory") || advice.text.contains("(memory");
     String heap = onHeap ? " The memory engine needs -Xmx" + heapMib + "m for this data." : "";
     return new Recommendation(advice.choice, advice.decided, tooSlow + advice.text + heap);
@@ -103,22 +103,25 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
 
   /** Chooses the cheapest engine. RAM costs more than disk, so disk usage is only a tiebreaker. */
   private static Recommendation cheapest(
-      List<CriterionResult> results, List<Candidate> able, Candidate baseline, String ability) {
-    List<Candidate> left = able;
+      List<CriterionResult> results,
+      List<Candidate> eligible,
+      Candidate baseline,
+      String requirement) {
+    List<Candidate> remaining = eligible;
     for (CriterionResult size : results.stream().filter(it -> it.criterion().isSize()).toList()) {
-      List<Candidate> rivals = left;
-      left =
+      List<Candidate> rivals = remaining;
+      remaining =
           rivals.stream()
               .filter(it -> rivals.stream().noneMatch(rival -> size.prefers(rival.name, it.name)))
               .toList();
     }
-    Candidate choice = left.contains(baseline) ? baseline : left.get(0);
+    Candidate choice = remaining.contains(baseline) ? baseline : remaining.get(0);
     String reason =
-        able.size() == 1
+        eligible.size() == 1
             ? ": it is the only one shown to %s."
             : ": among the engines that %s, none is significantly cheaper in RAM or, as a"
                 + " tiebreaker, in disk space.";
-    return new Recommendation(choice, true, choose(choice) + reason.formatted(ability));
+    return new Recommendation(choice, true, choose(choice) + reason.formatted(requirement));
   }
 
   private static String describeWhenToSwitch(List<CriterionResult> results, Candidate baseline) {
@@ -126,8 +129,8 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
     for (CriterionResult result : results) {
       if (result.prefers(result.best(), baseline.name)) {
         String lead = result.leadOver(baseline.name).text();
-        String wish = result.withWorkload(result.criterion().benefit);
-        reasons.add("%s (%s, %s)".formatted(wish, result.best(), lead));
+        String benefit = result.withWorkload(result.criterion().benefit);
+        reasons.add("%s (%s, %s)".formatted(benefit, result.best(), lead));
       }
     }
     return reasons.isEmpty()
@@ -140,10 +143,10 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
   }
 
   /**
-   * Returns the text that introduces the {@link #setting}. It includes instructions only if the
+   * Returns the text that introduces the {@link #configYaml}. It includes instructions only if the
    * advice is to switch engines.
    */
-  String steps() {
+  String instructions() {
     return decided && !choice.isCurrent
         ? "To switch, add this to each member's configuration file and restart the members one at a"
             + " time. Each converts its data at startup; wait for its /readyz check to pass"
@@ -152,7 +155,7 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
   }
 
   /** Returns the lines for a member's configuration file. */
-  String setting() {
+  String configYaml() {
     StringBuilder yaml = new StringBuilder("storage-engine: " + choice.engine + "\n");
     if (!choice.settings.isEmpty()) {
       yaml.append("engine-option:\n");

@@ -23,14 +23,14 @@ public record ReliabilityIssues(Set<ReliabilityIssue> all, Set<String> warmingUp
   /** Returns the problems that make any of these results unreliable. */
   List<ReliabilityIssue> affecting(List<CriterionResult> results) {
     return all.stream()
-        .filter(doubt -> results.stream().anyMatch(result -> invalidates(doubt, result)))
+        .filter(issue -> results.stream().anyMatch(result -> invalidates(issue, result)))
         .sorted()
         .toList();
   }
 
-  private boolean invalidates(ReliabilityIssue doubt, CriterionResult result) {
+  private boolean invalidates(ReliabilityIssue issue, CriterionResult result) {
     boolean timed = !result.criterion().isSize();
-    return switch (doubt) {
+    return switch (issue) {
       case LOST_CANDIDATE, INTERRUPTED -> true;
       case ONE_ROUND, BUSY_MACHINE -> timed;
       case SMALL_STORE -> result.criterion() == Criterion.DISK;

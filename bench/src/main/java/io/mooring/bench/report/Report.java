@@ -55,13 +55,13 @@ public record Report(
   /**
    * Writes the HTML report, and a JSON file next to it.
    *
-   * @param chosen the HTML file; null for a name with a timestamp
+   * @param htmlFile the HTML file; null for a name with a timestamp
    * @param markdown an additional Markdown file, or null
    * @return the HTML file
    */
-  public Path write(@Nullable Path chosen, @Nullable Path markdown) throws IOException {
+  public Path write(@Nullable Path htmlFile, @Nullable Path markdown) throws IOException {
     String stamp = finished.replaceAll("[^0-9]", "");
-    Path page = chosen == null ? Path.of("mooring-bench-" + stamp + ".html") : chosen;
+    Path page = htmlFile == null ? Path.of("mooring-bench-" + stamp + ".html") : htmlFile;
     String name = String.valueOf(page.getFileName());
     write(page, HtmlReport.of(this));
     write(page.resolveSibling(name.replaceFirst("\\.html?$", "") + ".json"), JsonReport.of(this));
@@ -90,8 +90,8 @@ public record Report(
   List<String> allWarnings() {
     List<String> all = new ArrayList<>(warnings);
     for (Section section : sections) {
-      String load = sections.size() > 1 ? section.name() + ": " : "";
-      section.warnings().forEach(warning -> all.add(load + warning));
+      String workloadPrefix = sections.size() > 1 ? section.name() + ": " : "";
+      section.warnings().forEach(warning -> all.add(workloadPrefix + warning));
     }
     growth.forEach(curves -> all.addAll(curves.warnings()));
     return all.stream().distinct().toList();

@@ -26,9 +26,13 @@ public final class TextReport {
     Verdict verdict = report.verdict();
     if (verdict != null) {
       table(verdict.table(), "-");
-      Recommendation advice = verdict.advice();
+      Recommendation advice = verdict.recommendation();
       paragraph(
-          List.of(advice.text(), advice.steps(), "", advice.setting().indent(4).stripTrailing()));
+          List.of(
+              advice.text(),
+              advice.instructions(),
+              "",
+              advice.configYaml().indent(4).stripTrailing()));
     }
     for (Section section : report.sections()) {
       List<Metric> decisive =

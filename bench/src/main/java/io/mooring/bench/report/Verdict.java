@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * recommendation.
  */
 public record Verdict(
-    List<CriterionResult> results, ReliabilityIssues doubts, Recommendation advice) {
+    List<CriterionResult> results, ReliabilityIssues issues, Recommendation recommendation) {
 
   static final String METHOD =
       "The lead is the ratio between the medians of the best engine and the runner-up, shown with"
@@ -21,46 +21,48 @@ public record Verdict(
    * Compares the candidates. Returns null if there are fewer than two, if all have failed, or if no
    * criterion was measured for all that remain.
    *
-   * @param lost the names of the targets that have failed
+   * @param failedTargets the names of the targets that have failed
    * @param heapMib the heap that the {@code memory} engine needs for the data
    */
   public static @Nullable Verdict of(
       List<Section> sections,
       List<Candidate> candidates,
-      Set<String> lost,
-      ReliabilityIssues doubts,
+      Set<String> failedTargets,
+      ReliabilityIssues issues,
       long heapMib) {
-    List<Candidate> left = candidates.stream().filter(it -> !lost.contains(it.name())).toList();
+    List<Candidate> remaining =
+        candidates.stream().filter(it -> !failedTargets.contains(it.name())).toList();
     List<CriterionResult> results =
-        CriterionResult.all(sections, left.stream().map(Candidate::name).toList());
-    if (candidates.size() < 2 || left.isEmpty() || results.isEmpty()) {
+        CriterionResult.all(sections, remaining.stream().map(Candidate::name).toList());
+    if (candidates.size() < 2 || remaining.isEmpty() || results.isEmpty()) {
       return null;
     }
     Candidate baseline =
         candidates.stream().filter(Candidate::isCurrent).findFirst().orElse(candidates.get(0));
-    List<CriterionResult> reliable = results.stream().filter(doubts::isReliable).toList();
-    Recommendation advice =
+    List<CriterionResult> reliable = results.stream().filter(issues::isReliable).toList();
+    Recommendation recommendation =
         reliable.isEmpty()
-            ? Recommendation.none(baseline, doubts.affecting(results))
-            : Recommendation.of(reliable, left, baseline, heapMib).withCaveats(results, doubts);
-    return new Verdict(results, doubts, advice);
+            ? Recommendation.none(baseline, issues.affecting(results))
+            : Recommendation.of(reliable, remaining, baseline, heapMib)
+                .withCaveats(results, issues);
+    return new Verdict(results, issues, recommendation);
   }
 
   /** Whether this problem makes any result unreliable. */
-  public boolean isAffectedBy(ReliabilityIssue doubt) {
-    return doubts.affecting(results).contains(doubt);
+  public boolean isAffectedBy(ReliabilityIssue issue) {
+    return issues.affecting(results).contains(issue);
   }
 
   /** Names the winners, or explains why there are none. */
   String headline() {
     List<String> winners =
         results.stream()
-            .filter(it -> it.hasWinner() && doubts.isReliable(it))
+            .filter(it -> it.hasWinner() && issues.isReliable(it))
             .map(it -> it.withWorkload(it.criterion().title) + ": " + it.winner() + ".")
             .toList();
-    if ((winners.isEmpty() && !doubts.affecting(results).isEmpty())
+    if ((winners.isEmpty() && !issues.affecting(results).isEmpty())
         || results.get(0).ranking().size() == 1) {
-      return advice.text();
+      return recommendation.text();
     }
     return winners.isEmpty()
         ? "No engine is significantly better than the others."
@@ -80,7 +82,7 @@ public record Verdict(
       rows.add(
           List.of(
               result.withWorkload(result.criterion().title)
-                  + (doubts.isReliable(result) ? "" : " (unreliable)"),
+                  + (issues.isReliable(result) ? "" : " (unreliable)"),
               lead.isSignificant() ? result.winner() : CriterionResult.NO_DIFFERENCE,
               "%s, %s over %s".formatted(lead.text(), result.best(), next),
               lead.interval()));

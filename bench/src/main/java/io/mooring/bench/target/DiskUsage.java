@@ -30,15 +30,15 @@ public record DiskUsage(double totalBytes, double engineBytes, double logBytes) 
   /**
    * Measures the files.
    *
-   * @param all the directory that contains all of the target's files
+   * @param root the directory that contains all of the target's files
    * @param dataDirectories the data directories of its members
    */
-  static DiskUsage of(Path all, List<Path> dataDirectories) throws IOException {
+  static DiskUsage of(Path root, List<Path> dataDirectories) throws IOException {
     if (OperatingSystem.EXTENDS_MAPPED_FILES) {
       return new DiskUsage(Double.NaN, Double.NaN, Double.NaN);
     }
     return new DiskUsage(
-        allocatedBytes(List.of(all)),
+        allocatedBytes(List.of(root)),
         allocatedBytes(find(dataDirectories, ENGINE)),
         allocatedBytes(find(dataDirectories, LOG)));
   }

@@ -262,8 +262,8 @@ public final class LocalServers implements Target {
   }
 
   /** Adds flags that apply from a member's next startup. They override earlier ones. */
-  public synchronized void addFlags(int index, List<String> more) {
-    members.get(index).command.addAll(more);
+  public synchronized void addFlags(int index, List<String> extraFlags) {
+    members.get(index).command.addAll(extraFlags);
   }
 
   /** Deletes the data of one member, which must not be running. */
@@ -368,7 +368,7 @@ public final class LocalServers implements Target {
    * Measures the members' files. {@code dataBytes} is the size of the keys and values on each
    * member.
    */
-  public DiskUsage diskUse(long dataBytes) throws IOException {
+  public DiskUsage diskUsage(long dataBytes) throws IOException {
     DiskUsage files = DiskUsage.of(directory, members.stream().map(member -> member.data).toList());
     boolean isOnHeap =
         Collections.indexOfSubList(baseCommand, List.of("--storage-engine", "memory")) >= 0;

@@ -51,8 +51,8 @@ class ReadsTest {
   void aRightReplyIsCounted(boolean direct) {
     OperationState exchange = read(reply(2), direct);
     assertThat(exchange.error).isNull();
-    assertThat(exchange.found).isEqualTo(2);
-    assertThat(exchange.carried).isEqualTo(300);
+    assertThat(exchange.foundKeys).isEqualTo(2);
+    assertThat(exchange.carriedValue).isEqualTo(300);
   }
 
   @ParameterizedTest

@@ -136,7 +136,7 @@ class ConsistencyTest {
       assertThat(find("([0-9.]+)× (\\w+)", headline))
           .hasSize(TARGETS.size() - 1)
           .allSatisfy(it -> assertRounds(it.group(1), lead(rate, best, it.group(2))));
-      String advice = Objects.requireNonNull(report.verdict()).advice().text();
+      String advice = Objects.requireNonNull(report.verdict()).recommendation().text();
       for (Metric metric : metrics(report)) {
         String wish = Objects.requireNonNull(metric.criterion).benefit;
         for (MatchResult reason : find(wish + " \\((\\w+), ([0-9.]+)×", advice)) {

@@ -76,12 +76,12 @@ class VerdictTest {
                 "no significant difference",
                 "1.07×, lmdb over " + ZSTD,
                 "0.89 to 1.28"));
-    assertThat(verdict.advice().text())
+    assertThat(verdict.recommendation().text())
         .isEqualTo(
             "Keep lmdb, unless you need higher throughput (memory, 1.50×) or less disk space"
                 + " (rocksdb:compression=zstd, 3.00×). The memory engine needs -Xmx640m for this"
                 + " data.");
-    assertThat(verdict.advice().steps()).doesNotContain("switch");
+    assertThat(verdict.recommendation().instructions()).doesNotContain("switch");
   }
 
   @ParameterizedTest
@@ -93,16 +93,16 @@ class VerdictTest {
   })
   void namesTheCheapestEngineThatCarriesTwiceTheRate(
       int rate, String engine, boolean decided, boolean isSwitch) {
-    Recommendation advice = verdict(usual(rate)).advice();
+    Recommendation advice = verdict(usual(rate)).recommendation();
     assertThat(advice.choice().name()).isEqualTo(engine);
     assertThat(advice.decided()).isEqualTo(decided);
-    assertThat(advice.steps().startsWith("To switch")).isEqualTo(isSwitch);
+    assertThat(advice.instructions().startsWith("To switch")).isEqualTo(isSwitch);
     assertThat(advice.text()).contains("twice your rate of " + Unit.PER_SECOND.format(rate));
   }
 
   @Test
   void theSettingHasTheOptionsOfTheEngine() {
-    assertThat(verdict(usual(5_000)).advice().setting())
+    assertThat(verdict(usual(5_000)).recommendation().configYaml())
         .isEqualTo("storage-engine: rocksdb\nengine-option:\n  rocksdb.compression: zstd\n");
   }
 
@@ -111,7 +111,7 @@ class VerdictTest {
     Verdict verdict =
         verdict(put(speed(90, 90, 90).withRequiredRate(1), size(Criterion.DISK, 40, 60, 10)));
     assertThat(verdict.headline()).startsWith("Least disk: rocksdb");
-    assertThat(verdict.advice().text()).startsWith("Keep lmdb");
+    assertThat(verdict.recommendation().text()).startsWith("Keep lmdb");
   }
 
   @Test
@@ -120,10 +120,10 @@ class VerdictTest {
     assertThat(verdict(lost, Set.of(), usual(0)).headline())
         .isEqualTo("Switch to " + ZSTD + ": it is the only one shown to hold this store.");
     Recommendation none =
-        verdict(lost, Set.of(ReliabilityIssue.LOST_CANDIDATE), usual(5_000)).advice();
+        verdict(lost, Set.of(ReliabilityIssue.LOST_CANDIDATE), usual(5_000)).recommendation();
     assertThat(none.text())
         .isEqualTo("No recommendation from this run: an engine could not be measured.");
-    assertThat(none.setting()).isEqualTo("storage-engine: lmdb\n");
+    assertThat(none.configYaml()).isEqualTo("storage-engine: lmdb\n");
     assertThat(none.decided()).isFalse();
   }
 
@@ -137,7 +137,7 @@ class VerdictTest {
   void aLeaderThatStillRisesStillLeads() {
     Verdict verdict = withDoubt(ReliabilityIssue.WARMING_UP, "memory");
     assertThat(verdict.headline()).startsWith("Highest throughput: memory.");
-    assertThat(verdict.advice()).isEqualTo(verdict(usual(5_000)).advice());
+    assertThat(verdict.recommendation()).isEqualTo(verdict(usual(5_000)).recommendation());
   }
 
   @ParameterizedTest
@@ -157,8 +157,10 @@ class VerdictTest {
     assertThat(verdict.table())
         .map(row -> row.get(0))
         .containsExactly("Criterion", "Highest throughput (unreliable)", "Least RAM", "Least disk");
-    assertThat(verdict.advice().decided()).as("no engine is shown to carry the rate").isFalse();
-    assertThat(verdict.advice().text())
+    assertThat(verdict.recommendation().decided())
+        .as("no engine is shown to carry the rate")
+        .isFalse();
+    assertThat(verdict.recommendation().text())
         .startsWith("Keep lmdb, unless you need less disk")
         .endsWith("No recommendation on speed: " + doubt.cause + ".");
   }

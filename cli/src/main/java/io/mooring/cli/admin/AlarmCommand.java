@@ -30,11 +30,11 @@ public final class AlarmCommand {
         invocation.err().println("mooring: no active alarms");
         return 0;
       }
-      MemberList roster = MemberList.readLocal(cluster);
+      MemberList memberList = MemberList.readLocal(cluster);
       for (Alarm alarm : alarms) {
         String id = Long.toHexString(alarm.memberId());
         String member =
-            roster.members().stream()
+            memberList.members().stream()
                 .filter(it -> it.getID() == alarm.memberId())
                 .map(MemberList::label)
                 .findAny()

@@ -49,10 +49,10 @@ public final class DefragCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    Duration dialLimit = dialTimeout();
+    Duration probeTimeout = dialTimeout();
     boolean failed = false;
     for (String url : wholeCluster ? memberUrls(cluster) : cluster.endpoints()) {
-      failed |= !defragment(cluster, url, dialLimit, invocation);
+      failed |= !defragment(cluster, url, probeTimeout, invocation);
     }
     return failed ? 1 : 0;
   }
@@ -66,15 +66,16 @@ public final class DefragCommand extends ClientCommand {
 
   /** Defragments one member, prints the outcome, and returns whether it succeeded. */
   private boolean defragment(
-      RemoteCluster cluster, String url, Duration dialLimit, Invocation invocation) {
+      RemoteCluster cluster, String url, Duration probeTimeout, Invocation invocation) {
     long startedNs = System.nanoTime();
     try {
       // Without this probe, an unresponsive member would use up the whole command timeout.
       var probe = Call.of(Rpc.STATUS, StatusRequest.getDefaultInstance());
-      await(cluster.transport().call(probe.at(url).timeout(dialLimit)));
+      await(cluster.transport().call(probe.at(url).timeout(probeTimeout)));
       await(cluster.client().cluster().defragment(url, timeout(TIMEOUT)));
     } catch (MooringException | IllegalArgumentException e) {
-      Exception cause = e instanceof MooringException known ? cluster.explain(known, url) : e;
+      Exception cause =
+          e instanceof MooringException clientError ? cluster.explain(clientError, url) : e;
       String reason = String.valueOf(cause.getMessage()).replace(url + ": ", "");
       invocation.printError("failed to defragment " + url + ": " + reason);
       return false;

@@ -58,12 +58,12 @@ final class HashCommand extends AdminCommand {
   protected int run(RemoteCluster cluster, Invocation invocation) {
     long requestedRevision =
         given == null ? 0 : OptionValues.number("rev", given, 1, Long.MAX_VALUE);
-    MemberList roster = MemberList.read(cluster);
+    MemberList memberList = MemberList.read(cluster);
     List<String> problems = new ArrayList<>();
     Map<Member, String> urls = new LinkedHashMap<>();
-    for (Member member : roster.members()) {
+    for (Member member : memberList.members()) {
       if (!member.getIsLearner()) {
-        roster
+        memberList
             .reachableUrl(member)
             .ifPresentOrElse(
                 url -> urls.put(member, url),
@@ -74,7 +74,7 @@ final class HashCommand extends AdminCommand {
     TextTable table = new TextTable("NAME", "REVISION", "COMPACTED", "HASH");
     Map<Long, Long> hashByCompaction = new HashMap<>();
     for (Map.Entry<Member, String> entry : urls.entrySet()) {
-      String name = roster.uniqueName(entry.getKey());
+      String name = memberList.uniqueName(entry.getKey());
       HashKVResponse response = hash(cluster, entry.getValue(), revision);
       long compacted = Math.max(0, response.getCompactRevision());
       long hash = Integer.toUnsignedLong(response.getHash());

@@ -46,18 +46,18 @@ public final class InitCommand implements Command {
 
   @Override
   public List<String> takeServerFlags(List<String> words) {
-    List<String> own = new ArrayList<>();
+    List<String> commandArguments = new ArrayList<>();
     for (Iterator<String> rest = words.iterator(); rest.hasNext(); ) {
       String word = rest.next();
       if (!word.matches("--?command-timeout(=.*)?")) {
         flags.add(word);
       } else if (!word.contains("=") && rest.hasNext()) {
-        own.addAll(List.of(word, rest.next()));
+        commandArguments.addAll(List.of(word, rest.next()));
       } else {
-        own.add(word);
+        commandArguments.add(word);
       }
     }
-    return own;
+    return commandArguments;
   }
 
   @Override

@@ -66,13 +66,13 @@ public final class MemberCommand {
     private String word = "";
 
     /** Makes the change and returns the outcome, which is printed after the member's name. */
-    abstract String change(Cluster cluster, MemberList roster, Member member);
+    abstract String change(Cluster cluster, MemberList memberList, Member member);
 
     @Override
     protected final int run(RemoteCluster cluster, Invocation invocation) {
-      MemberList roster = MemberList.read(cluster);
-      Member member = roster.find(word);
-      String outcome = change(cluster.client().cluster(), roster, member);
+      MemberList memberList = MemberList.read(cluster);
+      Member member = memberList.find(word);
+      String outcome = change(cluster.client().cluster(), memberList, member);
       print(
           invocation,
           "member " + MemberList.label(member) + " " + outcome,
@@ -118,15 +118,17 @@ public final class MemberCommand {
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       boolean hasLeader = await(cluster.client().cluster().status()).leaderId() != 0;
-      MemberList roster = hasLeader ? MemberList.read(cluster) : MemberList.readLocal(cluster);
+      MemberList memberList = hasLeader ? MemberList.read(cluster) : MemberList.readLocal(cluster);
       if (!hasLeader) {
         invocation.err().println("mooring: the member has no leader, so this list may be stale");
       }
       if (json()) {
-        roster.members().forEach(member -> invocation.out().println(SafeText.json(object(member))));
+        memberList
+            .members()
+            .forEach(member -> invocation.out().println(SafeText.json(object(member))));
       } else {
         TextTable table = new TextTable("NAME", "ID", "ROLE", "STATUS", "PEER URLS", "CLIENT URLS");
-        roster.members().forEach(member -> table.add(row(member)));
+        memberList.members().forEach(member -> table.add(row(member)));
         invocation.out().print(table);
       }
       return 0;
@@ -182,12 +184,13 @@ public final class MemberCommand {
             "NAME", name, "must not be empty or contain commas, equals signs or spaces");
       }
       List<String> urls = peerUrls.get();
-      MemberList roster = MemberList.read(cluster);
-      roster.members().forEach(member -> checkNameAndUrlsUnused(member, urls));
-      Cluster calls = cluster.client().cluster();
+      MemberList memberList = MemberList.read(cluster);
+      memberList.members().forEach(member -> checkNameAndUrlsUnused(member, urls));
+      Cluster clusterApi = cluster.client().cluster();
       String id =
-          Long.toHexString(await(learner ? calls.addLearner(urls) : calls.addMember(urls)).id());
-      String initialCluster = initialCluster(roster, urls);
+          Long.toHexString(
+              await(learner ? clusterApi.addLearner(urls) : clusterApi.addMember(urls)).id());
+      String initialCluster = initialCluster(memberList, urls);
       String text =
           """
           member %s (%s) added. Start it with an empty data directory and these flags:
@@ -203,7 +206,7 @@ public final class MemberCommand {
                   Hints.quote(initialCluster));
       print(
           invocation,
-          text + nextStep(roster),
+          text + nextStep(memberList),
           JsonObject.of("id", id, "name", name, "initial_cluster", initialCluster));
       return 0;
     }
@@ -224,10 +227,12 @@ public final class MemberCommand {
      * Returns the new member's {@code --initial-cluster}. A joining member finds its peers by URL,
      * so an ID can substitute for a name.
      */
-    private String initialCluster(MemberList roster, List<String> urls) {
+    private String initialCluster(MemberList memberList, List<String> urls) {
       List<String> entries = new ArrayList<>();
-      for (Member member : roster.members()) {
-        member.getPeerURLsList().forEach(url -> entries.add(roster.uniqueName(member) + "=" + url));
+      for (Member member : memberList.members()) {
+        member
+            .getPeerURLsList()
+            .forEach(url -> entries.add(memberList.uniqueName(member) + "=" + url));
       }
       urls.forEach(url -> entries.add(name + "=" + url));
       return String.join(",", entries);
@@ -248,9 +253,9 @@ public final class MemberCommand {
   static final class Remove extends Action {
 
     @Override
-    String change(Cluster cluster, MemberList roster, Member member) {
+    String change(Cluster cluster, MemberList memberList, Member member) {
       if (!member.getIsLearner()
-          && roster.members().stream().filter(it -> !it.getIsLearner()).count() == 1) {
+          && memberList.members().stream().filter(it -> !it.getIsLearner()).count() == 1) {
         throw new StartupException("cannot remove the only voting member of a cluster");
       }
       await(cluster.removeMember(member.getID()));
@@ -262,7 +267,7 @@ public final class MemberCommand {
   static final class Promote extends Action {
 
     @Override
-    String change(Cluster cluster, MemberList roster, Member member) {
+    String change(Cluster cluster, MemberList memberList, Member member) {
       await(cluster.promote(member.getID()));
       return "promoted to a voting member";
     }
@@ -274,7 +279,7 @@ public final class MemberCommand {
     @Mixin private PeerUrls peerUrls = new PeerUrls();
 
     @Override
-    String change(Cluster cluster, MemberList roster, Member member) {
+    String change(Cluster cluster, MemberList memberList, Member member) {
       await(cluster.updateMember(member.getID(), peerUrls.get()));
       return "updated with peer URLs " + SafeText.of(String.join(",", peerUrls.get()));
     }
@@ -287,13 +292,13 @@ public final class MemberCommand {
   public static final class MoveLeader extends Action {
 
     @Override
-    String change(Cluster cluster, MemberList roster, Member member) {
+    String change(Cluster cluster, MemberList memberList, Member member) {
       if (member.getIsLearner()) {
         throw new StartupException(
             "a learner cannot become the leader; first run: "
-                + Hints.command("member promote", roster.uniqueName(member)));
+                + Hints.command("member promote", memberList.uniqueName(member)));
       }
-      await(cluster.moveLeader(roster.leaderUrl(), member.getID()));
+      await(cluster.moveLeader(memberList.leaderUrl(), member.getID()));
       return "is the leader";
     }
   }

@@ -66,34 +66,34 @@ record MemberList(RemoteCluster cluster, List<Member> members) {
    *
    * @throws StartupException unless exactly one member matches
    */
-  Member find(String word) {
-    List<Member> found = matches(word);
+  Member find(String nameIdOrUrl) {
+    List<Member> found = matches(nameIdOrUrl);
     if (found.isEmpty()) {
       List<String> names = members.stream().map(this::uniqueName).toList();
       throw new StartupException(
-          "no such member: " + SafeText.of(word) + Hints.choices(word, names));
+          "no such member: " + SafeText.of(nameIdOrUrl) + Hints.choices(nameIdOrUrl, names));
     }
     if (found.size() > 1) {
       throw new StartupException(
           "multiple members are named %s; specify one by ID: %s"
               .formatted(
-                  SafeText.of(word),
+                  SafeText.of(nameIdOrUrl),
                   found.stream().map(MemberList::id).collect(Collectors.joining(", "))));
     }
     return found.get(0);
   }
 
-  private List<Member> matches(String word) {
-    if (word.isEmpty()) {
+  private List<Member> matches(String nameIdOrUrl) {
+    if (nameIdOrUrl.isEmpty()) {
       return List.of();
     }
-    String id = word.replaceFirst("^0+", "");
+    String id = nameIdOrUrl.replaceFirst("^0+", "");
     return members.stream()
         .filter(
             member ->
-                member.getName().equals(word)
+                member.getName().equals(nameIdOrUrl)
                     || id(member).equalsIgnoreCase(id)
-                    || member.getPeerURLsList().contains(word))
+                    || member.getPeerURLsList().contains(nameIdOrUrl))
         .toList();
   }
 

@@ -88,8 +88,9 @@ public final class UserCommand {
     private @Nullable Boolean interactive;
 
     String read(Invocation invocation) {
-      boolean asks = !Boolean.FALSE.equals(interactive) && invocation.host().isStdinTerminal();
-      if (!asks) {
+      boolean shouldPrompt =
+          !Boolean.FALSE.equals(interactive) && invocation.host().isStdinTerminal();
+      if (!shouldPrompt) {
         if (Boolean.TRUE.equals(interactive)) {
           invocation.noteIgnored("--interactive", "standard input is not a terminal");
         }
@@ -103,8 +104,8 @@ public final class UserCommand {
       return password;
     }
 
-    static String validate(String given) {
-      String password = ByteOrderMark.removeFromLine(given);
+    static String validate(String rawPassword) {
+      String password = ByteOrderMark.removeFromLine(rawPassword);
       if (password.isEmpty()) {
         throw UsageException.invalid(
             "the password is empty; enter it at the prompt, or pipe it to this command");

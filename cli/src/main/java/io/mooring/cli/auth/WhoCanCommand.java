@@ -43,8 +43,8 @@ final class WhoCanCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    var asked = keys.range();
-    KeyRange range = KeyRange.of(proto(asked.start()), proto(asked.end()));
+    var requested = keys.range();
+    KeyRange range = KeyRange.of(proto(requested.start()), proto(requested.end()));
     try (RemoteCluster cluster = options.open(invocation)) {
       print(readTable(cluster), range, invocation.out());
       return 0;

@@ -86,7 +86,7 @@ public final class CertCommand {
       } catch (IOException e) {
         throw new StartupException("cert: " + e);
       } catch (TlsException e) {
-        throw new StartupException("cert: " + e.value() + ": " + e.rule());
+        throw new StartupException("cert: " + e.value() + ": " + e.problem());
       }
     }
   }

@@ -90,10 +90,10 @@ record CertDirectory(Path root, Path caDirectory) {
    * would not match.
    */
   void checkCreatable(String ca) throws IOException {
-    boolean lost =
+    boolean hasIssuedCertificates =
         subjects().stream().anyMatch(subject -> Files.exists(subject.resolve(ca + ".crt")))
             || (!Files.exists(caDirectory) && !list(root).isEmpty());
-    if (!hasCa(ca) && lost) {
+    if (!hasCa(ca) && hasIssuedCertificates) {
       throw new StartupException(
           ("cert: %s is missing, but its keys signed the certificates in %s; restore it, or"
                   + " use --ca-dir or --dir")

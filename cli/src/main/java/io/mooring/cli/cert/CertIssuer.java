@@ -121,8 +121,8 @@ final class CertIssuer {
   }
 
   /** Returns each subject's directory, and fails if any of them already exists. */
-  private List<Path> newDirectories(Function<String, Path> place) {
-    List<Path> targets = subjects.keySet().stream().map(place).toList();
+  private List<Path> newDirectories(Function<String, Path> directoryOf) {
+    List<Path> targets = subjects.keySet().stream().map(directoryOf).toList();
     for (Path target : targets) {
       if (Files.exists(target)) {
         throw new StartupException(

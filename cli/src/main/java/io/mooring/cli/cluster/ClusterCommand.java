@@ -66,10 +66,11 @@ public final class ClusterCommand {
 
     @Override
     public int run(Invocation invocation) {
-      LocalCluster wanted = options.cluster(directory());
+      LocalCluster requested = options.cluster(directory());
       LocalCluster existing =
           LocalCluster.exists(directory()) ? LocalCluster.load(directory()) : null;
-      LocalCluster cluster = existing == null ? wanted : applyOptions(existing, wanted.flags());
+      LocalCluster cluster =
+          existing == null ? requested : applyOptions(existing, requested.flags());
       new ClusterControl(cluster, invocation).start(existing);
       return 0;
     }

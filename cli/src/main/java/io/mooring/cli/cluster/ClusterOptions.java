@@ -61,12 +61,12 @@ final class ClusterOptions {
           "One engine for all members, or one per member: memory,lmdb,rocksdb starts three"
               + " members")
   void engines(String text) {
-    Set<String> known = ProgramInfo.engineNames();
+    Set<String> available = ProgramInfo.engineNames();
     engines = List.of(text.split(",", -1));
     for (String engine : engines) {
-      if (!known.contains(engine)) {
+      if (!available.contains(engine)) {
         throw UsageException.invalid(
-            "storage-engine", engine, "must be one of " + String.join(", ", known));
+            "storage-engine", engine, "must be one of " + String.join(", ", available));
       }
     }
   }
@@ -100,7 +100,7 @@ final class ClusterOptions {
    */
   LocalCluster cluster(Path directory, List<String> defaultEngines) {
     rejectExtraArguments(arguments, 0);
-    int size = givenSize() == 0 ? DEFAULT_MEMBERS : givenSize();
+    int size = specifiedSize() == 0 ? DEFAULT_MEMBERS : specifiedSize();
     List<String> rotation = specifiesEngines() ? engines : defaultEngines;
     List<String> memberEngines =
         IntStream.range(0, size).mapToObj(i -> rotation.get(i % rotation.size())).toList();
@@ -135,7 +135,7 @@ final class ClusterOptions {
   }
 
   /** Returns the number of members that the options specify, or 0 if they don't. */
-  private int givenSize() {
+  private int specifiedSize() {
     if (engines.size() <= 1) {
       return members;
     }
@@ -156,7 +156,7 @@ final class ClusterOptions {
    * options. Returns null if they match.
    */
   @Nullable String describeMismatch(LocalCluster existing) {
-    if (givenSize() != 0 && givenSize() != existing.engines().size()) {
+    if (specifiedSize() != 0 && specifiedSize() != existing.engines().size()) {
       return "of %s members (%s)"
           .formatted(existing.engines().size(), String.join(",", existing.engines()));
     }

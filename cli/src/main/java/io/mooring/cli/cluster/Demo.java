@@ -96,14 +96,14 @@ final class Demo implements AutoCloseable {
 
   private static LocalCluster cluster(
       ClusterOptions options, Path directory, List<String> engines) {
-    LocalCluster wanted = options.cluster(directory, engines);
-    Stream<String> own =
+    LocalCluster requested = options.cluster(directory, engines);
+    Stream<String> demoFlags =
         Stream.of(
             "--log-level=error",
             "--preset=registry",
             "--auto-compaction-retention=10m",
             DemoDatabases.FLAG);
-    return wanted.withFlags(Stream.concat(own, wanted.flags().stream()).toList());
+    return requested.withFlags(Stream.concat(demoFlags, requested.flags().stream()).toList());
   }
 
   /** Returns the engines that can open a store on this machine. Two of them require native code. */
@@ -226,8 +226,8 @@ final class Demo implements AutoCloseable {
     try {
       future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
-      throw e.getCause() instanceof StartupException known
-          ? known
+      throw e.getCause() instanceof StartupException startupError
+          ? startupError
           : new StartupException("demo: " + e.getCause());
     } catch (TimeoutException e) {
       throw new StartupException("demo: timed out after " + TIMEOUT_SECONDS + " s");

@@ -32,14 +32,14 @@ final class DemoServices implements AutoCloseable {
   private static final long CHANGE_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final RemoteCluster cluster;
-  private final DemoWorkload shop;
+  private final DemoWorkload workload;
   private final DemoDatabases databases;
   private final Queue<Registration> registrations = new ConcurrentLinkedQueue<>();
 
   /** Creates the services for a comma-separated list of client URLs. */
   DemoServices(String endpoints) {
     cluster = new RemoteCluster(Map.of("endpoints", endpoints), Duration.ofSeconds(30));
-    shop = new DemoWorkload(endpoints);
+    workload = new DemoWorkload(endpoints);
     databases = new DemoDatabases(cluster);
   }
 
@@ -52,7 +52,7 @@ final class DemoServices implements AutoCloseable {
     registerOtherFrameworks(
         cluster.await(cluster.client().openSession(Duration.ofSeconds(30))).leaseId());
     databases.start();
-    shop.start();
+    workload.start();
     replaceOldestLater(INSTANCES);
   }
 
@@ -134,7 +134,7 @@ final class DemoServices implements AutoCloseable {
 
   @Override
   public void close() {
-    shop.close();
+    workload.close();
     databases.close();
     cluster.close();
   }

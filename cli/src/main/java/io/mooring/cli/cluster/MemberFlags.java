@@ -42,8 +42,8 @@ final class MemberFlags {
    *
    * @throws UsageException if a flag cannot be shared between members
    */
-  static List<String> overrides(List<String> given, LocalMember member) {
-    Map<String, String> flags = CommandLineParser.parse(given.toArray(String[]::new)).flags();
+  static List<String> overrides(List<String> sharedFlags, LocalMember member) {
+    Map<String, String> flags = CommandLineParser.parse(sharedFlags.toArray(String[]::new)).flags();
     for (String name : RESERVED) {
       if (flags.containsKey(name)) {
         throw UsageException.invalid(
@@ -56,9 +56,9 @@ final class MemberFlags {
     new TreeMap<>(flags)
         .forEach(
             (name, shared) -> {
-              String own = memberValue(name, shared, member);
-              if (!own.equals(shared)) {
-                overrides.add("--" + name + "=" + own);
+              String adapted = memberValue(name, shared, member);
+              if (!adapted.equals(shared)) {
+                overrides.add("--" + name + "=" + adapted);
               }
             });
     return overrides;

@@ -62,8 +62,8 @@ public abstract class ClientCommand implements Command {
   }
 
   /** Prints a result as text or JSON, depending on {@code --write-out}. */
-  protected final void print(Invocation invocation, String sentence, JsonObject object) {
-    invocation.out().println(json() ? SafeText.json(object) : sentence);
+  protected final void print(Invocation invocation, String plainText, JsonObject object) {
+    invocation.out().println(json() ? SafeText.json(object) : plainText);
   }
 
   /** Returns whether JSON output was requested. */
@@ -77,8 +77,8 @@ public abstract class ClientCommand implements Command {
   }
 
   /** Returns the value of {@code --command-timeout}, or the given default if it is not set. */
-  protected final Duration timeout(Duration otherwise) {
-    return timeout == null ? otherwise : OptionValues.duration("command-timeout", timeout);
+  protected final Duration timeout(Duration defaultTimeout) {
+    return timeout == null ? defaultTimeout : OptionValues.duration("command-timeout", timeout);
   }
 
   /** Returns whether this command uses {@link #dialTimeout}. */

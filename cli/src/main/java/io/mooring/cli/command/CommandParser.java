@@ -88,7 +88,7 @@ public final class CommandParser {
    * @throws UsageException if an argument is invalid or missing; the message identifies it
    */
   public static Command parse(CommandLine command, List<String> words) {
-    int at = GlobalOptions.skip(words);
+    int at = GlobalOptions.firstIndexAfterOptions(words);
     CommandLine next = at < words.size() ? command.getSubcommands().get(words.get(at)) : null;
     if (next != null) {
       List<String> rest = new ArrayList<>(words);
@@ -96,8 +96,8 @@ public final class CommandParser {
       return parse(next, rest);
     }
     Command leaf = command.getCommand() instanceof Command found ? found : null;
-    List<String> own = leaf == null ? words : leaf.takeServerFlags(words);
-    int operands = own.indexOf(END_OF_OPTIONS);
+    List<String> commandArguments = leaf == null ? words : leaf.takeServerFlags(words);
+    int operands = commandArguments.indexOf(END_OF_OPTIONS);
     List<String> options = operands < 0 ? words : words.subList(0, operands);
     if (options.contains("--help") || options.contains("-h")) {
       return invocation -> {
@@ -111,7 +111,7 @@ public final class CommandParser {
     }
     CommandSpec spec = command.getCommandSpec();
     List<String> line = new ArrayList<>(List.of(name(spec).split(" ", -1)));
-    line.addAll(normalizeOptions(spec, own));
+    line.addAll(normalizeOptions(spec, commandArguments));
     try {
       spec.root().commandLine().parseArgs(line.toArray(String[]::new));
     } catch (ParameterException e) {
@@ -127,8 +127,10 @@ public final class CommandParser {
    */
   public static List<String> overriddenOptions(CommandLine program) {
     List<String> names = new ArrayList<>();
-    for (ParseResult part = program.getParseResult(); part != null; part = part.subcommand()) {
-      for (OptionSpec option : part.matchedOptionsSet()) {
+    for (ParseResult result = program.getParseResult();
+        result != null;
+        result = result.subcommand()) {
+      for (OptionSpec option : result.matchedOptionsSet()) {
         if (!option.isMultiValue() && Set.copyOf(option.originalStringValues()).size() > 1) {
           names.add(option.longestName());
         }
@@ -141,28 +143,28 @@ public final class CommandParser {
    * Normalizes options to {@code --name=value}, the form that picocli parses the same way as Go.
    */
   private static List<String> normalizeOptions(CommandSpec spec, List<String> words) {
-    List<String> spelled = new ArrayList<>();
+    List<String> normalized = new ArrayList<>();
     for (Iterator<String> rest = words.iterator(); rest.hasNext(); ) {
       String word = rest.next();
       String[] parts = word.split("=", 2);
       String name = normalizeDashes(parts[0]);
       OptionSpec option = spec.optionsMap().get(name);
       if (word.equals(END_OF_OPTIONS)) {
-        spelled.add(DELIMITER);
-        rest.forEachRemaining(spelled::add);
+        normalized.add(DELIMITER);
+        rest.forEachRemaining(normalized::add);
       } else if (option == null) {
-        spelled.add(word);
+        normalized.add(word);
       } else if (option.typeInfo().isBoolean()) {
         boolean on =
             parts.length == 1 || OptionValues.parseBoolean(stripDashes(parts[0]), parts[1]);
-        spelled.add(name + "=" + on);
+        normalized.add(name + "=" + on);
       } else if (parts.length == 2 || rest.hasNext()) {
-        spelled.add(name + "=" + (parts.length == 2 ? parts[1] : rest.next()));
+        normalized.add(name + "=" + (parts.length == 2 ? parts[1] : rest.next()));
       } else {
         throw usageError(spec.commandLine(), "flag " + name + " needs a value");
       }
     }
-    return spelled;
+    return normalized;
   }
 
   /** Normalizes an option to one dash for a single letter, and two dashes for a longer name. */

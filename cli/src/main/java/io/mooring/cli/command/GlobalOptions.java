@@ -16,7 +16,7 @@ public final class GlobalOptions {
   /**
    * The only global option without a value. The launcher script therefore also special-cases it.
    */
-  private static final String SWITCH = "insecure-skip-tls-verify";
+  private static final String SKIP_TLS_VERIFY = "insecure-skip-tls-verify";
 
   private static final Set<String> WITH_VALUE =
       Set.of(
@@ -39,14 +39,14 @@ public final class GlobalOptions {
   /**
    * Returns the index of the first argument that is neither a global option nor an option value.
    */
-  public static int skip(List<String> words) {
+  public static int firstIndexAfterOptions(List<String> words) {
     int at = 0;
     while (at < words.size()) {
       String word = words.get(at);
       String name = optionName(word);
       if (WITH_VALUE.contains(name)) {
         at += word.contains("=") ? 1 : 2;
-      } else if (name.equals(SWITCH)) {
+      } else if (name.equals(SKIP_TLS_VERIFY)) {
         at++;
       } else {
         return at;
@@ -57,7 +57,7 @@ public final class GlobalOptions {
 
   /** Returns whether the program's arguments are for a member rather than for a command. */
   public static boolean startsMember(List<String> words) {
-    int at = skip(words);
+    int at = firstIndexAfterOptions(words);
     // A quoted, unset shell variable produces an empty argument.
     String next = at < words.size() ? words.get(at) : "";
     if (!next.isEmpty() && !next.startsWith("-")) {
@@ -69,7 +69,7 @@ public final class GlobalOptions {
   /** Returns a member's arguments with {@code start}, if present, moved to the front. */
   public static List<String> moveStartToFront(List<String> words) {
     List<String> moved = new ArrayList<>(words);
-    int at = skip(words);
+    int at = firstIndexAfterOptions(words);
     if (at < words.size() && words.get(at).equals("start")) {
       moved.add(0, moved.remove(at));
     }

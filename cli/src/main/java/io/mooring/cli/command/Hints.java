@@ -31,8 +31,8 @@ public final class Hints {
    * Returns the suffix for a "not found" message: the closest known name, and the first few known
    * names. Returns an empty string if there are none.
    */
-  public static String choices(String name, Collection<String> known) {
-    List<String> names = known.stream().map(SafeText::of).distinct().sorted().toList();
+  public static String choices(String name, Collection<String> existingNames) {
+    List<String> names = existingNames.stream().map(SafeText::of).distinct().sorted().toList();
     if (names.isEmpty()) {
       return "";
     }

@@ -16,14 +16,14 @@ public final class MemberFormat {
   }
 
   /** Like {@link #role(MemberStatus)}, for when no {@link MemberStatus} is available. */
-  public static String role(boolean learner, boolean hasLeader, boolean leads) {
+  public static String role(boolean learner, boolean hasLeader, boolean isLeader) {
     if (learner) {
       return "learner";
     }
     if (!hasLeader) {
       return "no leader";
     }
-    return leads ? "leader" : "follower";
+    return isLeader ? "leader" : "follower";
   }
 
   /** Formats the store size in MiB. */

@@ -60,11 +60,12 @@ public final class MemberHttp {
       }
       try {
         HttpURLConnection response = write(open(cluster, url + path, timeoutMs), body);
-        AuthenticateRequest login = cluster.authenticateRequest();
-        if (response.getResponseCode() == HttpURLConnection.HTTP_UNAUTHORIZED && login != null) {
+        AuthenticateRequest authRequest = cluster.authenticateRequest();
+        if (response.getResponseCode() == HttpURLConnection.HTTP_UNAUTHORIZED
+            && authRequest != null) {
           var unused = read(response); // frees the connection for the retry
           response = open(cluster, url + path, timeoutMs);
-          response.setRequestProperty("Authorization", authorization(cluster, login));
+          response.setRequestProperty("Authorization", authorization(cluster, authRequest));
           write(response, body).getResponseCode();
         }
         cluster.preferHttpEndpoint(url);
@@ -78,13 +79,13 @@ public final class MemberHttp {
   }
 
   /** Prefers Basic authentication, because a member issues tokens only while it has a leader. */
-  private static String authorization(RemoteCluster cluster, AuthenticateRequest login) {
-    if (login
+  private static String authorization(RemoteCluster cluster, AuthenticateRequest authRequest) {
+    if (authRequest
         .getName()
         .contains(":")) { // Basic authentication cannot express a user name that contains a colon.
-      return cluster.call(Rpc.AUTHENTICATE, login).getToken();
+      return cluster.call(Rpc.AUTHENTICATE, authRequest).getToken();
     }
-    String credentials = login.getName() + ":" + login.getPassword();
+    String credentials = authRequest.getName() + ":" + authRequest.getPassword();
     return "Basic "
         + Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8));
   }

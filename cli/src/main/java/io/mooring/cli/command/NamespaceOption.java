@@ -36,33 +36,33 @@ public final class NamespaceOption {
    * Maps a namespace-relative range to its stored range, or throws {@link UsageException}. If the
    * option is set, the result never includes keys of another namespace.
    */
-  public KeyRange range(KeyRange given) {
+  public KeyRange range(KeyRange requested) {
     if (name == null) {
-      return given;
+      return requested;
     }
     if (get().isDefault()) {
       KeyRange others = KeyRange.prefix(Namespace.DIRECTORY);
-      if (given.contains(others.start()) || others.contains(given.start())) {
+      if (requested.contains(others.start()) || others.contains(requested.start())) {
         throw UsageException.invalid(
             "namespace", name, "keys under " + Namespace.DIRECTORY + " belong to other namespaces");
       }
-      return given;
+      return requested;
     }
     Bytes root = Bytes.of(get().root());
     KeyRange whole = KeyRange.prefix(root.concat(SLASH));
-    if (given.equals(KeyRange.all())) {
+    if (requested.equals(KeyRange.all())) {
       return whole;
     }
-    if (!given.start().startsWith(SLASH)) {
+    if (!requested.start().startsWith(SLASH)) {
       throw UsageException.invalid(
-          "KEY", given.start().toString(), "must begin with a slash in a namespace");
+          "KEY", requested.start().toString(), "must begin with a slash in a namespace");
     }
-    Bytes start = root.concat(given.start());
-    if (given.end().size() == 0) {
+    Bytes start = root.concat(requested.start());
+    if (requested.end().size() == 0) {
       return KeyRange.key(start);
     }
     // Any other range end sorts after all keys that begin with a slash.
     return KeyRange.between(
-        start, given.end().startsWith(SLASH) ? root.concat(given.end()) : whole.end());
+        start, requested.end().startsWith(SLASH) ? root.concat(requested.end()) : whole.end());
   }
 }

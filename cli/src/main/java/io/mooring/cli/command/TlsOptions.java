@@ -82,9 +82,9 @@ public class TlsOptions {
     put(flags, ClientTls.SKIP_VERIFY, skipVerify, Map.of());
     noteIgnoredTls(invocation, tls, flags, "--");
 
-    Map<String, String> ofDirectory = new HashMap<>();
-    putDirectory(ofDirectory, directory == null ? "" : directory);
-    if (!ofDirectory.isEmpty() && flags.keySet().containsAll(ofDirectory.keySet())) {
+    Map<String, String> directoryFiles = new HashMap<>();
+    putDirectory(directoryFiles, directory == null ? "" : directory);
+    if (!directoryFiles.isEmpty() && flags.keySet().containsAll(directoryFiles.keySet())) {
       invocation.noteIgnored("--certs-dir", "other options override all of its files");
     }
   }
@@ -140,9 +140,9 @@ public class TlsOptions {
       @Nullable Object flag,
       Map<String, String> environment) {
     String variable = "ETCDCTL_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
-    String set = environment.getOrDefault(variable, "");
-    if (flag != null || !set.isEmpty()) {
-      values.put(name, flag == null ? set : flag.toString());
+    String variableValue = environment.getOrDefault(variable, "");
+    if (flag != null || !variableValue.isEmpty()) {
+      values.put(name, flag == null ? variableValue : flag.toString());
     }
   }
 }

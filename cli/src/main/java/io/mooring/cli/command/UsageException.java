@@ -37,7 +37,7 @@ public final class UsageException extends RuntimeException {
 
   /** Returns an exception for an unusable file or directory. The exit code is 1. */
   public static UsageException invalidFile(String name, String path, String rule) {
-    return invalid(String.valueOf(ConfigException.file(name, path, rule).getMessage()));
+    return invalid(String.valueOf(ConfigException.invalidFile(name, path, rule).getMessage()));
   }
 
   /** Returns the process exit code. */

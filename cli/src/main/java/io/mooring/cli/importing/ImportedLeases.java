@@ -59,13 +59,13 @@ final class ImportedLeases {
    */
   void resume() {
     checkNoneExpired();
-    Set<Long> found = ids(target);
+    Set<Long> targetIds = ids(target);
     for (long id : renewAtNs.keySet()) {
-      if (!found.contains(id)) {
+      if (!targetIds.contains(id)) {
         throw expired(id);
       }
     }
-    found.forEach(id -> renewAtNs.put(id, System.nanoTime()));
+    targetIds.forEach(id -> renewAtNs.put(id, System.nanoTime()));
   }
 
   /** Schedules the next renewal round. The rounds stop when the target's client is closed. */
@@ -90,7 +90,7 @@ final class ImportedLeases {
     due.forEach(id -> stream.send(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
     var unused =
         round
-            .ended
+            .completed
             .completeOnTimeout(false, ROUND_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .thenRun(
                 () -> {
@@ -102,7 +102,7 @@ final class ImportedLeases {
   /** Receives the responses for one renewal round, on the client's event loop. */
   private final class Round implements StreamingCall.Observer<LeaseKeepAliveResponse> {
 
-    final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    final CompletableFuture<Boolean> completed = new CompletableFuture<>();
     private int pending;
 
     Round(int renewals) {
@@ -113,13 +113,13 @@ final class ImportedLeases {
     public void onMessage(LeaseKeepAliveResponse response) {
       onRenewed(response);
       if (--pending == 0) {
-        ended.complete(true);
+        completed.complete(true);
       }
     }
 
     @Override
     public void onEnd(@Nullable MooringException error) {
-      ended.complete(false);
+      completed.complete(false);
     }
   }
 
@@ -173,11 +173,11 @@ final class ImportedLeases {
 
   /** Grants and revokes leases on the target to match the source. */
   void reconcile() {
-    Set<Long> wanted = ids(source);
-    wanted.forEach(this::ensureGranted);
+    Set<Long> sourceIds = ids(source);
+    sourceIds.forEach(this::ensureGranted);
     for (long id : List.copyOf(renewAtNs.keySet())) {
       // Keep a lease that still has keys, because their deletions may not have been replayed yet.
-      if (!wanted.contains(id) && timeToLive(target, id, true).getKeysCount() == 0) {
+      if (!sourceIds.contains(id) && timeToLive(target, id, true).getKeysCount() == 0) {
         renewAtNs.remove(id);
         target.await(target.client().leases().revoke(id));
       }

@@ -30,46 +30,46 @@ final class StoreComparison {
    * Compares all keys, values and revisions since the last compaction. The target is first
    * compacted to the same revision as the source.
    *
-   * @param at the last revision to compare, which both stores must have reached
+   * @param revision the last revision to compare, which both stores must have reached
    * @return the hash, which is the same for both stores
    * @throws StartupException if the stores differ
    */
-  String check(long at) {
-    HashKVResponse wanted = hash(source, at);
-    HashKVResponse found = hash(target, at);
-    while (found.getCompactRevision() < wanted.getCompactRevision()) {
+  String check(long revision) {
+    HashKVResponse sourceHash = hash(source, revision);
+    HashKVResponse targetHash = hash(target, revision);
+    while (targetHash.getCompactRevision() < sourceHash.getCompactRevision()) {
       CompactionRequest compaction =
           CompactionRequest.newBuilder()
-              .setRevision(wanted.getCompactRevision())
+              .setRevision(sourceHash.getCompactRevision())
               .setPhysical(true)
               .build();
       target.call(Rpc.COMPACT, compaction, HASH_TIMEOUT);
-      wanted = hash(source, at);
-      found = hash(target, at);
+      sourceHash = hash(source, revision);
+      targetHash = hash(target, revision);
     }
-    if (found.getCompactRevision() > wanted.getCompactRevision()) {
+    if (targetHash.getCompactRevision() > sourceHash.getCompactRevision()) {
       throw new StartupException(
           ("cannot compare the stores: the target is compacted at revision %s and the source"
                   + " at %s. Compact the source to the same revision, then run this command again")
-              .formatted(found.getCompactRevision(), wanted.getCompactRevision()));
+              .formatted(targetHash.getCompactRevision(), sourceHash.getCompactRevision()));
     }
-    if (found.getHash() != wanted.getHash()) {
+    if (targetHash.getHash() != sourceHash.getHash()) {
       throw new StartupException(
           String.format(
               Locale.ROOT,
               "the stores differ at revision %d: HashKV is %08x on the source and %08x on the"
                   + " target. %s, and run this command before starting the target so that its"
                   + " leases do not expire",
-              at,
-              wanted.getHash(),
-              found.getHash(),
+              revision,
+              sourceHash.getHash(),
+              targetHash.getHash(),
               ImportCommand.START_OVER));
     }
-    return String.format(Locale.ROOT, "%08x", found.getHash());
+    return String.format(Locale.ROOT, "%08x", targetHash.getHash());
   }
 
-  private static HashKVResponse hash(RemoteCluster member, long at) {
-    HashKVRequest request = HashKVRequest.newBuilder().setRevision(at).build();
+  private static HashKVResponse hash(RemoteCluster member, long revision) {
+    HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
     try {
       return member.call(Rpc.HASH_KV, request, HASH_TIMEOUT);
     } catch (UnavailableException e) {
@@ -77,7 +77,7 @@ final class StoreComparison {
     } catch (StartupException e) {
       throw new StartupException(
           "cannot compare the stores at revision %s: %s. Was that revision compacted? %s"
-              .formatted(at, e.getMessage(), ImportCommand.START_OVER));
+              .formatted(revision, e.getMessage(), ImportCommand.START_OVER));
     }
   }
 
@@ -87,14 +87,14 @@ final class StoreComparison {
    */
   String compareAuthState() {
     try {
-      AuthStatusResponse before = authStatus(source);
-      AuthStatusResponse after = authStatus(target);
-      return before.getEnabled() == after.getEnabled()
-              && before.getAuthRevision() == after.getAuthRevision()
+      AuthStatusResponse sourceStatus = authStatus(source);
+      AuthStatusResponse targetStatus = authStatus(target);
+      return sourceStatus.getEnabled() == targetStatus.getEnabled()
+              && sourceStatus.getAuthRevision() == targetStatus.getAuthRevision()
           ? ""
           : ("users or roles have changed since the backup (auth revision %s on the source, %s"
                   + " on the target); apply the same changes to the target")
-              .formatted(before.getAuthRevision(), after.getAuthRevision());
+              .formatted(sourceStatus.getAuthRevision(), targetStatus.getAuthRevision());
     } catch (StartupException e) {
       // etcd supports this call only since 3.5.
       return "users and roles were not compared: " + e.getMessage();

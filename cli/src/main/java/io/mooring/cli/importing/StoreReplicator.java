@@ -45,7 +45,7 @@ final class StoreReplicator {
   private long revision = -1;
 
   /** The last revision sent. It and earlier ones may have been applied even without a response. */
-  private long sent;
+  private long lastSentRevision;
 
   StoreReplicator(RemoteCluster source, RemoteCluster target, PrintStream out) {
     this.source = source;
@@ -65,24 +65,24 @@ final class StoreReplicator {
    */
   void connect() {
     pipeline.clear();
-    long found = revisionAfterPendingWrites();
+    long targetRevision = revisionAfterPendingWrites();
     leases.resume();
-    long newest = currentRevision(source);
-    if (found > newest) {
+    long sourceRevision = currentRevision(source);
+    if (targetRevision > sourceRevision) {
       throw new StartupException(
           "the target (revision %s) is ahead of the source (revision %s). %s of this source"
-              .formatted(found, newest, ImportCommand.START_OVER));
+              .formatted(targetRevision, sourceRevision, ImportCommand.START_OVER));
     }
     if (revision < 0) {
-      comparison.check(found);
-      out.printf("in sync at revision %s; replicating new changes to the target%n", found);
-    } else if (found < revision || found > sent) {
-      throw foreignWrite(found, revision);
+      comparison.check(targetRevision);
+      out.printf("in sync at revision %s; replicating new changes to the target%n", targetRevision);
+    } else if (targetRevision < revision || targetRevision > lastSentRevision) {
+      throw unexpectedWriteError(targetRevision, revision);
     } else {
-      out.printf("reconnected at revision %s%n", found);
+      out.printf("reconnected at revision %s%n", targetRevision);
     }
-    revision = found;
-    sent = found;
+    revision = targetRevision;
+    lastSentRevision = targetRevision;
   }
 
   /**
@@ -167,21 +167,21 @@ final class StoreReplicator {
 
   /** Replays a revision on the target, which must assign it the same revision number. */
   private void apply(Revision next) {
-    if (next.number() != sent + 1) {
+    if (next.number() != lastSentRevision + 1) {
       throw new StartupException(
           "the source sent revision %s after %s. %s"
-              .formatted(next.number(), sent, ImportCommand.START_OVER));
+              .formatted(next.number(), lastSentRevision, ImportCommand.START_OVER));
     }
     if (WritePipeline.accepts(next)) {
       while (pipeline.mustWait()) {
         confirm();
       }
-      sent = next.number();
+      lastSentRevision = next.number();
       pipeline.send(next);
     } else {
       confirmAll();
       Message request = request(next.events());
-      sent = next.number();
+      lastSentRevision = next.number();
       recordApplied(send(request));
     }
   }
@@ -197,17 +197,17 @@ final class StoreReplicator {
   }
 
   /** Records a revision that the target has applied, and checks that it is the expected one. */
-  private void recordApplied(long found) {
-    if (found != revision + 1) {
-      throw foreignWrite(found, revision + 1);
+  private void recordApplied(long targetRevision) {
+    if (targetRevision != revision + 1) {
+      throw unexpectedWriteError(targetRevision, revision + 1);
     }
-    revision = found;
+    revision = targetRevision;
   }
 
-  private static StartupException foreignWrite(long found, long expected) {
+  private static StartupException unexpectedWriteError(long targetRevision, long expected) {
     return new StartupException(
         "another client has written to the target: it is at revision %s instead of %s. %s"
-            .formatted(found, expected, ImportCommand.START_OVER));
+            .formatted(targetRevision, expected, ImportCommand.START_OVER));
   }
 
   private Message request(List<Event> events) {

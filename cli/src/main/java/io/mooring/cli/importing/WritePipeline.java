@@ -44,7 +44,7 @@ final class WritePipeline {
   private final RemoteCluster target;
   private final Deque<Write> writes = new ArrayDeque<>();
 
-  private record Write(Event change, TxnRequest request, CompletableFuture<TxnResponse> respond) {}
+  private record Write(Event change, TxnRequest request, CompletableFuture<TxnResponse> response) {}
 
   WritePipeline(RemoteCluster target) {
     this.target = target;
@@ -78,7 +78,7 @@ final class WritePipeline {
    * them.
    */
   void clear() {
-    writes.forEach(write -> target.await(write.respond.handle((respond, failure) -> true)));
+    writes.forEach(write -> target.await(write.response.handle((response, failure) -> true)));
     writes.clear();
   }
 
@@ -98,16 +98,16 @@ final class WritePipeline {
    */
   long confirm() {
     Write oldest = writes.element();
-    TxnResponse respond = target.await(oldest.respond);
-    if (!respond.getSucceeded()) {
-      respond = target.call(Rpc.TXN, oldest.request);
+    TxnResponse response = target.await(oldest.response);
+    if (!response.getSucceeded()) {
+      response = target.call(Rpc.TXN, oldest.request);
     }
-    if (!respond.getSucceeded()) {
+    if (!response.getSucceeded()) {
       throw new UnavailableException(
-          "the target has changed: it is at revision " + respond.getHeader().getRevision());
+          "the target has changed: it is at revision " + response.getHeader().getRevision());
     }
     writes.remove();
-    return respond.getHeader().getRevision();
+    return response.getHeader().getRevision();
   }
 
   /**
@@ -116,7 +116,7 @@ final class WritePipeline {
    * @param before the previous revision's put if it may still be in flight, or else null
    */
   static TxnRequest request(Event change, @Nullable Event before) {
-    KeyValue made = change.getKv();
+    KeyValue changedKv = change.getKv();
     TxnRequest.Builder request = TxnRequest.newBuilder();
     if (before != null) {
       KeyValue last = before.getKv();
@@ -124,7 +124,8 @@ final class WritePipeline {
           compareModRevision(last.getKey(), CompareResult.EQUAL, last.getModRevision()));
     }
     return request
-        .addCompare(compareModRevision(made.getKey(), CompareResult.LESS, made.getModRevision()))
+        .addCompare(
+            compareModRevision(changedKv.getKey(), CompareResult.LESS, changedKv.getModRevision()))
         .addSuccess(RevisionRequest.operation(change))
         .build();
   }

@@ -145,7 +145,7 @@ public final class HealthCommand implements Command {
     try {
       return ClientTls.read(options.values(environment), Instant::now);
     } catch (TlsException e) {
-      throw UsageException.invalidFile(e.setting(), e.value(), e.rule());
+      throw UsageException.invalidFile(e.setting(), e.value(), e.problem());
     }
   }
 

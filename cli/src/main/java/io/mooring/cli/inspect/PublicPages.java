@@ -35,10 +35,10 @@ record PublicPages(RemoteCluster cluster, String url) {
   /**
    * A member's view of store verification and corruption.
    *
-   * @param verified when its last complete store verification finished, or null if there was none
+   * @param verifiedAt when its last complete store verification finished, or null if there was none
    * @param corruptMembers the state of each corrupt member, keyed by hexadecimal member ID
    */
-  record Integrity(@Nullable Instant verified, Map<String, String> corruptMembers) {
+  record Integrity(@Nullable Instant verifiedAt, Map<String, String> corruptMembers) {
     static final Integrity UNKNOWN = new Integrity(null, Map.of());
   }
 
@@ -97,13 +97,13 @@ record PublicPages(RemoteCluster cluster, String url) {
 
   private static Integrity integrity(String metrics) {
     try {
-      long verified = gauge(metrics, "mooring_store_verified_timestamp_seconds");
+      long verifiedAt = gauge(metrics, "mooring_store_verified_timestamp_seconds");
       Map<String, String> corrupt = new HashMap<>();
       CORRUPT_MEMBER
           .matcher(metrics)
           .results()
           .forEach(line -> corrupt.put(line.group(1), line.group(2)));
-      return new Integrity(verified == 0 ? null : Instant.ofEpochSecond(verified), corrupt);
+      return new Integrity(verifiedAt == 0 ? null : Instant.ofEpochSecond(verifiedAt), corrupt);
     } catch (IOException | NumberFormatException e) {
       return Integrity.UNKNOWN;
     }

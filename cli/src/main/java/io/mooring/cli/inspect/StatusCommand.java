@@ -244,7 +244,7 @@ public final class StatusCommand extends ClientCommand {
   private static String verifications(List<MemberReport> responses, List<Member> members) {
     StringJoiner line = new StringJoiner(", ", "Stores verified: ", ".\n").setEmptyValue("");
     for (MemberReport response : responses) {
-      Instant verified = response.integrity().verified();
+      Instant verified = response.integrity().verifiedAt();
       if (verified != null) {
         long minutes = Math.max(0, Duration.between(verified, Instant.now()).toMinutes());
         line.add(SafeText.of(name(response, members)) + " " + minutes(minutes) + " ago");
@@ -273,8 +273,8 @@ public final class StatusCommand extends ClientCommand {
     MemberState status = response.status;
     if (status == null) {
       RuntimeException failure =
-          response.failure instanceof MooringException known
-              ? cluster.explain(known, response.url)
+          response.failure instanceof MooringException clientError
+              ? cluster.explain(clientError, response.url)
               : response.failure;
       return List.of(
           Hints.withRemedy(String.valueOf(failure == null ? null : failure.getMessage())));
@@ -325,7 +325,7 @@ public final class StatusCommand extends ClientCommand {
           .put("revision", status.revision())
           .put("size_bytes", status.sizeBytes());
     }
-    Instant verified = response.integrity().verified();
+    Instant verified = response.integrity().verifiedAt();
     if (verified != null) {
       object.put("verified", verified.toString());
     }

@@ -70,6 +70,6 @@ public final class DelCommand extends ClientCommand {
 
   private static void print(DeleteResult result, PrintStream out) {
     out.println(result.deleted());
-    result.previous().forEach(old -> KeyPrinter.lines(old, out));
+    result.previous().forEach(old -> KeyPrinter.printKeyAndValue(old, out));
   }
 }

@@ -111,9 +111,9 @@ public final class GetCommand extends ClientCommand {
       keys.suggestPrefix(client, this::request, invocation);
       return NOT_FOUND;
     }
-    boolean exact = !invocation.host().isStdoutTerminal();
+    boolean exactBytes = !invocation.host().isStdoutTerminal();
     while (found.hasNext()) {
-      print(found.next(), exact, invocation.out());
+      print(found.next(), exactBytes, invocation.out());
       if (invocation.out().checkError()) {
         throw new StartupException("get: cannot write to standard output");
       }
@@ -131,11 +131,13 @@ public final class GetCommand extends ClientCommand {
           result -> JsonObject.of("count", result.count()),
           result -> invocation.out().println(result.count()));
     }
-    boolean exact = !invocation.host().isStdoutTerminal();
+    boolean exactBytes = !invocation.host().isStdoutTerminal();
     PrintStream out = invocation.out();
     // As in etcdctl, --keys-only still prints an empty line for each value.
     Consumer<KeyValue> printer =
-        keysOnly ? found -> KeyPrinter.lines(found, out) : found -> print(found, exact, out);
+        keysOnly
+            ? found -> KeyPrinter.printKeyAndValue(found, out)
+            : found -> print(found, exactBytes, out);
     return new TxnOperation<>(
         get,
         result ->
@@ -170,10 +172,10 @@ public final class GetCommand extends ClientCommand {
   }
 
   private Get request(KeyRange range) {
-    long at = OptionValues.number("rev", revision, 0, Long.MAX_VALUE);
+    long readRevision = OptionValues.number("rev", revision, 0, Long.MAX_VALUE);
     long maxKeys = OptionValues.number("limit", limit, 0, Long.MAX_VALUE);
     Get get = Get.of(range);
-    get = at == 0 ? get : get.atRevision(at);
+    get = readRevision == 0 ? get : get.atRevision(readRevision);
     get = maxKeys == 0 ? get : get.limit(maxKeys);
     get = keysOnly ? get.keysOnly() : get;
     return consistency.apply(get);
@@ -209,18 +211,18 @@ public final class GetCommand extends ClientCommand {
     return object;
   }
 
-  private void print(KeyValue found, boolean exact, PrintStream out) {
+  private void print(KeyValue found, boolean exactBytes, PrintStream out) {
     if (json()) {
       out.println(SafeText.json(object(found)));
     } else if (keysOnly) {
-      KeyPrinter.line(found.key(), out);
+      KeyPrinter.printLine(found.key(), out);
     } else if (!valueOnly && !raw) {
-      KeyPrinter.lines(found, out);
-    } else if (exact) {
+      KeyPrinter.printKeyAndValue(found, out);
+    } else if (exactBytes) {
       out.writeBytes(found.value().toArray());
       out.print(raw ? "" : "\n");
     } else {
-      KeyPrinter.line(found.value(), out);
+      KeyPrinter.printLine(found.value(), out);
     }
   }
 }

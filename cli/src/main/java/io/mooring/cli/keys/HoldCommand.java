@@ -45,15 +45,15 @@ abstract class HoldCommand extends ClientCommand {
   /**
    * Prints the holder's key, and releases the lock or leadership when a signal arrives.
    *
-   * @param lost the error message prefix to use if it is lost before then
+   * @param lostMessage the error message prefix to use if it is lost before then
    */
   final int holdUntilInterrupted(
-      RemoteCluster cluster, Hold hold, String lost, Invocation invocation) {
+      RemoteCluster cluster, Hold hold, String lostMessage, Invocation invocation) {
     KeyPrinter.print(read(cluster, hold).first().orElseThrow(), json(), invocation.out());
     cluster.await(CompletableFuture.anyOf(hold.ended(), interrupted));
     if (!hold.isHeld()) {
       throw new StartupException(
-          lost + ": its lease expired or was revoked, or its key was deleted");
+          lostMessage + ": its lease expired or was revoked, or its key was deleted");
     }
     hold.close();
     return 0;

@@ -12,22 +12,22 @@ final class KeyPrinter {
   private KeyPrinter() {}
 
   /** Prints a key or a value as one line that is safe for a terminal. */
-  static void line(Bytes bytes, PrintStream out) {
+  static void printLine(Bytes bytes, PrintStream out) {
     out.println(SafeText.of(bytes.toArray()));
   }
 
   /** Prints a key and its value on separate lines, as etcdctl does. */
-  static void lines(KeyValue found, PrintStream out) {
-    line(found.key(), out);
-    line(found.value(), out);
+  static void printKeyAndValue(KeyValue keyValue, PrintStream out) {
+    printLine(keyValue.key(), out);
+    printLine(keyValue.value(), out);
   }
 
-  /** Prints a key and its value as JSON, or as {@link #lines}. */
-  static void print(KeyValue found, boolean json, PrintStream out) {
+  /** Prints a key and its value as JSON, or as {@link #printKeyAndValue}. */
+  static void print(KeyValue keyValue, boolean json, PrintStream out) {
     if (json) {
-      out.println(SafeText.json(json(found)));
+      out.println(SafeText.json(json(keyValue)));
     } else {
-      lines(found, out);
+      printKeyAndValue(keyValue, out);
     }
   }
 
@@ -35,12 +35,13 @@ final class KeyPrinter {
    * Converts a key-value pair to JSON. The lease ID is a hexadecimal string, because jq would round
    * a number.
    */
-  static JsonObject json(KeyValue found) {
+  static JsonObject json(KeyValue keyValue) {
     JsonObject object =
-        SafeText.put(SafeText.put(new JsonObject(), "key", found.key()), "value", found.value());
-    object.put("create_revision", found.createRevision());
-    object.put("mod_revision", found.modRevision());
-    object.put("version", found.version());
-    return found.lease() == 0 ? object : object.put("lease", Long.toHexString(found.lease()));
+        SafeText.put(
+            SafeText.put(new JsonObject(), "key", keyValue.key()), "value", keyValue.value());
+    object.put("create_revision", keyValue.createRevision());
+    object.put("mod_revision", keyValue.modRevision());
+    object.put("version", keyValue.version());
+    return keyValue.lease() == 0 ? object : object.put("lease", Long.toHexString(keyValue.lease()));
   }
 }

@@ -69,8 +69,10 @@ public final class LsCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    Bytes given = OptionValues.bytes("PREFIX", prefix.endsWith("/") ? prefix : prefix + "/");
-    KeyRange range = namespace.range(prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(given));
+    Bytes directoryPrefix =
+        OptionValues.bytes("PREFIX", prefix.endsWith("/") ? prefix : prefix + "/");
+    KeyRange range =
+        namespace.range(prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(directoryPrefix));
     int depth = range.equals(KeyRange.all()) ? 0 : range.start().size();
     BlockingClient client = cluster.client().blocking();
     try {
@@ -84,7 +86,7 @@ public final class LsCommand extends ClientCommand {
         throw e;
       }
       invocation.printError("listing only the keys that this user may read");
-      parts.forEach(part -> list(client, part, depth, invocation.out()));
+      parts.forEach(subrange -> list(client, subrange, depth, invocation.out()));
     }
     if (children == 0 && !prefix.isEmpty()) {
       invocation.printError("no keys under " + SafeText.of(range.start().toArray()));
@@ -135,15 +137,16 @@ public final class LsCommand extends ClientCommand {
     if (json()) {
       out.println(SafeText.json(SafeText.put(new JsonObject(), field, child)));
     } else {
-      KeyPrinter.line(child, out);
+      KeyPrinter.printLine(child, out);
     }
   }
 
   /** Returns the parts of a range that the user's roles may read, ordered by their first key. */
   private static List<KeyRange> readableParts(RemoteCluster cluster, KeyRange range) {
-    var login = cluster.authenticateRequest();
+    var authRequest = cluster.authenticateRequest();
     var tls = cluster.tls();
-    String user = login != null ? login.getName() : tls != null ? tls.certificateUser() : null;
+    String user =
+        authRequest != null ? authRequest.getName() : tls != null ? tls.certificateUser() : null;
     if (user == null) {
       return List.of();
     }

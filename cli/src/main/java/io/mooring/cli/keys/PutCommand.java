@@ -81,24 +81,24 @@ public final class PutCommand extends ClientCommand {
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     checkLeaseOptions();
-    Bytes stored = namespace.key(key);
+    Bytes storedKey = namespace.key(key);
     Bytes content = value == null ? read(invocation) : OptionValues.bytes("VALUE", value);
     if (strict) {
-      checkDocument(stored.toString(), content, invocation);
+      checkDocument(storedKey.toString(), content, invocation);
     }
     long leaseId =
         ttl == null
-            ? givenLease()
+            ? leaseIdOption()
             : cluster
                 .await(cluster.client().leases().grant(OptionValues.duration("ttl", ttl)))
                 .id();
-    PutResult result = cluster.client().blocking().execute(request(stored, content, leaseId));
+    PutResult result = cluster.client().blocking().execute(request(storedKey, content, leaseId));
     if (json()) {
       invocation.out().println(SafeText.json(object(result, leaseId)));
     } else {
       print(result, leaseId, invocation.out());
     }
-    warnAboutLikelyMistakes(stored.toString(), content, invocation);
+    warnAboutLikelyMistakes(storedKey.toString(), content, invocation);
     return 0;
   }
 
@@ -108,7 +108,7 @@ public final class PutCommand extends ClientCommand {
     if (value == null) {
       throw UsageException.syntax("put requires VALUE");
     }
-    long leaseId = givenLease();
+    long leaseId = leaseIdOption();
     return new TxnOperation<>(
         request(namespace.key(key), OptionValues.bytes("VALUE", value), leaseId),
         result -> object(result, leaseId),
@@ -121,38 +121,38 @@ public final class PutCommand extends ClientCommand {
     }
   }
 
-  private Put request(Bytes stored, Bytes content, long leaseId) {
-    Put put = Put.of(stored, content).withLease(leaseId);
+  private Put request(Bytes storedKey, Bytes content, long leaseId) {
+    Put put = Put.of(storedKey, content).withLease(leaseId);
     put = keepLease ? put.keepLease() : put;
     return previous ? put.withPrevious() : put;
   }
 
-  private static void checkDocument(String stored, Bytes content, Invocation invocation) {
-    if (!DocumentValidator.isDocument(stored)) {
+  private static void checkDocument(String storedKey, Bytes content, Invocation invocation) {
+    if (!DocumentValidator.isDocument(storedKey)) {
       invocation.noteIgnored("--strict", "the key does not end in .yml, .yaml or .properties");
       return;
     }
-    String problem = documentProblem(stored, content);
+    String problem = documentProblem(storedKey, content);
     if (!problem.isEmpty()) {
       throw UsageException.invalid(
           "put: the document was not stored because it does not parse: " + problem);
     }
   }
 
-  private static String documentProblem(String stored, Bytes content) {
+  private static String documentProblem(String storedKey, Bytes content) {
     return content.isText()
-        ? DocumentValidator.parseError(stored, content.toString())
+        ? DocumentValidator.parseError(storedKey, content.toString())
         : "it is not valid UTF-8";
   }
 
   /** Warns about likely mistakes. Each may be intentional, so the value is stored unchanged. */
-  private void warnAboutLikelyMistakes(String stored, Bytes content, Invocation invocation) {
+  private void warnAboutLikelyMistakes(String storedKey, Bytes content, Invocation invocation) {
     PrintStream err = invocation.err();
     if (value == null && content.size() == 0 && !invocation.host().isStdinTerminal()) {
       suggestTwoArguments(err);
     }
-    if (DocumentValidator.isDocument(stored)) {
-      String problem = documentProblem(stored, content);
+    if (DocumentValidator.isDocument(storedKey)) {
+      String problem = documentProblem(storedKey, content);
       if (!problem.isEmpty()) {
         err.println(
             "mooring: the document was stored, but does not parse: "
@@ -199,7 +199,7 @@ public final class PutCommand extends ClientCommand {
   }
 
   /** Returns the ID in {@code --lease}, or 0 for none. */
-  private long givenLease() {
+  private long leaseIdOption() {
     return lease == null ? 0 : OptionValues.leaseId(lease);
   }
 
@@ -214,6 +214,6 @@ public final class PutCommand extends ClientCommand {
 
   private void print(PutResult result, long leaseId, PrintStream out) {
     out.println(ttl == null ? "OK" : "OK, with lease " + Long.toHexString(leaseId));
-    result.previous().ifPresent(old -> KeyPrinter.lines(old, out));
+    result.previous().ifPresent(old -> KeyPrinter.printKeyAndValue(old, out));
   }
 }

@@ -40,7 +40,7 @@ final class TxnLine {
   /** One character per byte, because keys and values need not be text. */
   private final String line;
 
-  private int at;
+  private int position;
 
   TxnLine(byte[] bytes) {
     line = new String(bytes, ISO_8859_1).strip();
@@ -53,9 +53,9 @@ final class TxnLine {
   /** Splits the line into arguments, which are encoded with {@link OptionValues#argument}. */
   List<String> arguments() {
     List<String> arguments = new ArrayList<>();
-    while (at < line.length()) {
+    while (position < line.length()) {
       byte[] word =
-          switch (line.charAt(at)) {
+          switch (line.charAt(position)) {
             case '"' -> doubleQuoted();
             case '\'' -> expect(SINGLE_QUOTED, UNCLOSED).group(1).getBytes(ISO_8859_1);
             default -> expect(WORD, "expected an argument").group().getBytes(ISO_8859_1);
@@ -117,7 +117,7 @@ final class TxnLine {
 
   private Bytes literal() {
     return Bytes.of(
-        line.startsWith("\"", at)
+        line.startsWith("\"", position)
             ? doubleQuoted()
             : expect(BACKQUOTED, COMPARISON + ", with both strings in double quotes")
                 .group(1)
@@ -126,9 +126,9 @@ final class TxnLine {
 
   private byte[] doubleQuoted() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    at++;
-    while (at < line.length()) {
-      char c = line.charAt(at++);
+    position++;
+    while (position < line.length()) {
+      char c = line.charAt(position++);
       if (c == '"') {
         return bytes.toByteArray();
       } else if (c == '\\') {
@@ -159,11 +159,11 @@ final class TxnLine {
 
   /** Consumes the pattern at the current position, or throws the error. */
   private Matcher expect(Pattern pattern, String error) {
-    Matcher matcher = pattern.matcher(line).region(at, line.length());
+    Matcher matcher = pattern.matcher(line).region(position, line.length());
     if (!matcher.lookingAt()) {
       throw UsageException.invalid(error);
     }
-    at = matcher.end();
+    position = matcher.end();
     return matcher;
   }
 }

@@ -83,11 +83,11 @@ public final class WatchCommand extends ClientCommand {
 
     final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
     private final PrintStream out;
-    private long left;
+    private long remainingEvents;
 
     Printer(PrintStream out, long events) {
       this.out = out;
-      this.left = events;
+      this.remainingEvents = events;
     }
 
     @Override
@@ -100,7 +100,7 @@ public final class WatchCommand extends ClientCommand {
         if (out.checkError()) {
           exitCode.completeExceptionally(
               new StartupException("watch: cannot write to standard output"));
-        } else if (--left == 0) {
+        } else if (--remainingEvents == 0) {
           exitCode.complete(0);
         }
       }
@@ -123,8 +123,8 @@ public final class WatchCommand extends ClientCommand {
         out.println(SafeText.json(object));
       } else {
         out.println(event.type());
-        event.previous().ifPresent(old -> KeyPrinter.lines(old, out));
-        KeyPrinter.lines(event.keyValue(), out);
+        event.previous().ifPresent(old -> KeyPrinter.printKeyAndValue(old, out));
+        KeyPrinter.printKeyAndValue(event.keyValue(), out);
       }
     }
   }

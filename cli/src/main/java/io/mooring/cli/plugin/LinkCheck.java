@@ -110,16 +110,16 @@ final class LinkCheck {
       throw spiMismatch(
           "it uses "
               + member
-              + dotted(owner)
+              + toClassName(owner)
               + " with a signature that this release does not have");
     }
   }
 
   private static Class<?> spiClass(String name) {
     try {
-      return Class.forName(dotted(name), false, LinkCheck.class.getClassLoader());
+      return Class.forName(toClassName(name), false, LinkCheck.class.getClassLoader());
     } catch (ClassNotFoundException e) {
-      throw spiMismatch("it uses " + dotted(name) + ", which this release does not have");
+      throw spiMismatch("it uses " + toClassName(name) + ", which this release does not have");
     }
   }
 
@@ -134,7 +134,8 @@ final class LinkCheck {
                     .map(constructor -> "<init>" + Type.getConstructorDescriptor(constructor)))
             .flatMap(members -> members)
             .anyMatch(member::equals)
-        || (!member.startsWith("<init>") && supertypes(type).anyMatch(up -> hasMember(up, member)));
+        || (!member.startsWith("<init>")
+            && supertypes(type).anyMatch(supertype -> hasMember(supertype, member)));
   }
 
   private static Stream<Class<?>> supertypes(Class<?> type) {
@@ -149,7 +150,7 @@ final class LinkCheck {
     }
     Class<?> type;
     try {
-      type = Class.forName(dotted(reader.getClassName()), false, plugins);
+      type = Class.forName(toClassName(reader.getClassName()), false, plugins);
     } catch (ClassNotFoundException e) {
       return; // not on a path that class loaders search, such as under META-INF
     }
@@ -166,7 +167,7 @@ final class LinkCheck {
     return new Mismatch("was built for a different version of the storage SPI: " + difference);
   }
 
-  private static String dotted(String internalName) {
+  private static String toClassName(String internalName) {
     return internalName.replace('/', '.');
   }
 }

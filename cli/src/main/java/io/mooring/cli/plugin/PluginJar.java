@@ -144,12 +144,12 @@ final class PluginJar {
    * Passes the contents of each matching file to an action. In a multi-release jar, reads the
    * versions that this JVM would load.
    */
-  private void forEachFile(Predicate<String> wanted, Consumer<byte[]> action) {
+  private void forEachFile(Predicate<String> nameFilter, Consumer<byte[]> action) {
     try {
       if (Files.isDirectory(path)) {
-        forEachInDirectory(wanted, action);
+        forEachInDirectory(nameFilter, action);
       } else {
-        forEachInJar(wanted, action);
+        forEachInJar(nameFilter, action);
       }
     } catch (ZipException e) {
       throw loadError("is corrupt or not a JAR file: " + e.getMessage());
@@ -158,20 +158,22 @@ final class PluginJar {
     }
   }
 
-  private void forEachInDirectory(Predicate<String> wanted, Consumer<byte[]> action)
+  private void forEachInDirectory(Predicate<String> nameFilter, Consumer<byte[]> action)
       throws IOException {
     try (Stream<Path> files = Files.walk(path)) {
       for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
-        if (wanted.test(path.relativize(file).toString().replace('\\', '/'))) {
+        if (nameFilter.test(path.relativize(file).toString().replace('\\', '/'))) {
           action.accept(Files.readAllBytes(file));
         }
       }
     }
   }
 
-  private void forEachInJar(Predicate<String> wanted, Consumer<byte[]> action) throws IOException {
+  private void forEachInJar(Predicate<String> nameFilter, Consumer<byte[]> action)
+      throws IOException {
     try (JarFile jar = new JarFile(path.toFile(), false, ZipFile.OPEN_READ, Runtime.version())) {
-      for (JarEntry entry : jar.versionedStream().filter(e -> wanted.test(e.getName())).toList()) {
+      for (JarEntry entry :
+          jar.versionedStream().filter(e -> nameFilter.test(e.getName())).toList()) {
         try (InputStream in = jar.getInputStream(entry)) {
           action.accept(in.readAllBytes());
         }

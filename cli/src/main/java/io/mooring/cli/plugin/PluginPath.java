@@ -71,14 +71,15 @@ final class PluginPath {
   }
 
   private void add(String source, String entry, boolean directoryOfJars) {
-    String at = entry;
+    String currentEntry = entry;
     try {
       for (Path file : directoryOfJars ? jarsIn(Path.of(entry)) : List.of(Path.of(entry))) {
-        at = file.toString();
+        currentEntry = file.toString();
         found.add(file.toRealPath());
       }
     } catch (IOException | InvalidPathException e) {
-      throw new StartupException(PluginJar.oneLine(source + ": " + at + ": " + reason(e)), e);
+      throw new StartupException(
+          PluginJar.oneLine(source + ": " + currentEntry + ": " + reason(e)), e);
     }
   }
 

@@ -147,9 +147,9 @@ final class HeapGrowthLimiter {
     if (deleting.getAsBoolean() && notBeforeNs - beganNs < AFTER_DELETE_NS) {
       notBeforeNs = beganNs + AFTER_DELETE_NS;
     }
-    boolean large = liveBytes > budget.maxLiveBytes || used > budget.maxUsedBytes;
+    boolean exceedsBudget = liveBytes > budget.maxLiveBytes || used > budget.maxUsedBytes;
     boolean grown = used - liveBytes >= Math.max(GROWTH_BYTES, liveBytes / 2);
-    if (large || !grown || beganNs - notBeforeNs < 0) {
+    if (exceedsBudget || !grown || beganNs - notBeforeNs < 0) {
       return;
     }
     collect.run();

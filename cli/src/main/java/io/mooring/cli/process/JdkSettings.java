@@ -30,6 +30,6 @@ public final class JdkSettings {
     String disabled = System.getProperty(DISABLED_TLS_EXTENSIONS, "");
     System.setProperty(
         DISABLED_TLS_EXTENSIONS, disabled.isEmpty() ? "server_name" : disabled + ",server_name");
-    CertificateParser.prepareWith(TolerantCertificateFactory::install);
+    CertificateParser.setBeforeParseHook(TolerantCertificateFactory::install);
   }
 }

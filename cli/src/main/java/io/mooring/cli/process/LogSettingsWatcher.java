@@ -27,24 +27,24 @@ public final class LogSettingsWatcher {
 
   private final Path file;
   private final Supplier<Logs> settings;
-  private final Consumer<Logs> change;
+  private final Consumer<Logs> onChange;
   private Logs current;
-  private @Nullable FileTime seen;
+  private @Nullable FileTime lastModified;
 
   /**
    * Creates a watcher, which is idle until {@link #start} or {@link #check} is called.
    *
    * @param current the settings currently in effect
    * @param settings rereads all settings; throws {@link ConfigException} if one is invalid
-   * @param change applies new settings
+   * @param onChange applies new settings
    */
   public LogSettingsWatcher(
-      Path file, Logs current, Supplier<Logs> settings, Consumer<Logs> change) {
+      Path file, Logs current, Supplier<Logs> settings, Consumer<Logs> onChange) {
     this.file = file;
     this.current = current;
     this.settings = settings;
-    this.change = change;
-    this.seen = modified();
+    this.onChange = onChange;
+    this.lastModified = modified();
   }
 
   /** Starts polling the file until the process exits. */
@@ -57,16 +57,16 @@ public final class LogSettingsWatcher {
 
   /** Checks the file once for changes. */
   void check() {
-    FileTime now = modified();
-    if (now == null || now.equals(seen)) {
+    FileTime modifiedTime = modified();
+    if (modifiedTime == null || modifiedTime.equals(lastModified)) {
       return;
     }
-    seen = now;
+    lastModified = modifiedTime;
     try {
       String level = settings.get().level();
       if (!level.equals(current.level())) {
         current = current.withLevel(level);
-        change.accept(current);
+        onChange.accept(current);
         LOG.warn("{} changed: log-level is now {}", file, level);
       }
     } catch (ConfigException e) {

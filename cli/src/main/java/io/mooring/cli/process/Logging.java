@@ -171,8 +171,8 @@ public final class Logging {
     config
         .getLoggers()
         .forEach(
-            (logger, own) ->
-                own.setLevel(debug ? level : LIBRARY_LEVELS.getOrDefault(logger, level)));
+            (logger, loggerConfig) ->
+                loggerConfig.setLevel(debug ? level : LIBRARY_LEVELS.getOrDefault(logger, level)));
     if (debug) {
       root.removeFilter(root.getFilter());
     } else if (!root.hasFilter()) {

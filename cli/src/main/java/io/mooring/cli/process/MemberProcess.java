@@ -64,7 +64,7 @@ public final class MemberProcess {
    */
   public static void run(NodeConfig config, List<String> notes, PrintStream terminal) {
     CompletableFuture<MemberProcess> logging = new CompletableFuture<>();
-    ClassPreloader.begin(MemberFolder.engine(config), "warm-up", logging);
+    ClassPreloader.start(MemberFolder.engine(config), "warm-up", logging);
     MemberProcess process = new MemberProcess(terminal, Logging.install(config.logs()));
     logging.complete(process);
     process.start(config, notes);
@@ -105,7 +105,7 @@ public final class MemberProcess {
     }
     HeapGrowthLimiter.install(
         MemberFolder.engine(config).equals("memory"),
-        Check.present(node, "no member after its start")::deletesInBackground,
+        Check.present(node, "no member after its start")::isLargeDeleteRunning,
         this::fatal);
   }
 
@@ -121,14 +121,14 @@ public final class MemberProcess {
     boolean secure = config.urls().listenClient().stream().anyMatch(MemberUrl::isSecure);
     return new Hooks() {
       @Override
-      public void beforeClients(BooleanSupplier othersServe) {
+      public void beforeClients(BooleanSupplier othersCanServe) {
         RequestWarmUp.run(
             MemberFolder.engine(config),
             secure ? config.tls().clients().provider() : null,
             isNew ? RequestWarmUp.Length.SHORT : RequestWarmUp.Length.FULL,
             () ->
                 !stopping.get()
-                    && (isNew || (othersServe.getAsBoolean() && RequestWarmUp.fitsHeap())));
+                    && (isNew || (othersCanServe.getAsBoolean() && RequestWarmUp.fitsHeap())));
         if (stopping.get()) {
           throw new StartupException("stopped during warm-up");
         }
@@ -142,13 +142,13 @@ public final class MemberProcess {
    */
   private void printBanner(NodeConfig config, List<String> notes) {
     String program = "Mooring %s (etcd API %s)".formatted(Version.MOORING, Version.ETCD);
-    Map<String, String> facts = bannerEntries(config);
+    Map<String, String> entries = bannerEntries(config);
     if (Boolean.getBoolean(TERMINAL)) {
       terminal.println(program);
-      facts.forEach((name, value) -> terminal.printf("  %-15s %s%n", name, value));
+      entries.forEach((name, value) -> terminal.printf("  %-15s %s%n", name, value));
     } else {
       List<String> texts = new ArrayList<>();
-      facts.forEach((name, value) -> texts.add(name + " " + value));
+      entries.forEach((name, value) -> texts.add(name + " " + value));
       log.info("{}: {}", program, String.join("; ", texts));
     }
     for (String note : notes) {
@@ -225,14 +225,14 @@ public final class MemberProcess {
 
   /** Returns the banner's entries in display order. */
   private static Map<String, String> bannerEntries(NodeConfig config) {
-    Map<String, String> facts = new LinkedHashMap<>();
-    facts.put("member", config.name());
-    facts.put("storage engine", MemberFolder.engine(config));
-    facts.put("data directory", config.dataDir().toAbsolutePath().normalize().toString());
-    facts.put("clients", join(config.urls().listenClient()));
-    facts.put("peers", join(config.urls().listenPeer()));
-    ConsoleUrl.of(config).ifPresent(url -> facts.put("console", url));
-    return facts;
+    Map<String, String> entries = new LinkedHashMap<>();
+    entries.put("member", config.name());
+    entries.put("storage engine", MemberFolder.engine(config));
+    entries.put("data directory", config.dataDir().toAbsolutePath().normalize().toString());
+    entries.put("clients", join(config.urls().listenClient()));
+    entries.put("peers", join(config.urls().listenPeer()));
+    ConsoleUrl.of(config).ifPresent(url -> entries.put("console", url));
+    return entries;
   }
 
   private static String join(List<java.net.URI> urls) {

@@ -40,7 +40,7 @@ public final class NativeLibraries implements AutoCloseable {
    *
    * @param data the data directory, which need not exist yet
    */
-  public static NativeLibraries unpackPrivately(Path data) {
+  public static NativeLibraries createExtractDirectory(Path data) {
     TemporaryDirectory directory = executableDirectory(data);
     NativeLibraries libraries = new NativeLibraries(directory);
     // Without a directory, the member uses JDK sockets, and a native engine reports an error.

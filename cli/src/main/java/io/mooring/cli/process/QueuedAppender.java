@@ -39,7 +39,7 @@ final class QueuedAppender extends AbstractAppender {
   private static final long WAIT_SECONDS = 5;
 
   private final Appender output;
-  private volatile @Nullable Thread starter = Thread.currentThread();
+  private volatile @Nullable Thread startupThread = Thread.currentThread();
   private final AtomicLong droppedLines = new AtomicLong();
   private final ThreadPoolExecutor writer =
       new ThreadPoolExecutor(
@@ -77,7 +77,7 @@ final class QueuedAppender extends AbstractAppender {
             .build();
     try {
       Future<?> written = writer.submit(() -> write(line));
-      if (Thread.currentThread().equals(starter)) {
+      if (Thread.currentThread().equals(startupThread)) {
         await(written);
       }
     } catch (RejectedExecutionException full) {
@@ -89,7 +89,7 @@ final class QueuedAppender extends AbstractAppender {
     try {
       written.get(WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException | ExecutionException brokenOutput) {
-      starter = null;
+      startupThread = null;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -72,18 +72,19 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
    *
    * @param tls the TLS provider, or null for plaintext. With TLS, the clients also authenticate,
    *     and repeatedly connect and disconnect.
-   * @param hasTime the warm-up stops as soon as this returns false
+   * @param shouldContinue the warm-up stops as soon as this returns false
    */
   static void run(
-      String engine, @Nullable TlsProvider tls, Length length, BooleanSupplier hasTime) {
-    if (!hasTime.getAsBoolean()) {
+      String engine, @Nullable TlsProvider tls, Length length, BooleanSupplier shouldContinue) {
+    if (!shouldContinue.getAsBoolean()) {
       return;
     }
     LOG.info(
         "warming up the JVM with up to {} s of requests before opening the client ports"
             + " (MOORING_WARM_UP=off skips this)",
         length.maxSeconds);
-    Limits limits = new Limits(length.requests, length.clientStartups, length.maxSeconds, hasTime);
+    Limits limits =
+        new Limits(length.requests, length.clientStartups, length.maxSeconds, shouldContinue);
     try (TemporaryDirectory directory = TemporaryDirectory.create("mooring-warm-up-")) {
       Path certificates =
           tls == null ? null : CertCommand.forLoopback(directory.path().resolve("certs"));

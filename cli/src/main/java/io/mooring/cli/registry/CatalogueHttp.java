@@ -135,17 +135,17 @@ final class CatalogueHttp {
       String query,
       @Nullable JsonObject body,
       Duration timeout) {
-    String subject = body == null ? "" : route + ": ";
+    String errorPrefix = body == null ? "" : route + ": ";
     try {
       Response response = call(cluster, route + query, body, timeout);
       if (response.status() != HttpURLConnection.HTTP_OK) {
-        throw new StartupException(subject + SafeText.message(reason(response, cluster)));
+        throw new StartupException(errorPrefix + SafeText.message(reason(response, cluster)));
       }
       return response.body();
     } catch (IOException e) {
       String endpoints = String.join(", ", cluster.endpoints());
       throw new StartupException(
-          subject + "no member is reachable at " + endpoints + ": " + e.getMessage());
+          errorPrefix + "no member is reachable at " + endpoints + ": " + e.getMessage());
     }
   }
 

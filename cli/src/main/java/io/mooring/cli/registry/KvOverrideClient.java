@@ -73,7 +73,7 @@ record KvOverrideClient(RemoteCluster cluster, InstanceName name, String user, I
   public JsonObject drain(String reason, String by) {
     String time = now.truncatedTo(ChronoUnit.SECONDS).toString();
     edit(old -> OverrideValue.drained(old, user, reason, time));
-    return respondWithEffect();
+    return responseWithEffect();
   }
 
   @Override
@@ -92,10 +92,10 @@ record KvOverrideClient(RemoteCluster cluster, InstanceName name, String user, I
   @Override
   public JsonObject weight(int weight) {
     edit(old -> OverrideValue.weighted(old, weight));
-    return respondWithEffect();
+    return responseWithEffect();
   }
 
-  private JsonObject respondWithEffect() {
+  private JsonObject responseWithEffect() {
     CatalogueView view = readService();
     List<Instance> instances = instancesIn(view);
     JsonObject response = CatalogueJson.overrideResponse(view, name, instances.isEmpty());
@@ -112,11 +112,11 @@ record KvOverrideClient(RemoteCluster cluster, InstanceName name, String user, I
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       Optional<KeyValue> stored = readOverride();
       String old = textOf(stored);
-      String wanted = edit.apply(old);
+      String newValue = edit.apply(old);
       Txn write =
           Txn.when(stored.map(Compare::unchanged).orElse(Compare.absent(key)))
-              .then(wanted.isEmpty() ? Delete.key(key) : Put.of(key, wanted));
-      if (wanted.equals(old) || store().execute(write).succeeded()) {
+              .then(newValue.isEmpty() ? Delete.key(key) : Put.of(key, newValue));
+      if (newValue.equals(old) || store().execute(write).succeeded()) {
         return;
       }
     }

@@ -57,11 +57,11 @@ public abstract class OverrideCommand extends ClientCommand {
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       String by = invocation.environment().getOrDefault("USER", "");
-      return change(cluster, invocation, "drain", control -> control.drain(reason, by));
+      return change(cluster, invocation, "drain", overrides -> overrides.drain(reason, by));
     }
 
     @Override
-    String outcome(RemoteCluster cluster, OverrideClient control) {
+    String outcome(RemoteCluster cluster, OverrideClient overrides) {
       return "is DRAINED";
     }
   }
@@ -90,9 +90,9 @@ public abstract class OverrideCommand extends ClientCommand {
      * changes.
      */
     @Override
-    String outcome(RemoteCluster cluster, OverrideClient control) {
+    String outcome(RemoteCluster cluster, OverrideClient overrides) {
       for (int attempt = 0; attempt < SETTLE_ATTEMPTS; attempt++) {
-        String status = control.status();
+        String status = overrides.status();
         if (status == null) {
           return "is not currently registered";
         }
@@ -128,15 +128,15 @@ public abstract class OverrideCommand extends ClientCommand {
         throw UsageException.invalid(
             "weight", weight, "must be at least 1; to stop all traffic, use mooring drain");
       }
-      int wanted =
+      int newWeight =
           weight.equals("reset")
               ? 0
               : (int) OptionValues.number("weight", weight, 1, Integer.MAX_VALUE);
-      return change(cluster, invocation, "weight", control -> control.weight(wanted));
+      return change(cluster, invocation, "weight", overrides -> overrides.weight(newWeight));
     }
 
     @Override
-    String outcome(RemoteCluster cluster, OverrideClient control) {
+    String outcome(RemoteCluster cluster, OverrideClient overrides) {
       return weight.equals("reset") ? "reset to its registered weight" : "now has weight " + weight;
     }
   }
@@ -144,7 +144,7 @@ public abstract class OverrideCommand extends ClientCommand {
   /**
    * Describes the instance's state after the change. The text is printed after the instance's name.
    */
-  abstract String outcome(RemoteCluster cluster, OverrideClient control);
+  abstract String outcome(RemoteCluster cluster, OverrideClient overrides);
 
   /** Applies a change to the instance and prints the resulting state. */
   final int change(
@@ -156,17 +156,18 @@ public abstract class OverrideCommand extends ClientCommand {
       throw UsageException.invalid(command + ": NAME and ID must not be empty");
     }
     InstanceName name = new InstanceName(new ServiceName(namespace.get(), service), id);
-    OverrideClient control =
+    OverrideClient overrides =
         OverrideClient.of(cluster, name, Instant.now(), timeout(CatalogueHttp.QUORUM_TIMEOUT));
-    if (control.status() == null && !(command.equals("undrain") && control.hasOrphanedDrain())) {
-      invocation.err().println("mooring: " + notFoundMessage(control));
-      if (control instanceof KvOverrideClient) {
+    if (overrides.status() == null
+        && !(command.equals("undrain") && overrides.hasOrphanedDrain())) {
+      invocation.err().println("mooring: " + notFoundMessage(overrides));
+      if (overrides instanceof KvOverrideClient) {
         invocation.err().println("mooring: without --user, only the default prefixes are read");
       }
       return NOT_FOUND;
     }
-    JsonObject response = change.apply(control);
-    String line = SafeText.of(service) + " " + SafeText.of(id) + " " + outcome(cluster, control);
+    JsonObject response = change.apply(overrides);
+    String line = SafeText.of(service) + " " + SafeText.of(id) + " " + outcome(cluster, overrides);
     invocation.out().println(json() ? SafeText.json(response) : line);
     if (response.getValue("warning") instanceof String warning) {
       invocation.err().println("mooring: " + SafeText.message(warning));
@@ -175,13 +176,13 @@ public abstract class OverrideCommand extends ClientCommand {
   }
 
   /** Explains what was not found: the instance ID, the service, or possibly the namespace. */
-  private String notFoundMessage(OverrideClient control) {
-    List<String> ids = control.instanceIds();
+  private String notFoundMessage(OverrideClient overrides) {
+    List<String> ids = overrides.instanceIds();
     if (!ids.isEmpty()) {
       return "%s has no instance %s%s"
           .formatted(SafeText.of(service), SafeText.of(id), Hints.choices(id, ids));
     }
-    List<String> services = control.serviceNames();
+    List<String> services = overrides.serviceNames();
     return "namespace %s has no service %s%s"
         .formatted(
             namespace.get().name(),

@@ -85,11 +85,11 @@ public final class ServicesCommand extends ClientCommand {
           .print(invocation, json());
       return 0;
     }
-    Optional<List<String>> added =
+    Optional<List<String>> extraPrefixes =
         prefixes == null
             ? CatalogueHttp.prefixes(cluster)
             : Optional.of(Stream.of(prefixes.split(",", -1)).filter(it -> !it.isEmpty()).toList());
-    List<Source> sources = sources(added.orElse(List.of()));
+    List<Source> sources = sources(extraPrefixes.orElse(List.of()));
     if (prefixes != null) {
       noteIgnoredPrefixes(sources, invocation);
     }
@@ -105,7 +105,7 @@ public final class ServicesCommand extends ClientCommand {
           "this is a member's last known list, which may be out of date: " + e.getMessage());
       return 1;
     }
-    if (added.isEmpty()) {
+    if (extraPrefixes.isEmpty()) {
       invocation
           .err()
           .println(
@@ -114,7 +114,7 @@ public final class ServicesCommand extends ClientCommand {
     }
     print(rows, invocation);
     // Query only a member that has just responded, so that the notes add no timeout.
-    if (name != null && !json() && prefixes == null && added.isPresent()) {
+    if (name != null && !json() && prefixes == null && extraPrefixes.isPresent()) {
       noteDepartures(cluster, name, rows, invocation);
     }
     return rows.isEmpty() && name != null ? NOT_FOUND : 0;

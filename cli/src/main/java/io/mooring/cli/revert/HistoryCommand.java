@@ -66,7 +66,7 @@ public final class HistoryCommand extends ClientCommand {
       }
       KeyValue before;
       try {
-        before = changes.at(change.revision() - 1);
+        before = changes.readAt(change.revision() - 1);
       } catch (MooringException e) {
         if (e.reason() != MooringException.Reason.COMPACTED) {
           throw e;

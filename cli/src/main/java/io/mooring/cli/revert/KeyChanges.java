@@ -87,7 +87,7 @@ final class KeyChanges {
    * @throws MooringException {@code COMPACTED} if the revision has been compacted
    */
   @Nullable Change lastUpTo(long revision) {
-    KeyValue found = at(revision);
+    KeyValue found = readAt(revision);
     if (found != null) {
       return new Change(found.modRevision(), found);
     }
@@ -103,7 +103,7 @@ final class KeyChanges {
    *
    * @throws MooringException {@code COMPACTED} if the revision has been compacted
    */
-  @Nullable KeyValue at(long revision) {
+  @Nullable KeyValue readAt(long revision) {
     Get get = Get.of(KeyRange.key(key)).atRevision(revision);
     return cluster.client().blocking().execute(get).first().orElse(null);
   }

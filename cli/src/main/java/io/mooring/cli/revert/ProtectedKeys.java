@@ -109,17 +109,17 @@ final class ProtectedKeys {
     return difference;
   }
 
-  private Records records(String directory, Predicate<Version> wanted) {
-    return recordsByDirectory.computeIfAbsent(directory, absent -> read(directory, wanted));
+  private Records records(String directory, Predicate<Version> filter) {
+    return recordsByDirectory.computeIfAbsent(directory, absent -> read(directory, filter));
   }
 
-  private Records read(String directory, Predicate<Version> wanted) {
+  private Records read(String directory, Predicate<Version> filter) {
     Set<String> names = new HashSet<>();
     try {
       for (State state : states) {
         for (Iterator<Version> found = state.scan(KeyRange.prefix(directory)); found.hasNext(); ) {
           Version record = found.next();
-          if (wanted.test(record)) {
+          if (filter.test(record)) {
             names.add(record.key().toString().substring(directory.length()));
           }
         }

@@ -160,9 +160,10 @@ public final class RevertCommand extends ClientCommand {
           store, OptionValues.number("to-revision", String.valueOf(toRevision), 1, Long.MAX_VALUE));
     }
     try {
-      Predicate<Bytes> wanted = key -> range.contains(key) || ProtectedKeys.isInternalRecord(key);
+      Predicate<Bytes> shouldRead =
+          key -> range.contains(key) || ProtectedKeys.isInternalRecord(key);
       List<Version> versions =
-          BackupKeys.read(backup, key -> wanted.test(Bytes.of(key.toByteArray()))).stream()
+          BackupKeys.read(backup, key -> shouldRead.test(Bytes.of(key.toByteArray()))).stream()
               .map(
                   stored ->
                       new Version(
@@ -171,7 +172,7 @@ public final class RevertCommand extends ClientCommand {
                           stored.getLease(),
                           stored.getModRevision()))
               .toList();
-      return part -> versions.stream().filter(it -> part.contains(it.key())).iterator();
+      return subrange -> versions.stream().filter(it -> subrange.contains(it.key())).iterator();
     } catch (IOException e) {
       throw new StartupException("revert: " + backup + ": " + e.getMessage());
     }
@@ -199,13 +200,13 @@ public final class RevertCommand extends ClientCommand {
       writer.write(changes);
     } catch (MooringException e) {
       // If the failed write was actually applied, repeating --previous would undo the revert.
-      String how =
+      String retryOptions =
           previous
               ? " with --to-revision " + toRevision + " --delete-newer instead of --previous"
               : "";
       err.printf(
           "mooring: stopped after %s of %s; it is safe to run the command again%s%n",
-          written, count(changes.size()), how);
+          written, count(changes.size()), retryOptions);
       throw e;
     }
     err.printf(
@@ -243,10 +244,10 @@ public final class RevertCommand extends ClientCommand {
     return keys == 1 ? "1 key" : keys + " keys";
   }
 
-  private void show(Invocation invocation, KeyDifference difference, String word) {
-    JsonObject object = SafeText.put(JsonObject.of("action", word), "key", difference.key());
-    String text = word + " " + SafeText.of(difference.key().toArray());
-    if (difference.action().writes() && !word.equals("conflict")) {
+  private void show(Invocation invocation, KeyDifference difference, String actionLabel) {
+    JsonObject object = SafeText.put(JsonObject.of("action", actionLabel), "key", difference.key());
+    String text = actionLabel + " " + SafeText.of(difference.key().toArray());
+    if (difference.action().writes() && !actionLabel.equals("conflict")) {
       Bytes current = difference.current();
       Bytes earlier = difference.earlier();
       if (current != null) {

@@ -122,17 +122,17 @@ final class RevertWriter {
       changes.forEach(onWritten);
       return List.of();
     }
-    List<KeyDifference> heldBack = new ArrayList<>();
+    List<KeyDifference> toRetry = new ArrayList<>();
     for (int i = 0; i < changes.size(); i++) {
       List<KeyValue> found = result.result(reads.get(i)).keyValues();
       long modRevision = found.isEmpty() ? 0 : found.get(0).modRevision();
       if (modRevision == changes.get(i).modRevision()) {
-        heldBack.add(changes.get(i));
+        toRetry.add(changes.get(i));
       } else {
         onConflict.accept(changes.get(i));
       }
     }
-    return heldBack;
+    return toRetry;
   }
 
   private static Compare unchanged(KeyDifference change) {

@@ -60,7 +60,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
   /**
    * Returns the backups that exceed the retention policy once the new one is saved, oldest first.
    */
-  List<Path> surplus(Retention retention) throws IOException {
+  List<Path> exceedingRetention(Retention retention) throws IOException {
     List<Path> surplus = new ArrayList<>();
     Set<String> days = new HashSet<>(Set.of(dayOf(TIME.format(time))));
     long newer = 1;
@@ -85,7 +85,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
     if (newestFirst.isEmpty()) {
       return List.of();
     }
-    Set<Path> candidates = new LinkedHashSet<>(surplus(retention));
+    Set<Path> candidates = new LinkedHashSet<>(exceedingRetention(retention));
     for (int i = newestFirst.size() - 1; i >= 0; i--) {
       candidates.add(newestFirst.get(i));
     }

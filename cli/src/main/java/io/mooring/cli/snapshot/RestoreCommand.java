@@ -1,7 +1,7 @@
 package io.mooring.cli.snapshot;
 
 import io.mooring.backup.BackupFile;
-import io.mooring.backup.DatabaseLoader.Revisions;
+import io.mooring.backup.DatabaseLoader.RevisionOptions;
 import io.mooring.base.StartupException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Hints;
@@ -131,7 +131,7 @@ final class RestoreCommand implements Command {
     PrintStream out = invocation.out();
     PrintStream err = invocation.err();
     checkIsBackup();
-    Revisions revisions = revisions();
+    RevisionOptions revisions = revisions();
     if (mapSize != null) {
       err.println(
           "mooring: initial-memory-map-size is accepted but has no effect:"
@@ -213,7 +213,7 @@ final class RestoreCommand implements Command {
             .formatted(Hints.quote(config.dataDir().toString()), Hints.quote(config.name()));
   }
 
-  private Revisions revisions() {
+  private RevisionOptions revisions() {
     if (!bump.matches("[0-9]{1,18}")) {
       throw UsageException.invalid("bump-revision", bump, "must be a number from 0");
     }
@@ -222,7 +222,7 @@ final class RestoreCommand implements Command {
       throw UsageException.syntax(
           "--mark-compacted is required if --bump-revision > 0, and disallowed otherwise");
     }
-    return new Revisions(added, markCompacted);
+    return new RevisionOptions(added, markCompacted);
   }
 
   /** Builds the restored member's configuration from the options that are also server flags. */

@@ -135,9 +135,9 @@ final class SaveCommand implements Command {
       BackupFile.checkHash(file, BackupFile.digest(file));
       return BackupStatus.read(file);
     } catch (IOException e) {
-      Path aside = file.resolveSibling(file.getFileName() + ".damaged");
-      Path named = file.toFile().renameTo(aside.toFile()) ? aside : file;
-      throw new StartupException("snapshot save: " + named + ": " + e.getMessage());
+      Path quarantined = file.resolveSibling(file.getFileName() + ".damaged");
+      Path reportedPath = file.toFile().renameTo(quarantined.toFile()) ? quarantined : file;
+      throw new StartupException("snapshot save: " + reportedPath + ": " + e.getMessage());
     }
   }
 
@@ -157,9 +157,9 @@ final class SaveCommand implements Command {
         if (missingBytes <= 0) {
           return;
         }
-        List<Path> displaced =
+        List<Path> toDelete =
             upToDate ? directory.selectToFreeSpace(missingBytes, retention) : List.of();
-        if (displaced.isEmpty()) {
+        if (toDelete.isEmpty()) {
           throw new StartupException(
               "not enough disk space in %s: %s more is needed for a backup of %s%s, and %s"
                   .formatted(
@@ -172,7 +172,7 @@ final class SaveCommand implements Command {
                               + " enlarge the disk"
                           : "old backups are not deleted while the cluster has no leader"));
         }
-        if (!directory.surplus(retention).containsAll(displaced)) {
+        if (!directory.exceedingRetention(retention).containsAll(toDelete)) {
           invocation
               .err()
               .printf(
@@ -180,7 +180,7 @@ final class SaveCommand implements Command {
                       + " oldest%n",
                   directory.path());
         }
-        delete(displaced);
+        delete(toDelete);
       } catch (IOException e) {
         throw new StartupException("cannot free space for the backup: " + e);
       }
@@ -204,15 +204,15 @@ final class SaveCommand implements Command {
     /** Applies the retention policy, after the new backup has been saved and verified. */
     void prune() {
       try {
-        delete(directory.surplus(retention));
-        long ahead = directory.countWithHigherRevision();
-        if (ahead > 0) {
+        delete(directory.exceedingRetention(retention));
+        long higherRevisionCount = directory.countWithHigherRevision();
+        if (higherRevisionCount > 0) {
           invocation
               .err()
               .printf(
                   "mooring: keeping %s earlier backups that have a higher revision than the"
                       + " cluster. If the cluster has lost data, restore one of them%n",
-                  ahead);
+                  higherRevisionCount);
         }
       } catch (IOException e) {
         throw new StartupException("snapshot save: cannot delete old backups: " + e);

@@ -77,7 +77,7 @@ class GlobalOptionsTest {
         List<String> words =
             option.typeInfo().isBoolean() ? List.of(name, "defrag") : List.of(name, "x", "defrag");
         int expected = name.equals("--cluster") ? 0 : words.size() - 1;
-        assertThat(GlobalOptions.skip(words)).as(name).isEqualTo(expected);
+        assertThat(GlobalOptions.firstIndexAfterOptions(words)).as(name).isEqualTo(expected);
       }
     }
   }

@@ -44,7 +44,7 @@ class BackupDirectoryTest {
     int now = 4 * 24 + 1;
     for (int hour = 0; hour <= now; hour++) {
       save(hour);
-      for (Path surplus : at(hour).surplus(new Retention(3, 4))) {
+      for (Path surplus : at(hour).exceedingRetention(new Retention(3, 4))) {
         Files.delete(surplus);
       }
     }

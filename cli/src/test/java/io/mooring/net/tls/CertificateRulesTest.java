@@ -203,12 +203,12 @@ class CertificateRulesTest {
     HttpServer listener =
         await(
             VERTX
-                .createHttpServer(tls(server, provider).secure(new HttpServerOptions()))
+                .createHttpServer(tls(server, provider).enableTls(new HttpServerOptions()))
                 .exceptionHandler(refused -> {})
                 .requestHandler(request -> request.response().end())
                 .listen(0, "127.0.0.1"));
     HttpClient caller =
-        VERTX.createHttpClient(tls(client, provider).secure(new HttpClientOptions()));
+        VERTX.createHttpClient(tls(client, provider).enableTls(new HttpClientOptions()));
     try {
       RequestOptions request =
           new RequestOptions()

@@ -57,15 +57,16 @@ record AttemptFailure(
   }
 
   static AttemptFailure of(Endpoint endpoint, Throwable cause, boolean sent) {
-    Classification verdict = sent ? classify(cause) : Classification.notApplied(Remedy.RETRY);
+    Classification classification =
+        sent ? classify(cause) : Classification.notApplied(Remedy.RETRY);
     return new AttemptFailure(
-        endpoint, cause, verdict.remedy, verdict.reason, verdict.mayBeApplied);
+        endpoint, cause, classification.remedy, classification.reason, classification.mayBeApplied);
   }
 
   private static Classification classify(Throwable cause) {
     if (cause instanceof StatusException status) {
-      EtcdError known = BY_TEXT.get(status.text());
-      return known == null ? classify(status.code(), status.text()) : classify(known);
+      EtcdError etcdError = BY_TEXT.get(status.text());
+      return etcdError == null ? classify(status.code(), status.text()) : classify(etcdError);
     }
     if (cause instanceof MessageSizeOverflowException) {
       return new Classification(Remedy.NONE, Reason.LIMIT_EXCEEDED, true);

@@ -50,7 +50,7 @@ final class Authenticator {
             .build();
     var unused =
         transport
-            .send(Call.of(Rpc.AUTHENTICATE, request))
+            .callInternal(Call.of(Rpc.AUTHENTICATE, request))
             .whenComplete(
                 (response, error) -> {
                   loggingIn = false;

@@ -25,10 +25,10 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   final CompletableFuture<T> future = new CompletableFuture<>();
 
   /** Whether the future completes on the event loop instead of a callback thread. */
-  boolean onLoop;
+  boolean completesOnLoop;
 
   /** Whether the call counts against {@link ClientSettings#maxPendingCalls}. */
-  boolean counted;
+  boolean countsAsPending;
 
   /**
    * The future of the caller that is waiting for this call, or null for the client's internal
@@ -123,7 +123,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   }
 
   /** Sets the deadline, in {@link System#nanoTime} terms. */
-  Call<Q, R, T> until(long deadline) {
+  Call<Q, R, T> withDeadline(long deadline) {
     timeoutNs = Math.max(1, deadline - System.nanoTime());
     return this;
   }
@@ -193,8 +193,8 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
 
   @Override
   long dueNs() {
-    boolean watched = !attempts.isEmpty() && target == null && rpc.kind != Rpc.Kind.SLOW;
-    return watched && overdueNs - deadlineNs < 0 ? overdueNs : deadlineNs;
+    boolean mayBecomeOverdue = !attempts.isEmpty() && target == null && rpc.kind != Rpc.Kind.SLOW;
+    return mayBecomeOverdue && overdueNs - deadlineNs < 0 ? overdueNs : deadlineNs;
   }
 
   @Override
@@ -203,12 +203,12 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     overdue = true;
     responseTimeoutNs *= 2;
     overdueNs = nowNs + responseTimeoutNs;
-    Connection current = transport().members.connection();
+    Connection current = transport().connectionManager.connection();
     if (newest.connection != current || resendToSameMember) {
       resend();
     }
-    if (newest.connection.servedNs - newest.startedNs <= 0) {
-      transport().members.suspect(newest.connection);
+    if (newest.connection.lastServedNs - newest.startedNs <= 0) {
+      transport().connectionManager.suspect(newest.connection);
     }
   }
 
@@ -252,10 +252,10 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     respondedBy = attempt.connection.endpoint;
     respondedAttemptNs = attempt.startedNs;
     if (rpc.needsLeader()) {
-      transport().members.onServed(attempt.connection, System.nanoTime());
+      transport().connectionManager.onServed(attempt.connection, System.nanoTime());
     }
     if (rpc.isWrite()) {
-      transport().history.onWritten(request, response);
+      transport().restoreDetector.onWritten(request, response);
     }
     try {
       T result = mapper.apply(response);
@@ -282,7 +282,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   }
 
   private void deliver(Runnable completion) {
-    if (onLoop) {
+    if (completesOnLoop) {
       complete(completion);
     } else {
       transport().callBack(() -> complete(completion));
@@ -290,8 +290,8 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   }
 
   private void complete(Runnable completion) {
-    if (counted) {
-      transport().release();
+    if (countsAsPending) {
+      transport().releaseCallPermit();
     }
     completion.run();
   }
@@ -339,8 +339,8 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
               sent);
       mayBeApplied |= rpc.isWrite() && failure.mayBeApplied();
       lastFailure = failure;
-      boolean curable = transport().applyRemedy(Call.this, failure, connection, token);
-      if (!curable || (mayBeApplied && rpc.kind == Rpc.Kind.WRITE)) {
+      boolean retryable = transport().applyRemedy(Call.this, failure, connection, token);
+      if (!retryable || (mayBeApplied && rpc.kind == Rpc.Kind.WRITE)) {
         fail(failure.exception());
       } else if (attempts.isEmpty()) {
         transport().retry(Call.this);

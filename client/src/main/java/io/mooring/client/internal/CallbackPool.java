@@ -32,10 +32,10 @@ final class CallbackPool implements Executor {
   private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
   private final List<Worker> active = new ArrayList<>();
   private final ArrayDeque<Worker> idle = new ArrayDeque<>();
-  private long added;
-  private long taken;
+  private long tasksAdded;
+  private long tasksTaken;
   private long tick;
-  private boolean supervised;
+  private boolean supervisorRunning;
   private boolean closed;
 
   @Override
@@ -47,15 +47,15 @@ final class CallbackPool implements Executor {
     lock.lock();
     try {
       queue.addAll(tasks);
-      added += tasks.size();
+      tasksAdded += tasks.size();
       boolean firstHasWorker = active.size() < MAX_WORKERS && allAreBlocked();
       if (firstHasWorker) {
         activate();
       }
       if (!firstHasWorker || tasks.size() > 1) {
-        if (!supervised) {
+        if (!supervisorRunning) {
           start(this::supervise, "mooring-client-supervisor");
-          supervised = true;
+          supervisorRunning = true;
         }
         backlog.signal();
       }
@@ -101,7 +101,7 @@ final class CallbackPool implements Executor {
       worker.thread = start(worker, "mooring-client-callback");
     }
     worker.isActive = true;
-    worker.tickOfTask = tick;
+    worker.taskStartTick = tick;
     worker.wake.signal();
     active.add(worker);
   }
@@ -117,14 +117,14 @@ final class CallbackPool implements Executor {
     while (true) {
       lock.lock();
       try {
-        if (taken < addedBefore) {
+        if (tasksTaken < addedBefore) {
           addWorkers();
         }
         if (!awaitBacklog()) {
-          supervised = false;
+          supervisorRunning = false;
           return;
         }
-        addedBefore = added;
+        addedBefore = tasksAdded;
         tick++;
       } finally {
         lock.unlock();
@@ -149,8 +149,8 @@ final class CallbackPool implements Executor {
   private void addWorkers() {
     int blocked = (int) active.stream().filter(Worker::isBlocked).count();
     if (active.size() - blocked < CORES) {
-      int wanted = Math.min(Math.max(1, blocked), queue.size());
-      for (int i = 0; i < wanted && active.size() < MAX_WORKERS; i++) {
+      int workersToAdd = Math.min(Math.max(1, blocked), queue.size());
+      for (int i = 0; i < workersToAdd && active.size() < MAX_WORKERS; i++) {
         activate();
       }
     }
@@ -170,13 +170,13 @@ final class CallbackPool implements Executor {
     @Nullable Thread thread;
     boolean isActive;
     boolean inTask;
-    long tickOfTask;
+    long taskStartTick;
 
     boolean isBlocked() {
       return inTask
           && thread != null
           && !lock.hasQueuedThread(thread)
-          && (tickOfTask < tick || thread.getState() != Thread.State.RUNNABLE);
+          && (taskStartTick < tick || thread.getState() != Thread.State.RUNNABLE);
     }
 
     @Override
@@ -204,8 +204,8 @@ final class CallbackPool implements Executor {
             return null;
           }
         }
-        taken++;
-        tickOfTask = tick;
+        tasksTaken++;
+        taskStartTick = tick;
         inTask = true;
         return queue.poll();
       } finally {

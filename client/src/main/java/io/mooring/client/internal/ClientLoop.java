@@ -18,10 +18,10 @@ public final class ClientLoop {
 
   final Vertx vertx;
   final Context context;
-  private final boolean owned;
+  private final boolean ownsVertx;
 
   ClientLoop(@Nullable Vertx shared) {
-    owned = shared == null;
+    ownsVertx = shared == null;
     vertx = shared == null ? Vertx.vertx(options()) : shared;
     context = VertxInternals.newEventLoopContext(vertx);
   }
@@ -104,11 +104,11 @@ public final class ClientLoop {
   }
 
   /** Stops the loop if the client owns it, and then runs a task. */
-  void close(Runnable then) {
-    if (owned) {
-      vertx.close().onComplete(done -> then.run());
+  void close(Runnable afterClose) {
+    if (ownsVertx) {
+      vertx.close().onComplete(done -> afterClose.run());
     } else {
-      then.run();
+      afterClose.run();
     }
   }
 }

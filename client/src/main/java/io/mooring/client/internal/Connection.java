@@ -53,7 +53,7 @@ final class Connection {
   final ClientLoop loop;
 
   /** When the member last served a call that needs a leader. */
-  long servedNs;
+  long lastServedNs;
 
   private final long tickNs;
   private final HttpClientConnection http;
@@ -65,7 +65,7 @@ final class Connection {
   private @Nullable Throwable lastError;
   private Runnable cancelTick;
   private long clusterId;
-  private int started;
+  private int exchangesStarted;
   private int idleTicks;
   private int probeTicks = -1;
 
@@ -75,7 +75,7 @@ final class Connection {
     this.endpoint = endpoint;
     this.http = http;
     tickNs = settings.failoverNs / TICKS_PER_FAILOVER;
-    servedNs = System.nanoTime();
+    lastServedNs = System.nanoTime();
     grpc = VertxInternals.grpc(loop.vertx, http, settings.maxResponseBytes);
     unlimitedGrpc = VertxInternals.grpc(loop.vertx, http, Integer.MAX_VALUE);
     cancelTick = loop.schedule(tickNs, this::tick);
@@ -109,7 +109,7 @@ final class Connection {
    * Fetches the {@link #clusterId}. A rejected watch reveals it without needing credentials or a
    * leader, so a different cluster never receives a write or the password.
    */
-  Future<Void> identify() {
+  Future<Void> fetchClusterId() {
     Promise<Void> identified = Promise.promise();
     Exchange<WatchRequest, WatchResponse> exchange =
         start(
@@ -133,8 +133,8 @@ final class Connection {
   }
 
   /**
-   * Returns the cluster ID, or 0 until {@link #identify} has succeeded. It may stay 0 behind etcd's
-   * gRPC proxy.
+   * Returns the cluster ID, or 0 until {@link #fetchClusterId} has succeeded. It may stay 0 behind
+   * etcd's gRPC proxy.
    */
   long clusterId() {
     return clusterId;
@@ -155,7 +155,7 @@ final class Connection {
       return exchange;
     }
     exchange.open(rpc == Rpc.SHARED_WATCH ? unlimitedGrpc : grpc, request, token);
-    if (++started == MAX_EXCHANGES) {
+    if (++exchangesStarted == MAX_EXCHANGES) {
       loop.execute(() -> retire(new IOException("the connection has run out of stream IDs")));
     }
     return exchange;
@@ -188,9 +188,9 @@ final class Connection {
     }
   }
 
-  private void abortEach(Throwable cause, Exchange.AbortPolicy occasion) {
+  private void abortEach(Throwable cause, Exchange.AbortPolicy event) {
     for (Exchange<?, ?> exchange : List.copyOf(exchanges)) {
-      if (exchange.abortPolicy().compareTo(occasion) <= 0) {
+      if (exchange.abortPolicy().compareTo(event) <= 0) {
         exchange.abort(cause);
       }
     }

@@ -64,13 +64,13 @@ final class ConnectionManager {
     final Endpoint endpoint;
     final boolean configured;
     int failures;
-    long dueNs = System.nanoTime();
+    long nextDialNs = System.nanoTime();
     boolean dialing;
     boolean triedInRound;
     @Nullable AttemptFailure lastFailure;
 
     /** The number of connections that have reached a different cluster during this failover. */
-    int mismatches;
+    int clusterIdMismatches;
 
     /** Whether the client has stopped waiting for this member to recover. */
     boolean givenUp;
@@ -82,11 +82,11 @@ final class ConnectionManager {
 
     /** Whether this endpoint is no longer expected to lead to the client's cluster. */
     boolean isGone() {
-      return givenUp || mismatches >= MISMATCHES_TO_GIVE_UP;
+      return givenUp || clusterIdMismatches >= MISMATCHES_TO_GIVE_UP;
     }
 
     void backOff() {
-      dueNs = System.nanoTime() + Backoff.delayNs(++failures);
+      nextDialNs = System.nanoTime() + Backoff.delayNs(++failures);
     }
   }
 
@@ -97,7 +97,7 @@ final class ConnectionManager {
   private final OutageLog outages;
   private final List<Member> members = new ArrayList<>();
   private @Nullable Connection connection;
-  private @Nullable Member connected;
+  private @Nullable Member connectedMember;
   private boolean suspected;
   private @Nullable Runnable cancelTimer;
 
@@ -154,23 +154,23 @@ final class ConnectionManager {
   /**
    * Starts looking for another member, because the one on this connection is not serving requests.
    */
-  void suspect(Connection doubtful) {
-    if (doubtful == connection && connected != null && !suspected) {
+  void suspect(Connection suspectConnection) {
+    if (suspectConnection == connection && connectedMember != null && !suspected) {
       suspected = true;
-      connected.backOff();
-      noteFailure();
+      connectedMember.backOff();
+      recordOutageFailure();
       connect();
     }
   }
 
   /** Records that a member has served a call that needs a leader. */
   void onServed(Connection serving, long nowNs) {
-    serving.servedNs = nowNs;
+    serving.lastServedNs = nowNs;
     outages.onServed(nowNs, serving.endpoint);
-    if (serving == connection && connected != null) {
+    if (serving == connection && connectedMember != null) {
       suspected = false;
-      connected.failures = 0;
-      connected.lastFailure = null;
+      connectedMember.failures = 0;
+      connectedMember.lastFailure = null;
       if (failingOver) {
         endFailover(nowNs);
       }
@@ -180,11 +180,11 @@ final class ConnectionManager {
   private void endFailover(long nowNs) {
     failingOver = false;
     for (Member member : members) {
-      member.mismatches = 0;
+      member.clusterIdMismatches = 0;
       member.givenUp = false;
       if (settings.shuffleEndpoints) {
         // Members are tried in order of due time, so this shuffles them.
-        member.dueNs = nowNs - ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
+        member.nextDialNs = nowNs - ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
       }
     }
   }
@@ -234,24 +234,24 @@ final class ConnectionManager {
       return;
     }
     long nowNs = System.nanoTime();
-    boolean inRound = settings.failFast && connection == null;
+    boolean inFailFastRound = settings.failFast && connection == null;
     // The endpoint in use may be a load balancer, where a new connection reaches another member.
-    boolean lastResort =
+    boolean mayRedialCurrent =
         !settings.failFast
-            && members.stream().allMatch(it -> it == connected || it.lastFailure != null);
+            && members.stream().allMatch(it -> it == connectedMember || it.lastFailure != null);
     Member next =
         members.stream()
-            .filter(member -> !member.dialing && (member != connected || lastResort))
-            .filter(member -> !(inRound && member.triedInRound))
-            .min(Comparator.comparingLong(member -> member.dueNs - nowNs))
+            .filter(member -> !member.dialing && (member != connectedMember || mayRedialCurrent))
+            .filter(member -> !(inFailFastRound && member.triedInRound))
+            .min(Comparator.comparingLong(member -> member.nextDialNs - nowNs))
             .orElse(null);
     if (next == null) {
-      if (inRound && members.stream().noneMatch(member -> member.dialing)) {
+      if (inFailFastRound && members.stream().noneMatch(member -> member.dialing)) {
         members.forEach(member -> member.triedInRound = false);
         listener.onUnreachable();
       }
-    } else if (next.dueNs - nowNs > 0 && !inRound) {
-      cancelTimer = loop.schedule(next.dueNs - nowNs, this::dialNext);
+    } else if (next.nextDialNs - nowNs > 0 && !inFailFastRound) {
+      cancelTimer = loop.schedule(next.nextDialNs - nowNs, this::dialNext);
     } else {
       dialNextAfter(TICKS_TO_NEXT_DIAL);
       dial(next);
@@ -293,7 +293,7 @@ final class ConnectionManager {
               } else {
                 onFailed(member, done.cause());
                 if (wantsConnection()) {
-                  noteFailure();
+                  recordOutageFailure();
                 }
                 loop.execute(this::dialNext);
               }
@@ -306,9 +306,9 @@ final class ConnectionManager {
     member.backOff();
     if (!closed) {
       // With failFast, the caller reports the cause itself.
-      boolean news = first && !settings.failFast;
+      boolean logAtInfo = first && !settings.failFast;
       LOG.log(
-          news ? System.Logger.Level.INFO : System.Logger.Level.DEBUG,
+          logAtInfo ? System.Logger.Level.INFO : System.Logger.Level.DEBUG,
           () -> "no connection to " + member.lastFailure);
     }
   }
@@ -317,16 +317,16 @@ final class ConnectionManager {
    * Records a failure for the outage log, except with failFast, where the caller reports the cause
    * itself.
    */
-  private void noteFailure() {
+  private void recordOutageFailure() {
     if (!settings.failFast) {
       outages.onFailure(System.nanoTime(), this::whyNotServed);
     }
   }
 
   private String whyNotServed() {
-    return connected == null
+    return connectedMember == null
         ? whyUnreachable()
-        : connected.endpoint + " is unresponsive or has no leader";
+        : connectedMember.endpoint + " is unresponsive or has no leader";
   }
 
   private void use(Member member, Connection opened) {
@@ -336,7 +336,7 @@ final class ConnectionManager {
     }
     Connection previous = connection;
     connection = opened;
-    connected = member;
+    connectedMember = member;
     suspected = false;
     stopTimer();
     members.forEach(each -> each.triedInRound = false);
@@ -354,7 +354,7 @@ final class ConnectionManager {
   private void onRetired(Member member, Connection lost, Throwable cause) {
     if (lost == connection) {
       connection = null;
-      connected = null;
+      connectedMember = null;
       onFailed(member, cause);
       if (closed || settings.failFast) {
         dialNext();
@@ -373,7 +373,7 @@ final class ConnectionManager {
       return Future.succeededFuture();
     }
     return dialer
-        .withTimeout(opened.identify(), "no response")
+        .withTimeout(opened.fetchClusterId(), "no response")
         .transform(
             identified -> {
               if (identified.failed()) {
@@ -386,8 +386,8 @@ final class ConnectionManager {
                 return Future.succeededFuture();
               }
               // Restart the backoff, so that a restored cluster is accepted quickly.
-              member.failures = member.mismatches++;
-              if (member.mismatches == 1) {
+              member.failures = member.clusterIdMismatches++;
+              if (member.clusterIdMismatches == 1) {
                 member.lastFailure = null; // so that the new cause is logged
               }
               return member.configured && members.stream().allMatch(Member::isGone)
@@ -415,7 +415,7 @@ final class ConnectionManager {
     } else if (clusterId == 0 && !settings.discoverMembers && !settings.failFast) {
       // Calls don't wait for this. With discovery, the member list provides the ID.
       opened
-          .identify()
+          .fetchClusterId()
           .onSuccess(done -> clusterId = clusterId == 0 ? opened.clusterId() : clusterId);
     }
   }
@@ -426,7 +426,7 @@ final class ConnectionManager {
     List<Endpoint> advertised = advertised(list, source);
     members.removeIf(member -> !member.configured && !advertised.contains(member.endpoint));
     add(advertised, false);
-    if (connection != null && !members.contains(connected)) {
+    if (connection != null && !members.contains(connectedMember)) {
       suspect(connection);
     }
     if (suspected) {

@@ -36,7 +36,7 @@ final class Dialer {
    * long because handshakes are slow on a cold JVM, and other members are tried in the meantime.
    * The TCP connect itself gets only one failover timeout.
    */
-  private static final int HANDSHAKE_FAILOVERS = 4;
+  private static final int STEP_TIMEOUT_MULTIPLIER = 4;
 
   private static final int STREAM_WINDOW_BYTES = 1 << 20;
 
@@ -45,7 +45,7 @@ final class Dialer {
   private final @Nullable TlsEngines tls;
   private final Map<Boolean, HttpClientAgent> agents = new HashMap<>();
   private final Map<Endpoint, Future<List<SocketAddress>>> lookups = new HashMap<>();
-  private final Set<Connection> open = new HashSet<>();
+  private final Set<Connection> openConnections = new HashSet<>();
   private boolean closed;
 
   Dialer(ClientLoop loop, ClientSettings settings) {
@@ -76,7 +76,8 @@ final class Dialer {
   /** Closes every connection. */
   void close() {
     closed = true;
-    List.copyOf(open).forEach(connection -> connection.abort(new IOException("client closed")));
+    List.copyOf(openConnections)
+        .forEach(connection -> connection.abort(new IOException("client closed")));
     agents.values().forEach(HttpClientAgent::close);
   }
 
@@ -172,8 +173,8 @@ final class Dialer {
       return Future.failedFuture(e);
     }
     Connection connection = new Connection(loop, settings, endpoint, http);
-    open.add(connection);
-    connection.closed().onComplete(done -> open.remove(connection));
+    openConnections.add(connection);
+    connection.closed().onComplete(done -> openConnections.remove(connection));
     return Future.succeededFuture(connection);
   }
 
@@ -182,15 +183,13 @@ final class Dialer {
     if (step.isComplete()) {
       return step;
     }
-    Promise<T> limited = Promise.promise();
+    Promise<T> timed = Promise.promise();
     Runnable cancel =
         loop.schedule(
-            HANDSHAKE_FAILOVERS * settings.failoverNs,
-            () -> limited.tryFail(new TimeoutException(timeoutMessage)));
-    step.onComplete(done -> cancel.run())
-        .onSuccess(limited::tryComplete)
-        .onFailure(limited::tryFail);
-    return limited.future();
+            STEP_TIMEOUT_MULTIPLIER * settings.failoverNs,
+            () -> timed.tryFail(new TimeoutException(timeoutMessage)));
+    step.onComplete(done -> cancel.run()).onSuccess(timed::tryComplete).onFailure(timed::tryFail);
+    return timed.future();
   }
 
   private HttpClientAgent newAgent(boolean secure) {

@@ -46,7 +46,7 @@ public final class ExactlyOnce {
 
   private final Transport transport;
   private final SlotPool slots;
-  private long writes;
+  private long lastWriteNumber;
 
   public ExactlyOnce(Transport transport, LeaseKeeper keeper) {
     this.transport = transport;
@@ -61,8 +61,8 @@ public final class ExactlyOnce {
   public <T> CompletableFuture<T> execute(
       RequestOp op, long timeoutNs, BiFunction<ResponseOp, Long, T> mapper) {
     checkDoesNotDeleteSlots(op);
-    if (!transport.acquire()) {
-      return CompletableFuture.failedFuture(transport.overloaded());
+    if (!transport.tryAcquireCallPermit()) {
+      return CompletableFuture.failedFuture(transport.overloadedError());
     }
     long deadlineNs = System.nanoTime() + timeoutNs;
     return transport.start(
@@ -98,7 +98,7 @@ public final class ExactlyOnce {
         .build();
   }
 
-  private Call<?, ?, TxnResponse> guarded(Slot slot, RequestOp... success) {
+  private Call<?, ?, TxnResponse> guardedTxn(Slot slot, RequestOp... success) {
     TxnRequest.Builder txn =
         TxnRequest.newBuilder()
             .addCompare(
@@ -132,7 +132,7 @@ public final class ExactlyOnce {
       this.deadlineNs = deadlineNs;
       this.mapper = mapper;
       this.caller = caller;
-      var unused = result.whenComplete((value, error) -> transport.release());
+      var unused = result.whenComplete((value, error) -> transport.releaseCallPermit());
     }
 
     void begin() {
@@ -145,10 +145,10 @@ public final class ExactlyOnce {
         fail(transport.unreachable("the write timed out: "));
         return;
       }
-      CompletableFuture<Slot> taken = slots.take();
-      Runnable cancel = taken.isDone() ? () -> {} : limitWait(remainingNs);
+      CompletableFuture<Slot> slotFuture = slots.take();
+      Runnable cancel = slotFuture.isDone() ? () -> {} : limitWait(remainingNs);
       var unused =
-          taken.whenComplete(
+          slotFuture.whenComplete(
               (slot, error) -> {
                 cancel.run();
                 if (error == null && result.isDone()) {
@@ -176,7 +176,7 @@ public final class ExactlyOnce {
     }
 
     private void send(Slot slot) {
-      number = Long.toString(++writes);
+      number = Long.toString(++lastWriteNumber);
       Call<?, ?, TxnResponse> call;
       if (op.hasRequestTxn()) {
         // The slot records which branch ran, because the history cannot show that after a
@@ -185,13 +185,13 @@ public final class ExactlyOnce {
             op.getRequestTxn().toBuilder()
                 .addSuccess(putMarker(slot, number + THEN))
                 .addFailure(putMarker(slot, number + ELSE));
-        call = guarded(slot, RequestOp.newBuilder().setRequestTxn(marked).build());
+        call = guardedTxn(slot, RequestOp.newBuilder().setRequestTxn(marked).build());
       } else {
-        call = guarded(slot, op, putMarker(slot, number + THEN));
+        call = guardedTxn(slot, op, putMarker(slot, number + THEN));
       }
       var unused =
           transport
-              .send(call.until(deadlineNs).onBehalfOf(caller))
+              .callInternal(call.withDeadline(deadlineNs).onBehalfOf(caller))
               .whenComplete(
                   (response, error) -> {
                     mayBeApplied = call.mayBeApplied();
@@ -214,19 +214,19 @@ public final class ExactlyOnce {
         fail(error);
         return;
       }
-      Call<?, ?, TxnResponse> fence = guarded(slot, putMarker(slot, number + ABANDONED));
+      Call<?, ?, TxnResponse> fence = guardedTxn(slot, putMarker(slot, number + ABANDONED));
       if (deadlineNs - System.nanoTime() > 0) {
-        fence.until(deadlineNs);
+        fence.withDeadline(deadlineNs);
       } else {
         fail(error); // still send the fence, which prevents a late copy from being applied
       }
       var unused =
           transport
-              .send(fence)
+              .callInternal(fence)
               .whenComplete(
                   (response, failure) -> {
                     if (StatusException.is(failure, EtcdError.LEASE_NOT_FOUND)) {
-                      slot.lease.lose();
+                      slot.lease.markLostNow();
                       onSlotLost(slot);
                     } else if (failure != null) {
                       slot.discard();

@@ -136,30 +136,32 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
       abort(result.cause());
       return;
     }
-    GrpcClientResponse<Q, R> begun = result.result();
-    response = begun;
-    begun.invalidMessageHandler(this::abort);
-    begun.exceptionHandler(this::abort);
-    begun.handler(
+    GrpcClientResponse<Q, R> grpcResponse = result.result();
+    response = grpcResponse;
+    grpcResponse.invalidMessageHandler(this::abort);
+    grpcResponse.exceptionHandler(this::abort);
+    grpcResponse.handler(
         message -> {
           if (!ended) {
             observer.onMessage(message);
           }
         });
-    if (begun.status() != null) {
-      onStatus(begun);
+    if (grpcResponse.status() != null) {
+      onStatus(grpcResponse);
     } else {
-      begun.endHandler(end -> onStatus(begun));
+      grpcResponse.endHandler(end -> onStatus(grpcResponse));
       if (paused) {
-        begun.pause();
+        grpcResponse.pause();
       }
     }
   }
 
-  private void onStatus(GrpcClientResponse<Q, R> last) {
+  private void onStatus(GrpcClientResponse<Q, R> finishedResponse) {
     if (end()) {
-      GrpcStatus status = last.status() == null ? GrpcStatus.UNKNOWN : last.status();
-      String text = last.statusMessage() == null ? "" : last.statusMessage();
+      GrpcStatus status =
+          finishedResponse.status() == null ? GrpcStatus.UNKNOWN : finishedResponse.status();
+      String text =
+          finishedResponse.statusMessage() == null ? "" : finishedResponse.statusMessage();
       observer.onEnd(status == GrpcStatus.OK ? null : new StatusException(status.code, text), true);
     }
   }

@@ -345,23 +345,23 @@ public final class InstanceRecord {
    * Converts this own form to the stored form by applying its checks and then the override. The two
    * records share their details, which make up most of a record and are the same in both forms.
    */
-  public InstanceRecord toStoredForm(OverrideValue control) {
+  public InstanceRecord toStoredForm(OverrideValue override) {
     JsonObject shallow = new JsonObject(new LinkedHashMap<>(json.getMap()));
     Object details = shallow.getMap().replace(DETAILS, null);
     InstanceRecord stored = new InstanceRecord(shallow.copy(), serving);
     stored.json.getMap().replace(DETAILS, details);
     stored.applyChecks();
-    stored.applyOverride(control);
+    stored.applyOverride(override);
     return stored;
   }
 
   /** Returns a copy with the override applied, for readers of another framework's record. */
-  public InstanceRecord withOverride(OverrideValue control) {
+  public InstanceRecord withOverride(OverrideValue override) {
     InstanceRecord copy = new InstanceRecord(json.copy(), serving);
     // Another framework may capitalize the field differently, and adding a weight must not hide its
     // entries.
     copy.json.put(METADATA, new JsonObject(new LinkedHashMap<>(metadata())));
-    copy.applyOverride(control);
+    copy.applyOverride(override);
     return copy;
   }
 
@@ -405,18 +405,18 @@ public final class InstanceRecord {
     }
   }
 
-  private void applyOverride(OverrideValue control) {
+  private void applyOverride(OverrideValue override) {
     JsonObject overridden = new JsonObject();
-    if (control.drain() && !statusText().equals(Status.DRAINED.name())) {
+    if (override.drain() && !statusText().equals(Status.DRAINED.name())) {
       overridden.put(STATUS, statusText());
       json.put(STATUS, Status.DRAINED.name());
       serving = false;
     }
-    if (control.weight() > 0) {
+    if (override.weight() > 0) {
       String ownWeight = Objects.toString(editMetadata().getValue(WEIGHT), "");
-      if (OverrideValue.parseWeight(ownWeight) != control.weight()) {
+      if (OverrideValue.parseWeight(ownWeight) != override.weight()) {
         overridden.put(WEIGHT, ownWeight);
-        editMetadata().put(WEIGHT, Integer.toString(control.weight()));
+        editMetadata().put(WEIGHT, Integer.toString(override.weight()));
       }
     }
     if (!overridden.isEmpty()) {

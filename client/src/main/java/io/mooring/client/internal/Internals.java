@@ -35,7 +35,7 @@ public final class Internals {
    * watch events.
    */
   public static boolean ordersProgress(String version) {
-    return WatchStream.ordersProgress(version);
+    return WatchStream.sendsProgressInOrder(version);
   }
 
   /** Returns the time until the cluster may expire a session, unless it is renewed first. */

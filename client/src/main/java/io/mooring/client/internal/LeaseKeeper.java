@@ -33,20 +33,21 @@ public final class LeaseKeeper {
   public record Granted(long id, long ttlSeconds) {}
 
   final Transport transport;
-  private final Set<SessionLease> kept = new HashSet<>();
-  private final Set<CompletableFuture<?>> revoking =
+  private final Set<SessionLease> sessionLeases = new HashSet<>();
+  private final Set<CompletableFuture<?>> pendingRevokes =
       Collections.newSetFromMap(new IdentityHashMap<>());
   private @Nullable CompletableFuture<SessionLease> shared;
 
   public LeaseKeeper(Transport transport) {
     this.transport = transport;
     // A restore brings back keys that a session deleted, and drops keys that it put.
-    transport.history.onReplaced(() -> List.copyOf(kept).forEach(SessionLease::lose));
+    transport.restoreDetector.onReplaced(
+        () -> List.copyOf(sessionLeases).forEach(SessionLease::markLostNow));
     transport.onClose(
         () -> {
-          List.copyOf(kept).forEach(SessionLease::closeNow);
+          List.copyOf(sessionLeases).forEach(SessionLease::closeNow);
           return CompletableFuture.allOf(
-              new ArrayList<>(revoking).toArray(CompletableFuture<?>[]::new));
+              new ArrayList<>(pendingRevokes).toArray(CompletableFuture<?>[]::new));
         });
   }
 
@@ -70,12 +71,12 @@ public final class LeaseKeeper {
                   .resendAfter(transport.settings.failoverNs)
                   .onBehalfOf(caller);
           return transport
-              .send(call)
+              .callInternal(call)
               .exceptionallyCompose(
                   error ->
                       StatusException.is(error, EtcdError.LEASE_EXISTS)
                           ? transport
-                              .send(renewal(id).until(call.deadlineNs))
+                              .callInternal(renewal(id).withDeadline(call.deadlineNs))
                               .thenApply(renewed -> grantedEarlier(id, renewed))
                           : CompletableFuture.failedFuture(error));
         });
@@ -106,7 +107,7 @@ public final class LeaseKeeper {
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
     CompletableFuture<Void> revoked =
         transport
-            .send(
+            .callInternal(
                 Call.withoutResult(Rpc.LEASE_REVOKE, request)
                     .resendAfter(transport.settings.failoverNs)
                     .onBehalfOf(caller))
@@ -115,8 +116,8 @@ public final class LeaseKeeper {
                     StatusException.is(error, EtcdError.LEASE_NOT_FOUND)
                         ? CompletableFuture.completedFuture(null)
                         : CompletableFuture.failedFuture(error));
-    revoking.add(revoked);
-    var unused = revoked.whenComplete((nothing, error) -> revoking.remove(revoked));
+    pendingRevokes.add(revoked);
+    var unused = revoked.whenComplete((nothing, error) -> pendingRevokes.remove(revoked));
     return revoked;
   }
 
@@ -124,10 +125,10 @@ public final class LeaseKeeper {
   public CompletableFuture<SessionLease> open(long ttlSeconds) {
     long sentNs = System.nanoTime();
     return grant(ttlSeconds, null)
-        .thenComposeAsync(granted -> keep(granted, sentNs), transport.loop::run);
+        .thenComposeAsync(granted -> startKeepAlive(granted, sentNs), transport.loop::run);
   }
 
-  private CompletableFuture<SessionLease> keep(Granted granted, long sentNs) {
+  private CompletableFuture<SessionLease> startKeepAlive(Granted granted, long sentNs) {
     if (transport.isClosing()) {
       var unused = revokeNow(granted.id, null);
       return CompletableFuture.failedFuture(Transport.closedError());
@@ -136,7 +137,7 @@ public final class LeaseKeeper {
     if (nowNs - sentNs > SessionLease.renewalPeriodNs(granted.ttlSeconds)) {
       // The grant was slow, so renew first. Otherwise the session would start out about to be lost.
       return transport
-          .send(renewal(granted.id))
+          .callInternal(renewal(granted.id))
           .thenCompose(
               renewed ->
                   renewed.getTTL() > 0
@@ -153,8 +154,8 @@ public final class LeaseKeeper {
 
   private SessionLease adopt(Granted granted, long sentNs) {
     SessionLease lease = new SessionLease(this, granted.id, granted.ttlSeconds, sentNs);
-    kept.add(lease);
-    transport.stats.sessions.set(kept.size());
+    sessionLeases.add(lease);
+    transport.stats.sessions.set(sessionLeases.size());
     lease.step();
     if (transport.isClosing()) {
       lease.closeNow();
@@ -163,8 +164,8 @@ public final class LeaseKeeper {
   }
 
   void forget(SessionLease lease) {
-    kept.remove(lease);
-    transport.stats.sessions.set(kept.size());
+    sessionLeases.remove(lease);
+    transport.stats.sessions.set(sessionLeases.size());
   }
 
   /** Returns the shared session's lease, opening a new one if it has ended. */
@@ -183,13 +184,15 @@ public final class LeaseKeeper {
 
   private <T extends @Nullable Object> CompletableFuture<T> onLoop(
       Supplier<CompletableFuture<T>> step) {
-    CompletableFuture<CompletableFuture<T>> begun = new CompletableFuture<>();
-    if (!transport.acquire()) {
-      return CompletableFuture.failedFuture(transport.overloaded());
+    CompletableFuture<CompletableFuture<T>> stepResult = new CompletableFuture<>();
+    if (!transport.tryAcquireCallPermit()) {
+      return CompletableFuture.failedFuture(transport.overloadedError());
     }
-    if (!transport.loop.execute(() -> begun.complete(step.get()))) {
-      begun.completeExceptionally(Transport.closedError());
+    if (!transport.loop.execute(() -> stepResult.complete(step.get()))) {
+      stepResult.completeExceptionally(Transport.closedError());
     }
-    return begun.thenCompose(result -> result).whenComplete((result, error) -> transport.release());
+    return stepResult
+        .thenCompose(result -> result)
+        .whenComplete((result, error) -> transport.releaseCallPermit());
   }
 }

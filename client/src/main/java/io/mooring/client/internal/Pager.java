@@ -74,7 +74,7 @@ public final class Pager {
             request.getSerializable() ? Rpc.SERIALIZABLE_RANGE : Rpc.RANGE,
             request.toBuilder().setLimit(Math.min(pageKeys, remaining)).build(),
             this::advance);
-    return (internal ? transport.send(call) : transport.callOnLoop(call))
+    return (internal ? transport.callInternal(call) : transport.callOnLoop(call))
         .exceptionallyCompose(
             error -> {
               if (pageKeys > 1
@@ -83,19 +83,21 @@ public final class Pager {
                 pageKeys = Math.max(1, pageKeys / 8);
                 return next();
               }
-              boolean wentBack =
+              boolean storeRolledBack =
                   clusterId != 0 && StatusException.is(error, EtcdError.FUTURE_REVISION);
-              return CompletableFuture.failedFuture(wentBack ? replaced() : error);
+              return CompletableFuture.failedFuture(
+                  storeRolledBack ? historyReplacedError() : error);
             });
   }
 
-  private static MooringException replaced() {
-    return new MooringException(MooringException.Reason.COMPACTED, RestoreDetector.REPLACED);
+  private static MooringException historyReplacedError() {
+    return new MooringException(
+        MooringException.Reason.COMPACTED, RestoreDetector.HISTORY_REPLACED_MESSAGE);
   }
 
   private List<KeyValue> advance(RangeResponse page) {
     if (clusterId != 0 && clusterId != page.getHeader().getClusterId()) {
-      throw replaced();
+      throw historyReplacedError();
     }
     clusterId = page.getHeader().getClusterId();
     int keys = page.getKvsCount();

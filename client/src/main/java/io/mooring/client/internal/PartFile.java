@@ -66,8 +66,8 @@ final class PartFile {
    * {@code .db} target.
    */
   private static void deleteAbandoned(Path target) {
-    String own = Pattern.quote(String.valueOf(target.getFileName()));
-    Pattern parts = Pattern.compile("(" + own + "|.+\\.db)\\.\\d{5,20}\\.part");
+    String quotedName = Pattern.quote(String.valueOf(target.getFileName()));
+    Pattern parts = Pattern.compile("(" + quotedName + "|.+\\.db)\\.\\d{5,20}\\.part");
     try (DirectoryStream<Path> files = Files.newDirectoryStream(target.getParent())) {
       for (Path file : files) {
         if (parts.matcher(String.valueOf(file.getFileName())).matches()
@@ -94,16 +94,16 @@ final class PartFile {
   /**
    * Locks a file until its channel is closed.
    *
-   * @param withoutLocks the value to return if the file system does not support locks
+   * @param resultIfUnsupported the value to return if the file system does not support locks
    * @return false if another download holds the lock
    */
-  private static boolean tryLock(FileChannel channel, boolean withoutLocks) {
+  private static boolean tryLock(FileChannel channel, boolean resultIfUnsupported) {
     try {
       return channel.tryLock() != null;
     } catch (OverlappingFileLockException inThisProcess) {
       return false;
     } catch (IOException e) {
-      return withoutLocks;
+      return resultIfUnsupported;
     }
   }
 

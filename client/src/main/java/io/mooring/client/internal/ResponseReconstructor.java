@@ -78,21 +78,21 @@ final class ResponseReconstructor {
 
   private CompletableFuture<Step> plan(RequestOp op, boolean succeeded) {
     TxnRequest txn = op.getRequestTxn();
-    return all(
+    return mapAll(
             succeeded ? txn.getSuccessList() : txn.getFailureList(),
             child ->
-                all(child.getRequestTxn().getCompareList(), this::evaluateCompare)
-                    .thenCompose(held -> plan(child, !held.contains(false))))
+                mapAll(child.getRequestTxn().getCompareList(), this::evaluateCompare)
+                    .thenCompose(compareResults -> plan(child, !compareResults.contains(false))))
         .thenApply(children -> new Step(op, succeeded, children));
   }
 
   private CompletableFuture<Boolean> evaluateCompare(Compare compare) {
-    boolean ofValue = compare.getTarget() == Compare.CompareTarget.VALUE;
+    boolean comparesValue = compare.getTarget() == Compare.CompareTarget.VALUE;
     return read(range(compare.getKey(), compare.getRangeEnd()), revision - 1)
         .thenApply(
             found ->
                 found.getKvsCount() == 0
-                    ? !ofValue && holds(compare, KeyValue.getDefaultInstance())
+                    ? !comparesValue && holds(compare, KeyValue.getDefaultInstance())
                     : found.getKvsList().stream().allMatch(kv -> holds(compare, kv)));
   }
 
@@ -133,7 +133,7 @@ final class ResponseReconstructor {
           case REQUEST_DELETE_RANGE ->
               delete(step.op.getRequestDeleteRange()).thenApply(response::setResponseDeleteRange);
           default ->
-              all(step.children, this::respond)
+              mapAll(step.children, this::respond)
                   .thenApply(
                       responses ->
                           response.setResponseTxn(
@@ -146,13 +146,13 @@ final class ResponseReconstructor {
 
   private CompletableFuture<RangeResponse> get(RangeRequest get) {
     Span span = new Span(get.getKey(), get.getRangeEnd());
-    RangeRequest.Builder again = get.toBuilder().setSerializable(false);
+    RangeRequest.Builder reread = get.toBuilder().setSerializable(false);
     if (get.getRevision() > 0 || !overlapsWrites(span, 0, replayedWrites)) {
-      return read(again, get.getRevision() > 0 ? get.getRevision() : revision - 1);
+      return read(reread, get.getRevision() > 0 ? get.getRevision() : revision - 1);
     }
     return overlapsWrites(span, replayedWrites, writes.size())
         ? intermediateStateError()
-        : read(again, revision);
+        : read(reread, revision);
   }
 
   private CompletableFuture<PutResponse> put(PutRequest put) {
@@ -198,15 +198,16 @@ final class ResponseReconstructor {
   }
 
   private CompletableFuture<RangeResponse> read(RangeRequest.Builder range, long at) {
-    return transport.send(Call.of(Rpc.RANGE, range.setRevision(at).build()).until(deadlineNs));
+    return transport.callInternal(
+        Call.of(Rpc.RANGE, range.setRevision(at).build()).withDeadline(deadlineNs));
   }
 
   /** Starts an asynchronous step for each item, in order, and collects the results. */
-  private static <A, B> CompletableFuture<List<B>> all(
+  private static <A, B> CompletableFuture<List<B>> mapAll(
       List<A> items, Function<A, CompletableFuture<B>> step) {
-    List<CompletableFuture<B>> begun = new ArrayList<>();
-    items.forEach(item -> begun.add(step.apply(item)));
-    return CompletableFuture.allOf(begun.toArray(CompletableFuture<?>[]::new))
-        .thenApply(nothing -> begun.stream().map(CompletableFuture::join).toList());
+    List<CompletableFuture<B>> futures = new ArrayList<>();
+    items.forEach(item -> futures.add(step.apply(item)));
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+        .thenApply(nothing -> futures.stream().map(CompletableFuture::join).toList());
   }
 }

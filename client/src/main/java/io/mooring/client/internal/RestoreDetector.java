@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RestoreDetector {
 
-  static final String REPLACED =
+  static final String HISTORY_REPLACED_MESSAGE =
       "the store's history has changed, for example because it was restored from a backup";
 
   private static final System.Logger LOG = System.getLogger(RestoreDetector.class.getName());
@@ -108,7 +108,7 @@ final class RestoreDetector {
         reportIfReplaced(
                 isInHistory(write).exceptionallyCompose(error -> checkCompactedWrite(write, error)))
             .whenComplete(
-                (same, error) -> {
+                (unchanged, error) -> {
                   verifying = error != null && AttemptFailure.isNoResponse(error);
                   if (verifying) {
                     transport.loop.schedule(
@@ -141,7 +141,7 @@ final class RestoreDetector {
       ByteString key, long revision, LongPredicate expected) {
     RangeRequest read =
         RangeRequest.newBuilder().setKey(key).setRevision(revision).setKeysOnly(true).build();
-    return transport.send(
+    return transport.callInternal(
         new Call<>(
             Rpc.RANGE,
             read,
@@ -156,25 +156,25 @@ final class RestoreDetector {
    * @return a future for whether the history is unchanged, which completes after the listeners have
    *     run. It fails if the read failed for any other reason
    */
-  CompletableFuture<Boolean> reportIfReplaced(CompletableFuture<Boolean> agrees) {
-    long known = replacements;
-    return agrees
+  CompletableFuture<Boolean> reportIfReplaced(CompletableFuture<Boolean> historyMatches) {
+    long replacementsBefore = replacements;
+    return historyMatches
         .exceptionallyCompose(
             error ->
                 StatusException.is(error, EtcdError.FUTURE_REVISION)
                     ? CompletableFuture.completedFuture(false)
                     : CompletableFuture.failedFuture(error))
         .thenApply(
-            same -> {
+            unchanged -> {
               // Many reads may detect the same replacement. Notify only once, because anything
               // started since then is valid.
-              if (!same && known == replacements) {
+              if (!unchanged && replacementsBefore == replacements) {
                 replacements++;
                 lastWrite = null;
-                LOG.log(System.Logger.Level.WARNING, REPLACED);
+                LOG.log(System.Logger.Level.WARNING, HISTORY_REPLACED_MESSAGE);
                 listeners.forEach(Runnable::run);
               }
-              return same;
+              return unchanged;
             });
   }
 }

@@ -274,17 +274,17 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
   }
 
   private static <Q extends MessageLite, R extends MessageLite> Rpc<Q, R> of(
-      String pack, String service, String name, Kind kind, Parser<R> parser) {
-    Wire<Q, R> wire = new Wire<>(parser);
+      String protoPackage, String service, String name, Kind kind, Parser<R> parser) {
+    ProtobufCodec<Q, R> codec = new ProtobufCodec<>(parser);
     return new Rpc<>(
-        ServiceMethod.client(ServiceName.create(pack, service), name, wire, wire), kind);
+        ServiceMethod.client(ServiceName.create(protoPackage, service), name, codec, codec), kind);
   }
 
   /**
    * A protobuf-only codec. The vertx-grpc codecs also support JSON, for which they need Gson and
    * Guava.
    */
-  private record Wire<Q extends MessageLite, R>(Parser<R> parser)
+  private record ProtobufCodec<Q extends MessageLite, R>(Parser<R> parser)
       implements GrpcMessageEncoder<Q>, GrpcMessageDecoder<R> {
 
     @Override

@@ -92,10 +92,10 @@ public final class SessionLease {
     lock.lock();
     try {
       long nowNs = System.nanoTime();
-      if (nowNs - lossNs() >= 0) {
-        change(State.LOST);
+      if (nowNs - lossDeadlineNs() >= 0) {
+        transitionTo(State.LOST);
       } else if (nowNs - overdueNs() >= 0) {
-        change(State.SUSPENDED);
+        transitionTo(State.SUSPENDED);
       }
       return state;
     } finally {
@@ -117,11 +117,11 @@ public final class SessionLease {
     return renewedNs + periodNs + responseTimeoutNs;
   }
 
-  private long lossNs() {
+  private long lossDeadlineNs() {
     return renewedNs + 3 * periodNs - 3 * periodNs / MARGIN_DIVISOR;
   }
 
-  private void change(State to) {
+  private void transitionTo(State to) {
     lock.lock();
     try {
       if (state != to && !state.isFinal()) {
@@ -158,7 +158,7 @@ public final class SessionLease {
    */
   public CompletableFuture<Void> close() {
     state();
-    change(State.CLOSED);
+    transitionTo(State.CLOSED);
     if (!transport.loop.execute(this::step)) {
       revoked.complete(null);
     }
@@ -167,7 +167,7 @@ public final class SessionLease {
 
   /** Records that the cluster reported the lease as missing. */
   public void markLost() {
-    change(State.LOST);
+    transitionTo(State.LOST);
     transport.loop.execute(this::step);
   }
 
@@ -182,13 +182,13 @@ public final class SessionLease {
 
   void closeNow() {
     state();
-    change(State.CLOSED);
+    transitionTo(State.CLOSED);
     step();
   }
 
   /** Marks the lease as lost, because it no longer exists or a restore has changed its keys. */
-  void lose() {
-    change(State.LOST);
+  void markLostNow() {
+    transitionTo(State.LOST);
     step();
   }
 
@@ -202,7 +202,7 @@ public final class SessionLease {
     }
     long nowNs = System.nanoTime();
     long renewInNs = Math.max(renewedNs + periodNs - nowNs, retryNs - nowNs);
-    long delayNs = (current == State.ACTIVE ? overdueNs() : lossNs()) - nowNs;
+    long delayNs = (current == State.ACTIVE ? overdueNs() : lossDeadlineNs()) - nowNs;
     if (renewal == null && renewInNs > 0) {
       delayNs = Math.min(delayNs, renewInNs);
     }
@@ -215,12 +215,14 @@ public final class SessionLease {
   private void renew() {
     var request = LeaseKeepAliveRequest.newBuilder().setID(id).build();
     var call =
-        Call.of(Rpc.LEASE_KEEP_ALIVE, request).until(lossNs()).resendAfter(responseTimeoutNs);
+        Call.of(Rpc.LEASE_KEEP_ALIVE, request)
+            .withDeadline(lossDeadlineNs())
+            .resendAfter(responseTimeoutNs);
     call.maxBackoffNs = responseTimeoutNs / 2;
     renewal = call;
     var unused =
         transport
-            .send(call)
+            .callInternal(call)
             .whenComplete(
                 (response, error) -> {
                   renewal = null;
@@ -229,7 +231,7 @@ public final class SessionLease {
                         System.nanoTime()
                             + Math.min(responseTimeoutNs, Backoff.delayNs(++failures));
                   } else if (response.getTTL() <= 0) {
-                    change(State.LOST);
+                    transitionTo(State.LOST);
                   } else {
                     onRenewed(call.respondedAttemptNs);
                   }
@@ -244,7 +246,7 @@ public final class SessionLease {
       if (!state().isFinal()) {
         renewedNs = sentNs;
         if (System.nanoTime() - overdueNs() < 0) {
-          change(State.ACTIVE);
+          transitionTo(State.ACTIVE);
         }
       }
     } finally {
@@ -252,7 +254,7 @@ public final class SessionLease {
     }
   }
 
-  private void finish(State last) {
+  private void finish(State finalState) {
     if (finished) {
       return;
     }
@@ -261,11 +263,11 @@ public final class SessionLease {
     if (renewal != null) {
       renewal.fail(Transport.closedError());
     }
-    if (last == State.LOST) {
+    if (finalState == State.LOST) {
       transport.stats.sessionsLost.increment();
     }
-    ended.complete(last);
-    if (last == State.CLOSED || revokesWhenLost) {
+    ended.complete(finalState);
+    if (finalState == State.CLOSED || revokesWhenLost) {
       revoke(0);
     } else {
       revoked.complete(null);
@@ -276,7 +278,7 @@ public final class SessionLease {
    * Revokes the lease and retries until the cluster responds. A new leader resets every lease to
    * its full TTL, so a lost lease can outlive an outage.
    */
-  private void revoke(int failed) {
+  private void revoke(int failedAttempts) {
     var unused =
         keeper
             .revokeNow(id, null)
@@ -286,7 +288,8 @@ public final class SessionLease {
                   if (error != null
                       && AttemptFailure.isNoResponse(error)
                       && !transport.isClosing()) {
-                    transport.loop.schedule(Backoff.delayNs(failed + 1), () -> revoke(failed + 1));
+                    transport.loop.schedule(
+                        Backoff.delayNs(failedAttempts + 1), () -> revoke(failedAttempts + 1));
                   }
                 });
   }

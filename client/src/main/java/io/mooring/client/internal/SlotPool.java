@@ -64,7 +64,7 @@ final class SlotPool {
     Pool shared =
         sessionPool != null && sessionPool.lease == session ? sessionPool : new Pool(session);
     sessionPool = shared;
-    if (shared.lent < SESSION_SLOTS) {
+    if (shared.inUse < SESSION_SLOTS) {
       return CompletableFuture.completedFuture(shared);
     }
     if (burstPool == null
@@ -83,10 +83,10 @@ final class SlotPool {
     final SessionLease lease;
     final ArrayDeque<Slot> idle = new ArrayDeque<>();
     long created;
-    int lent;
+    int inUse;
 
     /** The highest number of slots in use at the same time since the last review. */
-    int peak;
+    int peakInUse;
 
     boolean draining;
 
@@ -99,7 +99,7 @@ final class SlotPool {
     }
 
     Slot take() {
-      peak = Math.max(peak, ++lent);
+      peakInUse = Math.max(peakInUse, ++inUse);
       if (!idle.isEmpty()) {
         return idle.pop();
       }
@@ -108,7 +108,7 @@ final class SlotPool {
     }
 
     void onReturned() {
-      lent--;
+      inUse--;
       closeIfDrained();
     }
 
@@ -118,8 +118,8 @@ final class SlotPool {
     }
 
     private void review() {
-      draining = 2L * peak <= created;
-      peak = lent;
+      draining = 2L * peakInUse <= created;
+      peakInUse = inUse;
       if (isOpen()) {
         reviewLater();
       } else {
@@ -128,7 +128,7 @@ final class SlotPool {
     }
 
     private void closeIfDrained() {
-      if (draining && lent == 0) {
+      if (draining && inUse == 0) {
         lease.closeNow();
       }
     }

@@ -46,8 +46,8 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
   private final CompletableFuture<Long> result = new CompletableFuture<>();
   private final StreamingCall<SnapshotRequest, SnapshotResponse> stream;
   private final AtomicInteger backlog = new AtomicInteger();
-  private @Nullable PartFile part;
-  private byte[] last = new byte[0];
+  private @Nullable PartFile partFile;
+  private byte[] lastBlob = new byte[0];
   private long fileBytes;
   private boolean discarded;
 
@@ -71,12 +71,12 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
     SnapshotDownload download = new SnapshotDownload(transport, file, (written, remaining) -> {});
     return transport.start(
         caller ->
-            transport.loop.execute(() -> download.limit(timeoutNs, caller))
+            transport.loop.execute(() -> download.applyTimeout(timeoutNs, caller))
                 ? download.start()
                 : CompletableFuture.failedFuture(Transport.closedError()));
   }
 
-  private void limit(long timeoutNs, CompletableFuture<?> caller) {
+  private void applyTimeout(long timeoutNs, CompletableFuture<?> caller) {
     Runnable cancelTimer =
         transport.loop.schedule(
             timeoutNs,
@@ -101,7 +101,7 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
   public CompletableFuture<Long> start() {
     perform(
         () -> {
-          part = PartFile.create(file);
+          partFile = PartFile.create(file);
           if (!transport.loop.execute(() -> transport.submit(stream))) {
             throw Transport.closedError();
           }
@@ -130,13 +130,13 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
     }
     perform(
         () -> {
-          digest.update(last);
-          last = chunk.getBlob().toByteArray();
+          digest.update(lastBlob);
+          lastBlob = chunk.getBlob().toByteArray();
           if (fileBytes == 0) {
-            progress.onSize(last.length + chunk.getRemainingBytes());
+            progress.onSize(lastBlob.length + chunk.getRemainingBytes());
           }
-          Objects.requireNonNull(part).append(last);
-          fileBytes += last.length;
+          Objects.requireNonNull(partFile).append(lastBlob);
+          fileBytes += lastBlob.length;
           progress.onWritten(fileBytes, chunk.getRemainingBytes());
           if (backlog.decrementAndGet() == MAX_BACKLOG / 2) {
             stream.resume();
@@ -152,11 +152,11 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
           if (error != null) {
             throw error;
           }
-          if (!MessageDigest.isEqual(digest.digest(), last)) {
+          if (!MessageDigest.isEqual(digest.digest(), lastBlob)) {
             throw new MooringException(
                 Reason.UNAVAILABLE, "backup checksum mismatch", new DigestException());
           }
-          Objects.requireNonNull(part).complete();
+          Objects.requireNonNull(partFile).complete();
           result.complete(fileBytes);
         });
   }
@@ -188,8 +188,8 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
   private void discard() throws IOException {
     discarded = true;
     stream.cancel();
-    if (part != null) {
-      part.discard();
+    if (partFile != null) {
+      partFile.discard();
     }
   }
 }

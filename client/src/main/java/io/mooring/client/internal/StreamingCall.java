@@ -110,8 +110,8 @@ public final class StreamingCall<Q extends MessageLite, R extends MessageLite> e
   }
 
   @Override
-  void start(Connection connection, String withToken) {
-    token = withToken;
+  void start(Connection connection, String authToken) {
+    token = authToken;
     Attempt attempt = new Attempt(connection);
     Exchange<Q, R> started = connection.start(method, singleRequest, token, attempt);
     if (!attempt.ended) {

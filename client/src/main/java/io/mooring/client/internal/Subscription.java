@@ -39,7 +39,7 @@ public final class Subscription {
   private final WatchMultiplexer watches;
   private final Transport transport;
   private final WatchedRange range;
-  private final boolean previous;
+  private final boolean withPrevKv;
   private final Sink sink;
   private final CallbackMailbox mailbox;
   private final CompletableFuture<Void> started = new CompletableFuture<>();
@@ -53,7 +53,7 @@ public final class Subscription {
   private long nextRevision;
 
   /** The events of a revision whose last fragment has not arrived yet. */
-  private final List<Event> partial = new ArrayList<>();
+  private final List<Event> partialEvents = new ArrayList<>();
 
   private long partialBytes;
   private long clusterId;
@@ -68,12 +68,12 @@ public final class Subscription {
    * The {@link RestoreDetector#interruptions} count at which the position was last known to be
    * valid.
    */
-  private long verifiedAt;
+  private long verifiedAtInterruptions;
 
   /**
    * The revision at which the next create request starts instead of the position, or 0 for none.
    */
-  private long earlyStart;
+  private long earlyStartRevision;
 
   private boolean startedEarly;
   private boolean mustList;
@@ -84,33 +84,33 @@ public final class Subscription {
   private volatile long seenRevision;
 
   Subscription(
-      WatchMultiplexer watches, WatchedRange range, long revision, boolean previous, Sink sink) {
+      WatchMultiplexer watches, WatchedRange range, long revision, boolean withPrevKv, Sink sink) {
     this.watches = watches;
     this.transport = watches.transport;
     this.range = range;
-    this.previous = previous;
+    this.withPrevKv = withPrevKv;
     this.sink = sink;
     mailbox = transport.newMailbox();
     nextRevision = revision;
-    mustList = range.listed;
+    mustList = range.withListing;
   }
 
   /**
    * Returns a future that completes when the watch has started, subject to the client's timeout.
    */
   public CompletableFuture<Void> ready() {
-    CompletableFuture<Void> limited = started.copy();
-    if (!limited.isDone()) {
+    CompletableFuture<Void> timed = started.copy();
+    if (!timed.isDone()) {
       transport.loop.execute(
           () -> {
             Runnable cancel =
                 transport.loop.schedule(
                     transport.settings.timeoutNs,
-                    () -> limited.completeExceptionally(watches.whyNotReady()));
-            var unused = limited.whenComplete((nothing, error) -> cancel.run());
+                    () -> timed.completeExceptionally(watches.whyNotReady()));
+            var unused = timed.whenComplete((nothing, error) -> cancel.run());
           });
     }
-    return transport.publish(limited);
+    return transport.publish(timed);
   }
 
   /** Returns the revision up to which the listener has seen everything. */
@@ -188,15 +188,15 @@ public final class Subscription {
 
   WatchCreateRequest createRequest(long id) {
     clearPartial();
-    startedEarly = earlyStart != 0;
-    long start = startedEarly ? earlyStart : nextRevision;
-    earlyStart = 0;
+    startedEarly = earlyStartRevision != 0;
+    long start = startedEarly ? earlyStartRevision : nextRevision;
+    earlyStartRevision = 0;
     return WatchCreateRequest.newBuilder()
         .setWatchId(id)
         .setKey(range.key)
         .setRangeEnd(range.end)
         .setStartRevision(start)
-        .setPrevKv(previous)
+        .setPrevKv(withPrevKv)
         .setProgressNotify(true)
         .setFragment(true)
         .build();
@@ -204,8 +204,8 @@ public final class Subscription {
 
   void onCreated(ResponseHeader header) {
     deniedBefore = false;
-    if (changesCluster(header)) {
-      onGap(Reason.COMPACTED, RestoreDetector.REPLACED);
+    if (detectClusterChange(header)) {
+      onGap(Reason.COMPACTED, RestoreDetector.HISTORY_REPLACED_MESSAGE);
       return;
     }
     long revision = header.getRevision();
@@ -213,22 +213,22 @@ public final class Subscription {
       nextRevision = revision + 1;
     }
     reachedRevision = Math.max(reachedRevision, Math.min(revision, nextRevision - 1));
-    verifiedAt = transport.history.interruptions();
+    verifiedAtInterruptions = transport.restoreDetector.interruptions();
     if (reachedRevision < nextRevision - 1 && !startedEarly) {
       // While any watch on a stream starts in the future, the member reports progress to none of
       // them, so start earlier.
-      earlyStart = revision + 1;
+      earlyStartRevision = revision + 1;
       watches.detach(this);
       watches.attach(this);
       return;
     }
     publishPosition();
-    if (!range.listed) {
+    if (!range.withListing) {
       started.complete(null);
     }
   }
 
-  private boolean changesCluster(ResponseHeader header) {
+  private boolean detectClusterChange(ResponseHeader header) {
     long before = clusterId;
     if (header.getClusterId() != 0) { // etcd's gRPC proxy sometimes omits it
       clusterId = header.getClusterId();
@@ -237,7 +237,7 @@ public final class Subscription {
   }
 
   void onProgress(long revision) {
-    if (partial.isEmpty()) {
+    if (partialEvents.isEmpty()) {
       nextRevision = Math.max(nextRevision, revision + 1);
       reachedRevision = Math.max(reachedRevision, revision);
       publishPosition();
@@ -260,14 +260,14 @@ public final class Subscription {
 
   void onHistoryReplaced() {
     if (reachedRevision != 0) {
-      onGap(Reason.COMPACTED, RestoreDetector.REPLACED);
+      onGap(Reason.COMPACTED, RestoreDetector.HISTORY_REPLACED_MESSAGE);
     }
   }
 
   /** Handles the case where the events from the current position onward are unavailable. */
-  private void onGap(Reason reason, String why) {
-    if (!range.listed) {
-      fail(new MooringException(reason, why + "; the watch needs revision " + nextRevision));
+  private void onGap(Reason reason, String message) {
+    if (!range.withListing) {
+      fail(new MooringException(reason, message + "; the watch needs revision " + nextRevision));
       return;
     }
     mustList = true;
@@ -285,12 +285,12 @@ public final class Subscription {
     failures = 0;
     List<Event> complete = new ArrayList<>(response.getEventsCount());
     for (Event event : response.getEventsList()) {
-      if (!partial.isEmpty() && revisionOf(event) != revisionOf(partial.get(0))) {
-        complete.addAll(partial);
+      if (!partialEvents.isEmpty() && revisionOf(event) != revisionOf(partialEvents.get(0))) {
+        complete.addAll(partialEvents);
         clearPartial();
       }
       if (revisionOf(event) >= nextRevision) {
-        partial.add(event);
+        partialEvents.add(event);
         partialBytes += event.getSerializedSize();
       }
       if (partialBytes > transport.settings.maxResponseBytes) {
@@ -303,14 +303,14 @@ public final class Subscription {
       }
     }
     if (!response.getFragment()) {
-      complete.addAll(partial);
+      complete.addAll(partialEvents);
       clearPartial();
     }
     deliverEvents(complete);
   }
 
   private void clearPartial() {
-    partial.clear();
+    partialEvents.clear();
     partialBytes = 0;
   }
 
@@ -329,12 +329,14 @@ public final class Subscription {
     nextRevision = revision + 1;
     reachedRevision = revision;
     long bytes = size(events) + (long) EVENT_OVERHEAD_BYTES * (events.size() + 1);
-    long own = bufferedBytes.addAndGet(bytes);
-    long ofAll = watches.bufferedBytes.addAndGet(bytes);
+    long thisWatchBytes = bufferedBytes.addAndGet(bytes);
+    long allWatchesBytes = watches.bufferedBytes.addAndGet(bytes);
     // A watch may always buffer one update, so it is never detached while its listener keeps up.
     ClientSettings limits = transport.settings;
     boolean full =
-        own > bytes && (own > limits.watchBufferBytes || ofAll > limits.allWatchBuffersBytes);
+        thisWatchBytes > bytes
+            && (thisWatchBytes > limits.watchBufferBytes
+                || allWatchesBytes > limits.allWatchBuffersBytes);
     if (full) {
       lagging = true; // set before this update's task is queued, so that the task is sure to see it
       watches.detach(this);
@@ -371,7 +373,8 @@ public final class Subscription {
    * stream.
    */
   boolean mustVerify() {
-    return reachedRevision != 0 && verifiedAt != transport.history.interruptions();
+    return reachedRevision != 0
+        && verifiedAtInterruptions != transport.restoreDetector.interruptions();
   }
 
   void verifyFirst() {
@@ -385,7 +388,7 @@ public final class Subscription {
       watches.onReadEnded();
     } else if (mustList) {
       clusterId = 0;
-      verifiedAt = transport.history.interruptions();
+      verifiedAtInterruptions = transport.restoreDetector.interruptions();
       list(new Pager(transport, range.read().build(), true), range.new Listing());
     } else {
       verify();
@@ -397,13 +400,13 @@ public final class Subscription {
    * seen.
    */
   private void verify() {
-    long interruptions = transport.history.interruptions();
+    long interruptions = transport.restoreDetector.interruptions();
     var call =
         new Call<>(Rpc.READ_TXN, range.verification(reachedRevision), range::matchesDelivered);
     var unused =
         transport
-            .history
-            .reportIfReplaced(transport.send(call))
+            .restoreDetector
+            .reportIfReplaced(transport.callInternal(call))
             .whenComplete(
                 (same, error) -> {
                   watches.onReadEnded();
@@ -413,7 +416,7 @@ public final class Subscription {
                   }
                   // If the revision is compacted or permission is denied, the create request will
                   // report it.
-                  verifiedAt = interruptions;
+                  verifiedAtInterruptions = interruptions;
                   proceed();
                 });
   }

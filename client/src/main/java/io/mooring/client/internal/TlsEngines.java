@@ -144,9 +144,10 @@ final class TlsEngines extends SslContext {
   public SSLEngine newEngine(ByteBufAllocator allocator, String host, int port) {
     SSLEngine engine = current.newEngine(allocator, host, port);
     SSLParameters parameters = engine.getSSLParameters();
-    boolean regular = isStandardHostName(host);
-    parameters.setEndpointIdentificationAlgorithm(source.verifyHost() && regular ? "HTTPS" : "");
-    if (regular && !isAddress(host)) {
+    boolean standardName = isStandardHostName(host);
+    parameters.setEndpointIdentificationAlgorithm(
+        source.verifyHost() && standardName ? "HTTPS" : "");
+    if (standardName && !isAddress(host)) {
       parameters.setServerNames(List.of(new SNIHostName(host)));
     }
     engine.setSSLParameters(parameters);

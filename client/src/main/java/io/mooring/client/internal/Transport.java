@@ -35,17 +35,17 @@ public final class Transport {
    * A single timer enforces all deadlines. This is the minimum interval between its scans of the
    * operations.
    */
-  private static final long SWEEP_NS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long MIN_SWEEP_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  private static final long CLOSE_NS = TimeUnit.SECONDS.toNanos(2);
+  private static final long CLOSE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
   public final Stats stats = new Stats();
 
   final ClientSettings settings;
   final ClientLoop loop;
-  final ConnectionManager members;
+  final ConnectionManager connectionManager;
   final Authenticator authenticator;
-  final RestoreDetector history = new RestoreDetector(this);
+  final RestoreDetector restoreDetector = new RestoreDetector(this);
 
   private final Dialer dialer;
   private final CallbackPool pool = new CallbackPool();
@@ -67,10 +67,10 @@ public final class Transport {
   private volatile boolean stopped;
 
   /** The renewal that other operations are waiting for; see {@link #prioritizeRenewal}. */
-  private @Nullable Operation firstRenewal;
+  private @Nullable Operation priorityRenewal;
 
   private @Nullable Runnable cancelSweep;
-  private long sweepNs;
+  private long nextSweepNs;
   private Runnable cancelSync = () -> {};
 
   /** Validates the settings. Does not connect until the first call. */
@@ -85,7 +85,8 @@ public final class Transport {
       loop.close(() -> {});
       throw e;
     }
-    members = new ConnectionManager(loop, settings, endpoints, dialer, new MemberListener());
+    connectionManager =
+        new ConnectionManager(loop, settings, endpoints, dialer, new MemberListener());
     removeVertxHook =
         settings.vertx == null
             ? () -> {}
@@ -131,16 +132,16 @@ public final class Transport {
     if (call.target != null) {
       endpoint(call.target, settings);
     }
-    if (!acquire()) {
-      return CompletableFuture.failedFuture(overloaded());
+    if (!tryAcquireCallPermit()) {
+      return CompletableFuture.failedFuture(overloadedError());
     }
-    call.counted = true;
+    call.countsAsPending = true;
     call.bind(this);
     if (call.caller == null) {
       call.onBehalfOf(call.future);
     }
     if (stopped || !loop.execute(() -> admit(call))) {
-      release();
+      releaseCallPermit();
       return CompletableFuture.failedFuture(closedError());
     }
     return call.future;
@@ -148,7 +149,7 @@ public final class Transport {
 
   /** Makes a call whose future completes on the event loop. Dependent stages must not block. */
   public <T extends @Nullable Object> CompletableFuture<T> callOnLoop(Call<?, ?, T> call) {
-    call.onLoop = true;
+    call.completesOnLoop = true;
     return call(call);
   }
 
@@ -242,11 +243,11 @@ public final class Transport {
   }
 
   /**
-   * Returns a future that completes when {@code own} does or the client has closed, whichever is
-   * first.
+   * Returns a future that completes when {@code resourceClosed} does or the client has closed,
+   * whichever is first.
    */
-  public CompletableFuture<Void> endedWith(CompletableFuture<Void> own) {
-    return publish(CompletableFuture.anyOf(own, closed).thenAccept(first -> {}));
+  public CompletableFuture<Void> endedWith(CompletableFuture<Void> resourceClosed) {
+    return publish(CompletableFuture.anyOf(resourceClosed, closed).thenAccept(first -> {}));
   }
 
   public CompletableFuture<Void> close() {
@@ -272,7 +273,7 @@ public final class Transport {
       Supplier<CompletableFuture<?>> step = steps.get(i);
       CallbackPool.runSafely(() -> running.add(step.get()));
     }
-    Runnable cancelLimit = loop.schedule(CLOSE_NS, this::stop);
+    Runnable cancelLimit = loop.schedule(CLOSE_TIMEOUT_NS, this::stop);
     var unused =
         CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
             .whenComplete(
@@ -287,7 +288,7 @@ public final class Transport {
       return;
     }
     stopped = true;
-    members.close();
+    connectionManager.close();
     List.copyOf(operations).forEach(operation -> operation.fail(closedError()));
     dialer.close();
     cancelSync.run();
@@ -311,21 +312,21 @@ public final class Transport {
     return new MooringException(Reason.CLOSED, "the client is closed");
   }
 
-  MooringException overloaded() {
+  MooringException overloadedError() {
     return new MooringException(
         Reason.LIMIT_EXCEEDED,
         "too many pending calls: the limit is " + settings.maxPendingCalls + " (maxPendingCalls)");
   }
 
-  boolean acquire() {
+  boolean tryAcquireCallPermit() {
     if (stats.pendingCalls.incrementAndGet() > settings.maxPendingCalls) {
-      release();
+      releaseCallPermit();
       return false;
     }
     return true;
   }
 
-  void release() {
+  void releaseCallPermit() {
     stats.pendingCalls.decrementAndGet();
   }
 
@@ -358,8 +359,8 @@ public final class Transport {
    * Makes an internal call, which is exempt from the pending call limit and completes on the event
    * loop.
    */
-  <T extends @Nullable Object> CompletableFuture<T> send(Call<?, ?, T> call) {
-    call.onLoop = true;
+  <T extends @Nullable Object> CompletableFuture<T> callInternal(Call<?, ?, T> call) {
+    call.completesOnLoop = true;
     submit(call);
     return call.future;
   }
@@ -394,8 +395,8 @@ public final class Transport {
    */
   private void prioritizeRenewal() {
     Operation renewal = operations.stream().filter(Transport::isRenewal).findFirst().orElse(null);
-    if (renewal != null && settings.user != null && firstRenewal == null) {
-      firstRenewal = renewal;
+    if (renewal != null && settings.user != null && priorityRenewal == null) {
+      priorityRenewal = renewal;
       loop.schedule(settings.failoverNs, () -> stopWaitingFor(renewal));
     }
   }
@@ -405,8 +406,8 @@ public final class Transport {
   }
 
   private void stopWaitingFor(Operation renewal) {
-    if (renewal == firstRenewal) {
-      firstRenewal = null;
+    if (renewal == priorityRenewal) {
+      priorityRenewal = null;
       loop.execute(this::dispatchWaiting);
     }
   }
@@ -416,34 +417,36 @@ public final class Transport {
     if (operation.done) {
       return;
     }
-    String proof = operation.rpc == Rpc.AUTHENTICATE ? "" : authenticator.token();
-    Connection connection = members.connection();
-    if (proof == null) {
+    String token = operation.rpc == Rpc.AUTHENTICATE ? "" : authenticator.token();
+    Connection connection = connectionManager.connection();
+    if (token == null) {
       waiting.add(operation);
       operation.onWaiting();
       authenticator.logIn();
     } else if (operation.target != null) {
-      dispatchTo(endpoint(operation.target, settings), operation, proof);
+      dispatchTo(endpoint(operation.target, settings), operation, token);
     } else if (connection == null) {
       waiting.add(operation);
       operation.onWaiting();
-      members.connect();
-    } else if (firstRenewal != null && !isRenewal(operation) && operation.rpc != Rpc.AUTHENTICATE) {
+      connectionManager.connect();
+    } else if (priorityRenewal != null
+        && !isRenewal(operation)
+        && operation.rpc != Rpc.AUTHENTICATE) {
       waiting.add(operation);
       operation.onWaiting();
     } else {
-      operation.start(connection, proof);
+      operation.start(connection, token);
     }
   }
 
-  private void dispatchTo(Endpoint endpoint, Operation operation, String proof) {
+  private void dispatchTo(Endpoint endpoint, Operation operation, String token) {
     dialer
         .dial(endpoint)
         .onFailure(cause -> operation.fail(AttemptFailure.of(endpoint, cause, false).exception()))
         .onSuccess(
             connection -> {
               if (!operation.done) {
-                operation.start(connection, proof);
+                operation.start(connection, token);
               }
               connection.retire(new IOException("the call has ended"));
             });
@@ -465,7 +468,7 @@ public final class Transport {
     switch (failure.remedy()) {
       case OTHER_MEMBER -> {
         stopWaitingFor(operation);
-        members.suspect(connection);
+        connectionManager.suspect(connection);
       }
       case NEW_TOKEN -> {
         return operation.rpc != Rpc.AUTHENTICATE && authenticator.discardToken(usedToken);
@@ -490,12 +493,13 @@ public final class Transport {
 
   /** Ensures that the operations are swept by the given time. */
   void wakeAt(long dueNs) {
-    if (!stopped && (cancelSweep == null || dueNs - sweepNs < -SWEEP_NS)) {
+    if (!stopped && (cancelSweep == null || dueNs - nextSweepNs < -MIN_SWEEP_INTERVAL_NS)) {
       if (cancelSweep != null) {
         cancelSweep.run();
       }
-      sweepNs = dueNs;
-      cancelSweep = loop.schedule(Math.max(dueNs - System.nanoTime(), SWEEP_NS), this::sweep);
+      nextSweepNs = dueNs;
+      cancelSweep =
+          loop.schedule(Math.max(dueNs - System.nanoTime(), MIN_SWEEP_INTERVAL_NS), this::sweep);
     }
   }
 
@@ -527,7 +531,7 @@ public final class Transport {
       text += ": " + call.pendingEndpoint() + ": no response";
     } else if (operation.target != null) {
       text += ": " + (last == null ? operation.target + ": no response" : last);
-    } else if (members.connection() == null) {
+    } else if (connectionManager.connection() == null) {
       return unreachable(text + ": ");
     } else {
       text +=
@@ -540,9 +544,11 @@ public final class Transport {
 
   /** Returns an error that explains why there is no connection. */
   MooringException unreachable(String prefix) {
-    String why = members.connection() == null ? members.whyUnreachable() : "";
+    String why = connectionManager.connection() == null ? connectionManager.whyUnreachable() : "";
     return new MooringException(
-        Reason.UNAVAILABLE, prefix + (why.isEmpty() ? "no response" : why), members.firstCause());
+        Reason.UNAVAILABLE,
+        prefix + (why.isEmpty() ? "no response" : why),
+        connectionManager.firstCause());
   }
 
   /**
@@ -562,18 +568,18 @@ public final class Transport {
    * stopped applying entries.
    */
   private void syncMembers() {
-    if (members.connection() == null) {
+    if (connectionManager.connection() == null) {
       return;
     }
     scheduleSync();
     var call =
         Call.of(Rpc.MEMBER_LIST, MemberListRequest.newBuilder().setLinearizable(true).build());
     var unused =
-        send(call)
+        callInternal(call)
             .thenAccept(
                 list -> {
                   if (settings.discoverMembers && call.respondedBy != null) {
-                    members.update(list, call.respondedBy);
+                    connectionManager.update(list, call.respondedBy);
                   }
                 });
   }
@@ -589,12 +595,12 @@ public final class Transport {
       stats.connections.increment();
       if (stats.connections.sum() > 1) {
         prioritizeRenewal();
-        history.onInterrupted();
+        restoreDetector.onInterrupted();
       }
       dispatchWaiting();
       List.copyOf(operations).forEach(operation -> operation.onConnected(connection));
       // After an outage, the member list request also shows whether the cluster has recovered.
-      if (settings.discoverMembers || members.isOutageReported()) {
+      if (settings.discoverMembers || connectionManager.isOutageReported()) {
         syncMembers();
       } else if (!settings.failFast) {
         scheduleSync();

@@ -26,10 +26,10 @@ public final class WatchMultiplexer {
   /** The total size of the events queued for all listeners. */
   final AtomicLong bufferedBytes = new AtomicLong();
 
-  private final Set<Subscription> all = new LinkedHashSet<>();
+  private final Set<Subscription> subscriptions = new LinkedHashSet<>();
 
-  private final Queue<Subscription> toRead = new ArrayDeque<>();
-  private int reads;
+  private final Queue<Subscription> pendingReads = new ArrayDeque<>();
+  private int readsInFlight;
   private @Nullable WatchStream stream;
   private boolean backingOff;
   private int failures;
@@ -38,12 +38,13 @@ public final class WatchMultiplexer {
 
   public WatchMultiplexer(Transport transport) {
     this.transport = transport;
-    transport.history.onReplaced(() -> List.copyOf(all).forEach(Subscription::onHistoryReplaced));
+    transport.restoreDetector.onReplaced(
+        () -> List.copyOf(subscriptions).forEach(Subscription::onHistoryReplaced));
     transport.onClose(
         () -> {
           closed = true;
           closeStream(); // avoids sending a cancel request for each watch
-          List.copyOf(all).forEach(watch -> watch.fail(Transport.closedError()));
+          List.copyOf(subscriptions).forEach(watch -> watch.fail(Transport.closedError()));
           return CompletableFuture.completedFuture(null);
         });
   }
@@ -72,17 +73,17 @@ public final class WatchMultiplexer {
     if (closed) {
       watch.report(Transport.closedError());
     } else {
-      all.add(watch);
-      transport.stats.watches.set(all.size());
+      subscriptions.add(watch);
+      transport.stats.watches.set(subscriptions.size());
       watch.proceed();
     }
   }
 
   void remove(Subscription watch) {
-    all.remove(watch);
-    transport.stats.watches.set(all.size());
+    subscriptions.remove(watch);
+    transport.stats.watches.set(subscriptions.size());
     detach(watch);
-    if (all.isEmpty()) {
+    if (subscriptions.isEmpty()) {
       closeStream();
     }
   }
@@ -99,7 +100,7 @@ public final class WatchMultiplexer {
   }
 
   List<Subscription> attached() {
-    return all.stream().filter(watch -> watch.attached).toList();
+    return subscriptions.stream().filter(watch -> watch.attached).toList();
   }
 
   void detach(Subscription watch) {
@@ -114,33 +115,33 @@ public final class WatchMultiplexer {
    * watches may need one after an outage.
    */
   void requestRead(Subscription watch) {
-    toRead.add(watch);
+    pendingReads.add(watch);
     startReads();
   }
 
   void onReadEnded() {
-    reads--;
+    readsInFlight--;
     transport.loop.execute(this::startReads);
   }
 
   private void startReads() {
-    while (reads < MAX_READS && !toRead.isEmpty()) {
-      reads++;
-      toRead.remove().read();
+    while (readsInFlight < MAX_READS && !pendingReads.isEmpty()) {
+      readsInFlight++;
+      pendingReads.remove().read();
     }
   }
 
   /** Returns an error that explains why a watch has not started. */
   MooringException whyNotReady() {
     String prefix = "the watch has not started yet: ";
-    return transport.members.connection() != null && lastError != null
+    return transport.connectionManager.connection() != null && lastError != null
         ? new MooringException(Reason.UNAVAILABLE, prefix + lastError.getMessage(), lastError)
         : transport.unreachable(prefix);
   }
 
   private void open() {
     backingOff = false;
-    if (stream == null && all.stream().anyMatch(watch -> watch.attached)) {
+    if (stream == null && subscriptions.stream().anyMatch(watch -> watch.attached)) {
       stream = new WatchStream(this);
       stream.open();
     }
@@ -161,7 +162,7 @@ public final class WatchMultiplexer {
   void onStreamEnded(@Nullable MooringException error) {
     lastError = error;
     reopenLater();
-    transport.history
+    transport.restoreDetector
         .onInterrupted(); // behind a proxy, the store can change while the connection stays open
   }
 

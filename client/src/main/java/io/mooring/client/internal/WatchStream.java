@@ -67,7 +67,7 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
   private final LongObjectHashMap<Entry> confirmed = new LongObjectHashMap<>();
 
   /** Whether the server has accepted a proposed ID, which a member does and a proxy does not. */
-  private boolean direct;
+  private boolean acceptsProposedIds;
 
   private long lastId;
   private long progressRequests;
@@ -108,7 +108,7 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
   }
 
   private void sendCreates() {
-    while (creating.size() < (direct ? MAX_CREATING : 1) && !toCreate.isEmpty()) {
+    while (creating.size() < (acceptsProposedIds ? MAX_CREATING : 1) && !toCreate.isEmpty()) {
       Subscription watch = toCreate.remove();
       // The watch may have been detached while it was queued, and possibly queued again.
       if (watch.attached && !entries.containsKey(watch)) {
@@ -157,8 +157,8 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
   }
 
   private void onCreated(Entry entry, WatchResponse response) {
-    if (!direct && response.getWatchId() == entry.id) {
-      direct = true;
+    if (!acceptsProposedIds && response.getWatchId() == entry.id) {
+      acceptsProposedIds = true;
       startProgressIfSupported(); // the proxy would log a progress request as an error
     }
     if (entries.get(entry.watch) != entry) {
@@ -236,7 +236,7 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
         new Exchange.Observer<>() {
           @Override
           public void onMessage(StatusResponse status) {
-            if (ordersProgress(status.getVersion())) {
+            if (sendsProgressInOrder(status.getVersion())) {
               scheduleProgress();
             }
           }
@@ -252,7 +252,7 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
   }
 
   /** Before 3.4.31 and 3.5.13, etcd may respond to a progress request ahead of earlier events. */
-  static boolean ordersProgress(String version) {
+  static boolean sendsProgressInOrder(String version) {
     Matcher parts = VERSION.matcher(version);
     if (!parts.matches()) {
       return false;

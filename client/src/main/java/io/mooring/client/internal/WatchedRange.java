@@ -38,7 +38,7 @@ final class WatchedRange {
 
   final ByteString key;
   final ByteString end;
-  final boolean listed;
+  final boolean withListing;
 
   /** Empty unless the watch has a listing. */
   private Map<ByteString, Version> versions = new HashMap<>(2);
@@ -48,10 +48,10 @@ final class WatchedRange {
   /** Null if the last change was a delete. */
   private @Nullable Version lastVersion;
 
-  WatchedRange(ByteString key, ByteString end, boolean listed) {
+  WatchedRange(ByteString key, ByteString end, boolean withListing) {
     this.key = key;
     this.end = end;
-    this.listed = listed;
+    this.withListing = withListing;
   }
 
   RangeRequest.Builder read() {
@@ -60,12 +60,12 @@ final class WatchedRange {
 
   /** Records delivered events. The list must not be empty. */
   void apply(List<Event> events) {
-    for (Event event : listed ? events : events.subList(events.size() - 1, events.size())) {
+    for (Event event : withListing ? events : events.subList(events.size() - 1, events.size())) {
       lastChanged = event.getKv().getKey();
       lastVersion = event.getType() == Event.EventType.DELETE ? null : Version.of(event.getKv());
       if (lastVersion == null) {
         versions.remove(lastChanged);
-      } else if (listed) {
+      } else if (withListing) {
         versions.put(lastChanged, lastVersion);
       }
     }
@@ -80,7 +80,7 @@ final class WatchedRange {
     TxnRequest.Builder txn =
         TxnRequest.newBuilder()
             .addSuccess(RequestOp.newBuilder().setRequestRange(last.setRevision(revision)));
-    if (listed) {
+    if (withListing) {
       RangeRequest.Builder keys =
           read()
               .setRevision(revision)
@@ -99,7 +99,7 @@ final class WatchedRange {
     if (!Objects.equals(found, lastVersion)) {
       return false;
     }
-    if (!listed) {
+    if (!withListing) {
       return true;
     }
     RangeResponse keys = past.getResponses(1).getResponseRange();
@@ -108,8 +108,8 @@ final class WatchedRange {
   }
 
   private boolean hasRevision(KeyValue kv) {
-    Version known = versions.get(kv.getKey());
-    return known != null && known.modRevision == kv.getModRevision();
+    Version delivered = versions.get(kv.getKey());
+    return delivered != null && delivered.modRevision == kv.getModRevision();
   }
 
   /** A listing in progress. It does not modify the range until {@link #finish}. */

@@ -45,8 +45,10 @@ public final class ChunkPool {
     if (chunk != null) {
       return chunk;
     }
-    for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
-      abandoned.remove(gone);
+    for (Reference<?> reference = collected.poll();
+        reference != null;
+        reference = collected.poll()) {
+      abandoned.remove(reference);
       allocated.decrementAndGet();
     }
     if (allocated.incrementAndGet() > maxChunks) {

@@ -53,11 +53,11 @@ public final class Histogram {
 
   /** Returns the number of values in each bucket, with the overflow bucket last. */
   public long[] counts() {
-    long[] now = new long[counts.length];
-    for (int i = 0; i < now.length; i++) {
-      now[i] = counts[i].sum();
+    long[] snapshot = new long[counts.length];
+    for (int i = 0; i < snapshot.length; i++) {
+      snapshot[i] = counts[i].sum();
     }
-    return now;
+    return snapshot;
   }
 
   /** Returns the sum of all values. */

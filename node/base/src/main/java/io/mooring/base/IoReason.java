@@ -53,15 +53,17 @@ public final class IoReason {
    * visible ancestor. Returns an empty string if the current user is the owner.
    */
   public static String ownerHint(AccessDeniedException denied) {
-    Path seen = denied.getFile() == null ? null : Path.of(denied.getFile()).toAbsolutePath();
-    while (seen != null && !Files.exists(seen)) {
-      seen = seen.getParent();
+    Path existingPath =
+        denied.getFile() == null ? null : Path.of(denied.getFile()).toAbsolutePath();
+    while (existingPath != null && !Files.exists(existingPath)) {
+      existingPath = existingPath.getParent();
     }
     try {
-      return seen == null || FileModes.ownerId(seen) == CurrentProcess.userId()
+      return existingPath == null || FileModes.ownerId(existingPath) == CurrentProcess.userId()
           ? ""
           : "; %s belongs to %s. Run this as that user, or grant access to user %s"
-              .formatted(seen, Files.getOwner(seen), System.getProperty("user.name"));
+              .formatted(
+                  existingPath, Files.getOwner(existingPath), System.getProperty("user.name"));
     } catch (IOException unknown) {
       return "";
     }
@@ -91,7 +93,7 @@ public final class IoReason {
     if (fault instanceof AccessDeniedException denied) {
       return denied.getFile() + ": permission denied" + ownerHint(denied);
     }
-    boolean wordless = fault instanceof FileSystemException named && named.getReason() == null;
-    return fault.getMessage() == null || wordless ? fault.toString() : fault.getMessage();
+    boolean hasNoReason = fault instanceof FileSystemException named && named.getReason() == null;
+    return fault.getMessage() == null || hasNoReason ? fault.toString() : fault.getMessage();
   }
 }

@@ -59,7 +59,7 @@ public final class MemoryLedger {
    * Scales long-lived memory usage to include its headroom: the largest client must leave 1/7 of
    * its usage free for other clients; see {@code FairShares}.
    */
-  private static final double WITH_HEADROOM = 8.0 / 7;
+  private static final double CLIENT_HEADROOM_FACTOR = 8.0 / 7;
 
   /**
    * A single client can always use the whole pool or this fraction (1/n) of the heap, whichever is
@@ -92,7 +92,7 @@ public final class MemoryLedger {
   /** The clients' long-lived memory plus their headroom. Their capacity never drops below this. */
   private volatile long promisedBytes;
 
-  private volatile boolean lendsMore = true;
+  private volatile boolean lendingEnabled = true;
   private long lastCaughtUpNs = NEVER;
 
   /** Creates a ledger with the default limits. */
@@ -187,11 +187,12 @@ public final class MemoryLedger {
     long bytes = poolWithIdleBytes();
     long transientBytes =
         Math.min(heapBytes / TRANSIENT_HEAP_DIVISOR, bytes / TRANSIENT_POOL_DIVISOR);
-    long availableBytes = lendsMore ? bytes - transientBytes : 0;
+    long availableBytes = lendingEnabled ? bytes - transientBytes : 0;
     // Even with a large store, a single client can use the whole pool and still leave headroom for
     // the others.
-    long loneBytes = Math.min(Math.min(bytes, poolBytes), heapBytes / SINGLE_CLIENT_HEAP_DIVISOR);
-    long minBytes = Math.max(promisedBytes, (long) (WITH_HEADROOM * loneBytes));
+    long singleClientBytes =
+        Math.min(Math.min(bytes, poolBytes), heapBytes / SINGLE_CLIENT_HEAP_DIVISOR);
+    long minBytes = Math.max(promisedBytes, (long) (CLIENT_HEADROOM_FACTOR * singleClientBytes));
     return Math.min(Math.max(availableBytes, minBytes), maxLastingBytes());
   }
 
@@ -249,8 +250,9 @@ public final class MemoryLedger {
     if (caughtUp || lastCaughtUpNs == NEVER) {
       lastCaughtUpNs = nowNs;
     }
-    lendsMore = nowNs - lastCaughtUpNs < BACKLOG_GRACE_NS;
-    promisedBytes = Math.min(lastingCapacityBytes(), (long) (WITH_HEADROOM * lastingBytes()));
+    lendingEnabled = nowNs - lastCaughtUpNs < BACKLOG_GRACE_NS;
+    promisedBytes =
+        Math.min(lastingCapacityBytes(), (long) (CLIENT_HEADROOM_FACTOR * lastingBytes()));
     while (borrowedBytes() > currentPoolBytes()) {
       if (!shrinkCaches()) {
         reportShortage();

@@ -155,21 +155,21 @@ public enum MemoryUse {
   }
 
   private final Kind kind;
-  private final int guaranteedHeapPart;
-  private final int limitHeapPart;
+  private final int guaranteedHeapDivisor;
+  private final int limitHeapDivisor;
   private final int limitMebibytes;
 
   /**
    * Defines an account. Each heap part is a divisor of the heap size.
    *
-   * @param guaranteedHeapPart the minimum available without borrowing; 0 if the whole limit is set
-   *     aside
+   * @param guaranteedHeapDivisor the minimum available without borrowing; 0 if the whole limit is
+   *     set aside
    * @param limitMebibytes an absolute cap on the limit, for large heaps; 0 for none
    */
-  MemoryUse(Kind kind, int guaranteedHeapPart, int limitHeapPart, int limitMebibytes) {
+  MemoryUse(Kind kind, int guaranteedHeapDivisor, int limitHeapDivisor, int limitMebibytes) {
     this.kind = kind;
-    this.guaranteedHeapPart = guaranteedHeapPart;
-    this.limitHeapPart = limitHeapPart;
+    this.guaranteedHeapDivisor = guaranteedHeapDivisor;
+    this.limitHeapDivisor = limitHeapDivisor;
     this.limitMebibytes = limitMebibytes;
   }
 
@@ -179,14 +179,14 @@ public enum MemoryUse {
 
   /** Returns the account's default limit, which the member's settings may override. */
   public long limitBytes(long heapBytes) {
-    long partBytes = heapBytes / limitHeapPart;
+    long partBytes = heapBytes / limitHeapDivisor;
     return limitMebibytes == 0 ? partBytes : Math.min(partBytes, (long) limitMebibytes << 20);
   }
 
   long guaranteedBytes(long heapBytes, long limitBytes) {
     return kind == Kind.SET_ASIDE
         ? limitBytes
-        : Math.min(limitBytes, heapBytes / guaranteedHeapPart);
+        : Math.min(limitBytes, heapBytes / guaranteedHeapDivisor);
   }
 
   /** Returns the account's name in metrics and in the manual. */
@@ -196,11 +196,11 @@ public enum MemoryUse {
 
   /** Formats the default limit as it appears in the manual. */
   public String describeLimit() {
-    return (limitMebibytes == 0 ? "" : limitMebibytes + " MiB, ") + "1/" + limitHeapPart;
+    return (limitMebibytes == 0 ? "" : limitMebibytes + " MiB, ") + "1/" + limitHeapDivisor;
   }
 
   /** Formats the guaranteed minimum as it appears in the manual. */
   public String describeGuarantee() {
-    return kind == Kind.SET_ASIDE ? "all" : "1/" + guaranteedHeapPart;
+    return kind == Kind.SET_ASIDE ? "all" : "1/" + guaranteedHeapDivisor;
   }
 }

@@ -76,7 +76,7 @@ public final class ParseFailure {
   public static String describe(Throwable failure) {
     Throwable cause = failure;
     for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++) {
-      String known = known(cause);
+      String known = knownDescription(cause);
       if (known != null) {
         return known;
       }
@@ -95,13 +95,13 @@ public final class ParseFailure {
         : failure.getClass().getSimpleName();
   }
 
-  private static @Nullable String known(Throwable failure) {
+  private static @Nullable String knownDescription(Throwable failure) {
     if (failure instanceof URISyntaxException url) {
       // The reason is one of the JDK's fixed phrases. Only getMessage() adds the input.
-      return at(url.getIndex()) + url.getReason().toLowerCase(Locale.ROOT);
+      return positionPrefix(url.getIndex()) + url.getReason().toLowerCase(Locale.ROOT);
     }
     if (failure instanceof PatternSyntaxException pattern) {
-      return at(pattern.getIndex()) + "invalid regular expression";
+      return positionPrefix(pattern.getIndex()) + "invalid regular expression";
     }
     if (failure instanceof NumberFormatException) {
       return "invalid number";
@@ -125,18 +125,20 @@ public final class ParseFailure {
     if (failure instanceof StreamConstraintsException) {
       return "value too long or nested too deeply";
     }
-    JsonLocation place = failure.getLocation();
-    return (place == null ? "" : at(place.getLineNr(), place.getColumnNr()))
+    JsonLocation location = failure.getLocation();
+    return (location == null ? "" : positionPrefix(location.getLineNr(), location.getColumnNr()))
         + phrase(JSON, failure.getOriginalMessage());
   }
 
   private static String yaml(YAMLException failure) {
     if (failure instanceof ReaderException reader) {
-      return at(reader.getPosition()) + "control character or invalid UTF-8";
+      return positionPrefix(reader.getPosition()) + "control character or invalid UTF-8";
     }
     if (failure instanceof MarkedYAMLException marked) {
-      Mark place = marked.getProblemMark();
-      return (place == null ? "" : at(place.getLine() + 1, place.getColumn() + 1))
+      Mark location = marked.getProblemMark();
+      return (location == null
+              ? ""
+              : positionPrefix(location.getLine() + 1, location.getColumn() + 1))
           + phrase(YAML, marked.getProblem());
     }
     return phrase(YAML, failure.getMessage());
@@ -151,11 +153,11 @@ public final class ParseFailure {
     return "syntax error";
   }
 
-  private static String at(int index) {
+  private static String positionPrefix(int index) {
     return index < 0 ? "" : "character " + (index + 1) + ": ";
   }
 
-  private static String at(int line, int column) {
+  private static String positionPrefix(int line, int column) {
     return "line " + line + ", column " + column + ": ";
   }
 }

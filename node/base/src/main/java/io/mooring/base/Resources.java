@@ -23,19 +23,19 @@ public record Resources(long heapBytes, int processors) {
     Check.that(processors > 0, "processors", processors);
   }
 
-  /** Returns the heap size divided by {@code heapPart}, in bytes. */
-  public long ofHeap(int heapPart) {
-    return heapBytes / heapPart;
+  /** Returns the heap size divided by {@code heapDivisor}, in bytes. */
+  public long ofHeap(int heapDivisor) {
+    return heapBytes / heapDivisor;
   }
 
-  /** Returns how many items of the given size fit in 1/{@code heapPart} of the heap. */
-  public int countInHeap(int heapPart, int bytesOfEach) {
-    return (int) Math.min(Integer.MAX_VALUE, ofHeap(heapPart) / bytesOfEach);
+  /** Returns how many items of the given size fit in 1/{@code heapDivisor} of the heap. */
+  public int countInHeap(int heapDivisor, int bytesOfEach) {
+    return (int) Math.min(Integer.MAX_VALUE, ofHeap(heapDivisor) / bytesOfEach);
   }
 
-  /** Returns the smaller of {@code bytes} and 1/{@code heapPart} of the heap. */
-  public long capToHeapFraction(long bytes, int heapPart) {
-    return Math.min(bytes, ofHeap(heapPart));
+  /** Returns the smaller of {@code bytes} and 1/{@code heapDivisor} of the heap. */
+  public long capToHeapFraction(long bytes, int heapDivisor) {
+    return Math.min(bytes, ofHeap(heapDivisor));
   }
 
   /**

@@ -28,8 +28,8 @@ public final class WireBuffer {
   private static final byte[] NO_CHUNK = {};
 
   private @Nullable ChunkPool pool;
-  private final List<ByteBuffer> full = new ArrayList<>();
-  private int fullBytes;
+  private final List<ByteBuffer> sealedChunks = new ArrayList<>();
+  private int sealedBytes;
 
   /** The current chunk, if it is on the heap. */
   private byte[] chunk;
@@ -64,7 +64,7 @@ public final class WireBuffer {
 
   /** Returns the number of bytes written so far. */
   public int size() {
-    return fullBytes + used;
+    return sealedBytes + used;
   }
 
   /** Appends a varint field. Zero is omitted, as in proto3. */
@@ -109,7 +109,7 @@ public final class WireBuffer {
 
   /** Adds an unsigned varint. */
   public void varint(long value) {
-    ensure(MAX_VARINT_BYTES);
+    ensureRoom(MAX_VARINT_BYTES);
     if (pooledChunk == null) {
       used = putVarint(chunk, used, value);
     } else {
@@ -152,9 +152,9 @@ public final class WireBuffer {
       int part = room();
       copy(source, from, part);
       from += part;
-      ensure(1);
+      ensureRoom(1);
     }
-    ensure(to - from);
+    ensureRoom(to - from);
     copy(source, from, to - from);
   }
 
@@ -169,7 +169,7 @@ public final class WireBuffer {
 
   /** Adds bytes without a tag or length. */
   public void bytes(byte[] source, int from, int length) {
-    ensure(length);
+    ensureRoom(length);
     if (pooledChunk == null) {
       System.arraycopy(source, from, chunk, used, length);
     } else {
@@ -181,7 +181,7 @@ public final class WireBuffer {
   /** Adds the fields of a message, without a tag or length. */
   public void message(MessageLite message) {
     int length = message.getSerializedSize();
-    ensure(length);
+    ensureRoom(length);
     if (pooledChunk != null) {
       bytes(message.toByteArray(), 0, length);
       return;
@@ -199,8 +199,8 @@ public final class WireBuffer {
   /** Moves all bytes of another buffer to the end of this one, without copying them. */
   public void take(WireBuffer other) {
     seal();
-    full.addAll(other.full);
-    fullBytes = Math.addExact(fullBytes, other.fullBytes);
+    sealedChunks.addAll(other.sealedChunks);
+    sealedBytes = Math.addExact(sealedBytes, other.sealedBytes);
     chunk = other.chunk;
     used = other.used;
     pooledChunk = other.pooledChunk;
@@ -211,8 +211,8 @@ public final class WireBuffer {
 
   /** Returns the chunks in order, without copying. Nothing may be appended afterward. */
   public List<ByteBuffer> chunks() {
-    List<ByteBuffer> all = new ArrayList<>(full.size() + 1);
-    for (ByteBuffer done : full) {
+    List<ByteBuffer> all = new ArrayList<>(sealedChunks.size() + 1);
+    for (ByteBuffer done : sealedChunks) {
       all.add(done.duplicate());
     }
     if (used > 0) {
@@ -226,7 +226,7 @@ public final class WireBuffer {
    * null.
    */
   public byte @Nullable [] onlyChunk() {
-    return fullBytes == 0 && pooledChunk == null ? chunk : null;
+    return sealedBytes == 0 && pooledChunk == null ? chunk : null;
   }
 
   /** Returns a copy of all bytes in one array. */
@@ -279,7 +279,7 @@ public final class WireBuffer {
   }
 
   /** Ensures {@code byteCount} contiguous bytes of space, starting a new chunk if necessary. */
-  private void ensure(int byteCount) {
+  private void ensureRoom(int byteCount) {
     if (room() >= byteCount) {
       return;
     }
@@ -288,7 +288,7 @@ public final class WireBuffer {
     if (pooledChunk == null) {
       // Grow gradually: a transaction has one small buffer per operation, and these must not jump
       // to a full chunk.
-      int doubled = (int) Math.min(CHUNK_BYTES, 2 * ((long) fullBytes + byteCount));
+      int doubled = (int) Math.min(CHUNK_BYTES, 2 * ((long) sealedBytes + byteCount));
       chunk = new byte[Math.max(doubled, byteCount)];
     } else {
       chunk = NO_CHUNK;
@@ -314,8 +314,8 @@ public final class WireBuffer {
 
   private void seal() {
     if (used > 0) {
-      full.add(written());
-      fullBytes = Math.addExact(fullBytes, used);
+      sealedChunks.add(written());
+      sealedBytes = Math.addExact(sealedBytes, used);
       used = 0;
     }
     pooledChunk = null;

@@ -59,12 +59,12 @@ public final class ClientIdentity implements BackPressure.Client {
     if (shares == null || name.isEmpty() || name.equals(user)) {
       return this;
     }
-    ClientIdentity login = lastAuthenticated;
-    if (login == null || !login.user.equals(name)) {
-      login = new ClientIdentity(shares, address, port, connection, name, namespace);
-      lastAuthenticated = login;
+    ClientIdentity authenticated = lastAuthenticated;
+    if (authenticated == null || !authenticated.user.equals(name)) {
+      authenticated = new ClientIdentity(shares, address, port, connection, name, namespace);
+      lastAuthenticated = authenticated;
     }
-    return login;
+    return authenticated;
   }
 
   /** Returns the identity for a request that also counts against a registry namespace. */
@@ -123,9 +123,9 @@ public final class ClientIdentity implements BackPressure.Client {
   /** Counts a request and the size of its message or body. */
   public void countRequest(long bytes) {
     if (shares != null) {
-      ClientTraffic.Counters own = counters(shares);
-      own.requests++;
-      own.receivedBytes += bytes;
+      ClientTraffic.Counters threadCounters = counters(shares);
+      threadCounters.requests++;
+      threadCounters.receivedBytes += bytes;
     }
   }
 
@@ -136,10 +136,11 @@ public final class ClientIdentity implements BackPressure.Client {
     }
   }
 
-  private ClientTraffic.Counters counters(ClientShares member) {
-    ClientTraffic.Counters own = member.traffic().countersOf(user, address, counters);
-    counters = own;
-    return own;
+  private ClientTraffic.Counters counters(ClientShares memberShares) {
+    ClientTraffic.Counters threadCounters =
+        memberShares.traffic().countersOf(user, address, counters);
+    counters = threadCounters;
+    return threadCounters;
   }
 
   /** Records a rejection of this client's request, for the metrics and the server log. */
@@ -165,20 +166,20 @@ public final class ClientIdentity implements BackPressure.Client {
   }
 
   List<ShareKey> keys() {
-    List<ShareKey> known = keys;
-    if (known == null) {
-      known = new ArrayList<>(4);
-      known.add(new ShareKey(Scope.CLIENT, toString(), namespace.isEmpty() ? connection : 0));
-      known.add(new ShareKey(Scope.ADDRESS, userAtAddress(), 0));
+    List<ShareKey> shareKeys = keys;
+    if (shareKeys == null) {
+      shareKeys = new ArrayList<>(4);
+      shareKeys.add(new ShareKey(Scope.CLIENT, toString(), namespace.isEmpty() ? connection : 0));
+      shareKeys.add(new ShareKey(Scope.ADDRESS, userAtAddress(), 0));
       if (!user.isEmpty()) {
-        known.add(new ShareKey(Scope.USER, "user " + user, 0));
+        shareKeys.add(new ShareKey(Scope.USER, "user " + user, 0));
       }
       if (!namespace.isEmpty()) {
-        known.add(new ShareKey(Scope.NAMESPACE, "namespace " + namespace, 0));
+        shareKeys.add(new ShareKey(Scope.NAMESPACE, "namespace " + namespace, 0));
       }
-      keys = known;
+      keys = shareKeys;
     }
-    return known;
+    return shareKeys;
   }
 
   private String userAtAddress() {

@@ -93,10 +93,10 @@ public final class ClientShares {
 
   private final MemoryLedger ledger;
   private final IntSupplier maxConnections;
-  private final Map<Resource, FairShares> counted = new EnumMap<>(Resource.class);
+  private final Map<Resource, FairShares> countedShares = new EnumMap<>(Resource.class);
   private final Map<MemoryAccount, FairShares> memory = new HashMap<>();
   private final List<FairShares> lasting;
-  private final Map<Resource, LogThrottle> nearlyFull = new EnumMap<>(Resource.class);
+  private final Map<Resource, LogThrottle> nearlyFullLogThrottles = new EnumMap<>(Resource.class);
   private final BackPressure backPressure = new BackPressure();
   private final ClientTraffic traffic = new ClientTraffic();
   private final AtomicLong connections = new AtomicLong();
@@ -105,9 +105,9 @@ public final class ClientShares {
     this.ledger = ledger;
     this.maxConnections = maxConnections;
     for (Resource resource : Resource.values()) {
-      nearlyFull.put(resource, new LogThrottle(WARNING_NS));
+      nearlyFullLogThrottles.put(resource, new LogThrottle(WARNING_NS));
       if (resource != Resource.MEMORY) {
-        counted.put(resource, new FairShares());
+        countedShares.put(resource, new FairShares());
       }
     }
     for (MemoryUse use : MemoryUse.values()) {
@@ -137,7 +137,7 @@ public final class ClientShares {
   }
 
   /** Returns the total usage of a resource by all clients. */
-  public long held(Resource resource) {
+  public long totalUsage(Resource resource) {
     if (resource != Resource.MEMORY) {
       return of(resource).total();
     }
@@ -154,15 +154,15 @@ public final class ClientShares {
       case MEMORY -> {
         // Memory without a holder, such as tokens, takes priority, but cannot lock out all clients.
         long bytes = ledger.lastingCapacityBytes();
-        yield bytes - Math.min(ledger.lastingBytes() - held(resource), bytes / 2);
+        yield bytes - Math.min(ledger.lastingBytes() - totalUsage(resource), bytes / 2);
       }
       case CONNECTIONS -> maxConnections.getAsInt();
       case WAITING_QUERIES -> {
         // Each query occupies a connection, and a quarter of the connections stay free for
         // heartbeats.
-        long places =
+        long connectionSlots =
             Math.min(maxConnections.getAsInt(), ledger.lastingCapacityBytes() / CONNECTION_BYTES);
-        yield Math.min(Limits.DIALECT_WAITING, places - places / 4);
+        yield Math.min(Limits.DIALECT_WAITING, connectionSlots - connectionSlots / 4);
       }
       case CATALOGUE_STREAMS -> Limits.CATALOGUE_STREAMS;
     };
@@ -179,7 +179,7 @@ public final class ClientShares {
   }
 
   FairShares of(Resource resource) {
-    return Check.present(counted.get(resource), "a resource that is not counted");
+    return Check.present(countedShares.get(resource), "a resource that is not counted");
   }
 
   FairShares of(MemoryAccount account) {
@@ -190,7 +190,7 @@ public final class ClientShares {
     // A query ties up its connection, which was admitted before its user and namespace were known.
     long maxFree =
         resource == Resource.WAITING_QUERIES
-            ? (capacity(Resource.MEMORY) - held(Resource.MEMORY)) / CONNECTION_BYTES
+            ? (capacity(Resource.MEMORY) - totalUsage(Resource.MEMORY)) / CONNECTION_BYTES
             : Long.MAX_VALUE;
     return of(resource).tryAddOne(holder, capacity(resource), maxFree);
   }
@@ -202,7 +202,7 @@ public final class ClientShares {
             holder,
             bytes,
             headroomBytes -> {
-              long freeBytes = capacityBytes - held(Resource.MEMORY);
+              long freeBytes = capacityBytes - totalUsage(Resource.MEMORY);
               boolean fits = freeBytes > headroomBytes && freeBytes >= bytes;
               return fits ? account.tryAcquire(bytes) : reject(account);
             });
@@ -217,7 +217,8 @@ public final class ClientShares {
             bytes,
             headroomBytes ->
                 account.requestCapacity(headroomBytes)
-                    ? account.tryAcquire(bytes, fraction - keptForReads(account, headroomBytes))
+                    ? account.tryAcquire(
+                        bytes, fraction - fractionReservedForReads(account, headroomBytes))
                     : reject(account));
   }
 
@@ -225,7 +226,7 @@ public final class ClientShares {
    * Returns the fraction of an account that a reader must leave for other reads. Otherwise, the
    * headroom of several large readers would lie entirely in the part reserved for writes.
    */
-  private static double keptForReads(MemoryAccount account, long headroomBytes) {
+  private static double fractionReservedForReads(MemoryAccount account, long headroomBytes) {
     return headroomBytes == 0
         ? 0
         : (double) headroomBytes / READS_HEADROOM_DIVISOR / account.capacityBytes();
@@ -238,9 +239,9 @@ public final class ClientShares {
 
   /** Logs nearly exhausted resources and recent rejections, and advances {@link #traffic}. */
   public void check(long nowNs) {
-    nearlyFull.forEach(
+    nearlyFullLogThrottles.forEach(
         (resource, throttle) -> {
-          long held = held(resource);
+          long held = totalUsage(resource);
           long capacity = capacity(resource);
           if (held > WARNING_FRACTION * capacity && throttle.tryAcquire(nowNs)) {
             Holding largest = largest(resource);

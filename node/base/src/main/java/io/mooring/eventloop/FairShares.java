@@ -69,7 +69,7 @@ final class FairShares {
 
   private static final class Share {
     final ShareKey key;
-    long held;
+    long usage;
 
     Share(ShareKey key) {
       this.key = key;
@@ -77,7 +77,7 @@ final class FairShares {
 
     /** Returns the amount that the holder must leave free. */
     long headroom() {
-      return held / key.scope.multiple;
+      return usage / key.scope.multiple;
     }
   }
 
@@ -101,7 +101,7 @@ final class FairShares {
     }
     for (ShareKey key : holder.keys()) {
       Share share = shares.computeIfAbsent(key, Share::new);
-      share.held += amount;
+      share.usage += amount;
       noteIfLargest(share);
     }
     total += amount;
@@ -109,7 +109,7 @@ final class FairShares {
   }
 
   private long headroomOf(ClientIdentity holder) {
-    long hostHeld = 0;
+    long hostUsage = 0;
     long hostHeadroom = 0;
     long teamHeadroom = 0;
     for (ShareKey key : holder.keys()) {
@@ -120,19 +120,19 @@ final class FairShares {
       noteIfLargest(share);
       switch (key.scope) {
         case CLIENT, ADDRESS -> {
-          hostHeld = Math.max(hostHeld, share.held);
+          hostUsage = Math.max(hostUsage, share.usage);
           hostHeadroom = Math.max(hostHeadroom, share.headroom());
         }
         case USER, NAMESPACE -> teamHeadroom = Math.max(teamHeadroom, share.headroom());
       }
     }
     long forOtherTeams = (teamHeadroom + OTHER_TEAMS_DIVISOR - 1) / OTHER_TEAMS_DIVISOR;
-    long forSmallerHosts = Math.min(teamHeadroom, SMALL_HOST_MULTIPLE * hostHeld);
+    long forSmallerHosts = Math.min(teamHeadroom, SMALL_HOST_MULTIPLE * hostUsage);
     return Math.max(hostHeadroom, Math.max(forOtherTeams, forSmallerHosts));
   }
 
   private void noteIfLargest(Share share) {
-    if (share.headroom() > largest.headroom() || largest.held == 0) {
+    if (share.headroom() > largest.headroom() || largest.usage == 0) {
       largest = share;
     }
   }
@@ -151,8 +151,8 @@ final class FairShares {
   synchronized void remove(ClientIdentity holder, long amount) {
     for (ShareKey key : holder.keys()) {
       Share share = Check.present(shares.get(key), "a share was released twice");
-      share.held -= amount;
-      if (share.held == 0) {
+      share.usage -= amount;
+      if (share.usage == 0) {
         shares.remove(key);
       }
     }
@@ -169,6 +169,6 @@ final class FairShares {
   }
 
   synchronized Holding largest() {
-    return new Holding(largest.key.name, largest.held);
+    return new Holding(largest.key.name, largest.usage);
   }
 }

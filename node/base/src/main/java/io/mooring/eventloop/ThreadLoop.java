@@ -24,7 +24,7 @@ public final class ThreadLoop implements Loop, AutoCloseable {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  private final ArrayDeque<Runnable> arrivals = new ArrayDeque<>();
+  private final ArrayDeque<Runnable> pendingTasks = new ArrayDeque<>();
   private final PriorityQueue<Scheduled> timers = new PriorityQueue<>();
   private long timerSequence;
   private boolean closing;
@@ -44,9 +44,9 @@ public final class ThreadLoop implements Loop, AutoCloseable {
       if (closing) {
         return;
       }
-      arrivals.add(task);
+      pendingTasks.add(task);
       // If earlier tasks are queued, the thread has already been signaled.
-      if (arrivals.size() == 1) {
+      if (pendingTasks.size() == 1) {
         changed.signal();
       }
     } finally {
@@ -118,7 +118,7 @@ public final class ThreadLoop implements Loop, AutoCloseable {
       lock.lock();
       try {
         closing = true;
-        arrivals.clear();
+        pendingTasks.clear();
       } finally {
         lock.unlock();
       }
@@ -135,8 +135,8 @@ public final class ThreadLoop implements Loop, AutoCloseable {
     lock.lock();
     try {
       while (true) {
-        batch.addAll(arrivals);
-        arrivals.clear();
+        batch.addAll(pendingTasks);
+        pendingTasks.clear();
         long waitNs = takeDue(batch);
         if (!batch.isEmpty()) {
           return true;

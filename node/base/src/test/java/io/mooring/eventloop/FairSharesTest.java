@@ -145,7 +145,7 @@ class FairSharesTest {
   void aSmallHostGetsAPlaceInTheNamespaceOfALeak(Resource resource) {
     leakTogether(3, leak -> leak.withNamespace("blue").tryAcquire(resource));
 
-    assertThat(shares.held(resource)).isEqualTo(shares.capacity(resource));
+    assertThat(shares.totalUsage(resource)).isEqualTo(shares.capacity(resource));
     assertThat(from("small").withUser("shop").withNamespace("blue").tryAcquire(resource)).isTrue();
     assertThat(from("other").withUser("pay").withNamespace("green").tryAcquire(resource)).isTrue();
   }
@@ -296,7 +296,7 @@ class FairSharesTest {
         .forEach(CompletableFuture::join);
 
     assertThat(watchers.rejections()).isPositive();
-    assertThat(shares.held(Resource.MEMORY)).isZero();
+    assertThat(shares.totalUsage(Resource.MEMORY)).isZero();
     assertThat(watchers.usedBytes()).isZero();
   }
 

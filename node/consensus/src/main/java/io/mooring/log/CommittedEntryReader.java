@@ -47,7 +47,7 @@ final class CommittedEntryReader {
    * @param maxBytes the size at which to stop; the last entry may exceed it
    * @return null if the entries are no longer in the log or cannot be read
    */
-  @Nullable LogPart read(
+  @Nullable CommittedEntries read(
       List<Segment> segments,
       long previousIndex,
       long committedIndex,
@@ -66,7 +66,7 @@ final class CommittedEntryReader {
       cursor = new Cursor(segments, previousIndex);
     }
     try {
-      LogPart part = cursor.next(segments, committedIndex, lastGroup, maxBytes);
+      CommittedEntries part = cursor.next(segments, committedIndex, lastGroup, maxBytes);
       if (part != null) {
         cursors.add(cursor);
         cursor = cursors.size() > MAX_CURSORS ? cursors.remove(0) : null;
@@ -94,7 +94,7 @@ final class CommittedEntryReader {
   private final class Cursor {
 
     /** Index of the entry before the first one to return. */
-    private final long firstIndex;
+    private final long startAfterIndex;
 
     /** The entry before the next one to return; null until it is known to be final. */
     private @Nullable EntryId previous;
@@ -109,7 +109,7 @@ final class CommittedEntryReader {
     private LogTail scanned;
 
     /** Consecutive entries that have been read but not yet returned. */
-    private final ArrayDeque<Entry> read = new ArrayDeque<>();
+    private final ArrayDeque<Entry> buffered = new ArrayDeque<>();
 
     private FileStore.@Nullable File file;
     private @Nullable SegmentScanner scanner;
@@ -120,12 +120,12 @@ final class CommittedEntryReader {
       for (Segment each : segments) {
         segment = each.previous().index() < previousIndex ? each : segment;
       }
-      firstIndex = previousIndex;
+      startAfterIndex = previousIndex;
       scanned = LogTail.startOf(segment);
       beforeSegment = segment.previous();
     }
 
-    @Nullable LogPart next(
+    @Nullable CommittedEntries next(
         List<Segment> segments, long committedIndex, long lastGroup, long maxBytes)
         throws IOException {
       List<Entry> entries = new ArrayList<>();
@@ -134,10 +134,10 @@ final class CommittedEntryReader {
       boolean atEnd = false;
       while (bytes < maxBytes) {
         long finalIndex = atEnd ? committedIndex : Math.min(committedIndex, scanned.commitIndex());
-        Entry first = read.peek();
+        Entry first = buffered.peek();
         if (first != null && first.index() <= finalIndex) {
-          read.remove();
-          if (first.index() == firstIndex) {
+          buffered.remove();
+          if (first.index() == startAfterIndex) {
             before = EntryId.of(first);
           } else {
             before = before == null ? beforeSegment : before;
@@ -151,21 +151,21 @@ final class CommittedEntryReader {
           atEnd = !readGroup(segments, lastGroup);
         }
       }
-      return before == null || entries.isEmpty() ? null : new LogPart(before, entries);
+      return before == null || entries.isEmpty() ? null : new CommittedEntries(before, entries);
     }
 
     /** Reads the next group; returns false at the end of the log. */
     private boolean readGroup(List<Segment> segments, long lastGroup) throws IOException {
       boolean fresh = scanner == null;
       SegmentScanner scan = fresh ? open() : Check.present(scanner, "no scanner");
-      List<Entry> group = scan.nextGroup(firstIndex);
+      List<Entry> group = scan.nextGroup(startAfterIndex);
       if (group != null) {
         scanned = scan.tail();
         for (Entry entry : group) {
-          while (!read.isEmpty() && read.getLast().index() >= entry.index()) {
-            read.removeLast(); // replaced by a new leader
+          while (!buffered.isEmpty() && buffered.getLast().index() >= entry.index()) {
+            buffered.removeLast(); // replaced by a new leader
           }
-          read.add(entry);
+          buffered.add(entry);
         }
         return true;
       }
@@ -191,9 +191,10 @@ final class CommittedEntryReader {
     private SegmentScanner open() throws IOException {
       FileStore.File opened = store.open(segment.name());
       file = opened;
-      SegmentScanner made = new SegmentScanner(segment, opened, scanned, new TruncatedSuffixes());
-      scanner = made;
-      return made;
+      SegmentScanner newScanner =
+          new SegmentScanner(segment, opened, scanned, new TruncatedSuffixes());
+      scanner = newScanner;
+      return newScanner;
     }
 
     /** Closes this cursor and returns true if its segment has been removed from the log. */

@@ -26,7 +26,7 @@ public final class LogException extends RuntimeException {
   }
 
   /** Creates an exception for a log that has lost data. */
-  public static LogException damaged(String message) {
+  public static LogException dataLoss(String message) {
     return new LogException(message, null, true);
   }
 
@@ -42,8 +42,8 @@ public final class LogException extends RuntimeException {
   }
 
   /** Creates an exception for a file whose content differs from what was written. */
-  static LogException corrupt(String file, long offset, long index, String what) {
-    return damaged(
+  static LogException corrupt(String file, long offset, long index, String description) {
+    return dataLoss(
         "Raft log "
             + file
             + " is corrupted at offset "
@@ -51,6 +51,6 @@ public final class LogException extends RuntimeException {
             + " (index "
             + index
             + "): "
-            + what);
+            + description);
   }
 }

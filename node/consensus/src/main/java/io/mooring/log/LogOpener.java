@@ -129,7 +129,7 @@ final class LogOpener {
     }
     deleteEmptyLastSegment(segmentNames);
     if (segmentNames.isEmpty()) {
-      throw LogException.damaged("Raft log lost: no segment with content in " + store);
+      throw LogException.dataLoss("Raft log lost: no segment with content in " + store);
     }
     List<Segment> segments = new ArrayList<>();
     for (String name : segmentNames) {
@@ -152,17 +152,17 @@ final class LogOpener {
     while (begin > 0 && !segments.get(begin).startsLog()) {
       begin--;
     }
-    List<Segment> garbage = segments.subList(0, begin);
-    if (garbage.isEmpty()) {
+    List<Segment> obsolete = segments.subList(0, begin);
+    if (obsolete.isEmpty()) {
       return;
     }
     // Make the new log durable first: its segment may have been renamed without a directory sync.
     store.syncDirectory();
-    for (Segment old : garbage) {
+    for (Segment old : obsolete) {
       store.delete(old.name());
     }
     store.syncDirectory();
-    garbage.clear();
+    obsolete.clear();
   }
 
   /**
@@ -259,7 +259,7 @@ final class LogOpener {
 
   private static void checkFollows(Segment before, Segment segment) {
     if (segment.sequence() != before.sequence() + 1) {
-      throw LogException.damaged(
+      throw LogException.dataLoss(
           String.format(
               "Raft log segment missing: %s is number %s, %s is number %s",
               before.name(), before.sequence(), segment.name(), segment.sequence()));
@@ -319,9 +319,9 @@ final class LogOpener {
    */
   private static void checkEnd(Segment segment, SegmentScanner scanner, Segment next) {
     LogTail tail = scanner.tail();
-    SegmentScanner.Corruption corruption = scanner.damage();
+    SegmentScanner.Corruption corruption = scanner.corruption();
     if (corruption != null) {
-      throw corrupt(segment, tail, corruption.offset(), corruption.what());
+      throw corrupt(segment, tail, corruption.offset(), corruption.description());
     }
     LogTail recorded = next.before();
     if (tail.position() != recorded.position()
@@ -345,8 +345,9 @@ final class LogOpener {
       @Nullable CleanShutdownMarker marker)
       throws IOException {
     LogTail tail = scanner.tail();
-    SegmentScanner.Corruption corruption = scanner.damage();
-    String what = corruption == null ? "unexpected trailing bytes" : corruption.what();
+    SegmentScanner.Corruption corruption = scanner.corruption();
+    String description =
+        corruption == null ? "unexpected trailing bytes" : corruption.description();
     long offset = corruption == null ? tail.position() : corruption.offset();
     if (marker != null) {
       if (!marker.equals(CleanShutdownMarker.of(segment, tail))) {
@@ -362,7 +363,8 @@ final class LogOpener {
     if (end > tail.position()) {
       long later = scanner.findLaterGroup();
       if (later != SegmentScanner.NOT_FOUND) {
-        throw corrupt(segment, tail, offset, what + "; a later record group starts at " + later);
+        throw corrupt(
+            segment, tail, offset, description + "; a later record group starts at " + later);
       }
       LOG.warn(
           "Raft log {}: truncated {} unacknowledged bytes at offset {} after index {}: {}",
@@ -370,7 +372,7 @@ final class LogOpener {
           end - tail.position(),
           tail.position(),
           tail.last().index(),
-          what);
+          description);
       // If a crash interrupts this, the partly zeroed tail is still torn at the same offset (S6).
       zero(file, tail.position(), end);
     }
@@ -387,8 +389,9 @@ final class LogOpener {
     }
   }
 
-  private static LogException corrupt(Segment segment, LogTail tail, long offset, String what) {
-    return LogException.corrupt(segment.name(), offset, tail.last().index() + 1, what);
+  private static LogException corrupt(
+      Segment segment, LogTail tail, long offset, String description) {
+    return LogException.corrupt(segment.name(), offset, tail.last().index() + 1, description);
   }
 
   /** Deletes the file and returns true if it is one of the log's temporary files. */

@@ -144,13 +144,13 @@ public final class LogReader implements AutoCloseable {
   }
 
   private void nextSegment() {
-    SegmentScanner.Corruption corruption = scanner().damage();
+    SegmentScanner.Corruption corruption = scanner().corruption();
     if (corruption != null) {
       throw LogException.corrupt(
           segments.get(segmentNumber).name(),
           corruption.offset(),
           scanner().tail().last().index() + 1,
-          corruption.what());
+          corruption.description());
     }
     close();
     segmentNumber++;

@@ -80,8 +80,10 @@ public final class LogWriter {
     logLoop.execute(
         () -> {
           long retainedBytes = diskFull.getAsBoolean() ? 0 : maxRetainedBytes;
-          long wantedIndex = Math.min(retainIndex, log.firstRetainedIndex(0, minRetainedBytes));
-          log.truncateBefore(Math.min(index, log.firstRetainedIndex(wantedIndex, retainedBytes)));
+          long firstIndexToKeep =
+              Math.min(retainIndex, log.firstRetainedIndex(0, minRetainedBytes));
+          log.truncateBefore(
+              Math.min(index, log.firstRetainedIndex(firstIndexToKeep, retainedBytes)));
           long previous = log.previous().index();
           raftLoop.execute(() -> done.accept(previous));
         });
@@ -111,7 +113,10 @@ public final class LogWriter {
    * @param done runs on the Raft event loop, with null if the log does not contain the entries
    */
   public void readCommitted(
-      long previousIndex, long committedIndex, long maxBytes, Consumer<@Nullable LogPart> done) {
+      long previousIndex,
+      long committedIndex,
+      long maxBytes,
+      Consumer<@Nullable CommittedEntries> done) {
     logLoop.execute(
         () ->
             log.readCommitted(

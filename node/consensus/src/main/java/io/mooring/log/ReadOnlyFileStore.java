@@ -98,8 +98,8 @@ public final class ReadOnlyFileStore implements FileStore {
     public int read(ByteBuffer to, long position) throws IOException {
       int start = to.position();
       int read = channel.read(to, position);
-      long cut = zeroedFrom.getOrDefault(name, Long.MAX_VALUE);
-      for (long i = Math.max(0, cut - position); i < read; i++) {
+      long zeroedOffset = zeroedFrom.getOrDefault(name, Long.MAX_VALUE);
+      for (long i = Math.max(0, zeroedOffset - position); i < read; i++) {
         to.put(start + (int) i, (byte) 0);
       }
       return read;

@@ -75,8 +75,8 @@ public final class SegmentLog {
     this.file = opened.file();
     this.tail = opened.tail();
     this.hasCleanShutdownMarker = opened.closedCleanly();
-    this.fileBytes = sizeOf(file, current().name());
-    preallocator.preallocate(current().sequence() + 1);
+    this.fileBytes = sizeOf(file, activeSegment().name());
+    preallocator.preallocate(activeSegment().sequence() + 1);
   }
 
   /** Whether the directory contains a log. */
@@ -177,7 +177,7 @@ public final class SegmentLog {
    * other members. If a new leader has since replaced the entry before the segment, that entry no
    * longer exists in any log, and the anchor itself is returned.
    */
-  public EntryId beforeAnchor() {
+  public EntryId entryBeforeAnchorSegment() {
     EntryId anchor = Check.present(opened.anchor(), "the log does not have its anchor (S10)");
     Segment anchorSegment = segments.get(0);
     for (Segment segment : segments) {
@@ -211,13 +211,17 @@ public final class SegmentLog {
    * @param done runs on the background loop, with null if the log does not contain the entries
    */
   public void readCommitted(
-      long previousIndex, long committedIndex, long maxBytes, Consumer<@Nullable LogPart> done) {
-    List<Segment> now = List.copyOf(segments);
+      long previousIndex,
+      long committedIndex,
+      long maxBytes,
+      Consumer<@Nullable CommittedEntries> done) {
+    List<Segment> currentSegments = List.copyOf(segments);
     long lastGroup = tail.groupNumber();
     background.execute(
         () ->
             done.accept(
-                committedReader.read(now, previousIndex, committedIndex, lastGroup, maxBytes)));
+                committedReader.read(
+                    currentSegments, previousIndex, committedIndex, lastGroup, maxBytes)));
   }
 
   /** Writes and syncs a group, which is durable when this method returns. */
@@ -230,11 +234,11 @@ public final class SegmentLog {
         hasCleanShutdownMarker = false;
       }
       long bytes = groupBytes(append);
-      boolean hasEntries = tail.last().index() >= current().firstIndex();
+      boolean hasEntries = tail.last().index() >= activeSegment().firstIndex();
       if (tail.position() + bytes > fileBytes && hasEntries) {
         switchSegment();
       }
-      LogTail reached = encode(append, bytes);
+      LogTail newTail = encode(append, bytes);
       long beganNs = background.nowNs();
       FileStore.writeFully(file, buffer, tail.position());
       long writtenNs = background.nowNs();
@@ -242,10 +246,10 @@ public final class SegmentLog {
       meter.writeNs.record(writtenNs - beganNs);
       meter.fsyncNs.record(background.nowNs() - writtenNs);
       meter.writtenBytes.add(bytes);
-      tail = reached;
+      tail = newTail;
       fileBytes = Math.max(fileBytes, tail.position());
     } catch (IOException e) {
-      throw LogException.io(current().name(), "writing at offset " + tail.position(), e);
+      throw LogException.io(activeSegment().name(), "writing at offset " + tail.position(), e);
     }
     Check.that(tail.last().equals(append.persisted().last()), "the log ends elsewhere (R11)");
     Check.that(tail.hardState().equals(append.persisted().hardState()), "another hard state (R3)");
@@ -259,8 +263,8 @@ public final class SegmentLog {
    *     {@code maxBytes}
    */
   long firstRetainedIndex(long index, long maxBytes) {
-    long segmentsHeld = Math.max(1, maxBytes / config.segmentBytes());
-    int first = (int) Math.max(0, segments.size() - segmentsHeld);
+    long maxSegments = Math.max(1, maxBytes / config.segmentBytes());
+    int first = (int) Math.max(0, segments.size() - maxSegments);
     return Math.max(index, segments.get(first).firstIndex());
   }
 
@@ -291,7 +295,8 @@ public final class SegmentLog {
     failed = true;
     background.execute(committedReader::close);
     List<Segment> old = List.copyOf(segments);
-    Segment first = current().restart(config.segmentIds().getAsLong(), tail, installed, hardState);
+    Segment first =
+        activeSegment().restart(config.segmentIds().getAsLong(), tail, installed, hardState);
     try {
       if (hasCleanShutdownMarker) {
         CleanShutdownMarker.remove(store);
@@ -301,7 +306,7 @@ public final class SegmentLog {
       segments.subList(0, old.size()).clear();
       deleteAll(old, first);
     } catch (IOException e) {
-      throw LogException.io(current().name(), "restarting after " + installed, e);
+      throw LogException.io(activeSegment().name(), "restarting after " + installed, e);
     }
     failed = false;
   }
@@ -336,17 +341,17 @@ public final class SegmentLog {
     try {
       file.close();
       if (clean && !failed && !hasCleanShutdownMarker) {
-        CleanShutdownMarker.of(current(), tail).write(store);
+        CleanShutdownMarker.of(activeSegment(), tail).write(store);
       }
     } catch (IOException e) {
-      throw LogException.io(current().name(), "closing", e);
+      throw LogException.io(activeSegment().name(), "closing", e);
     } finally {
       failed = true;
     }
   }
 
   /** Returns the active segment. */
-  private Segment current() {
+  private Segment activeSegment() {
     return segments.get(segments.size() - 1);
   }
 
@@ -383,7 +388,7 @@ public final class SegmentLog {
         .putLong(tail.position())
         .putLong(hardState.vote())
         .putLong(append.commitIndex());
-    RecordFormat.Encoder encoder = records.encoder(buffer, current().id(), tail.chain());
+    RecordFormat.Encoder encoder = records.encoder(buffer, activeSegment().id(), tail.chain());
     encoder.add(RecordFormat.TYPE_GROUP, number, hardState.term(), group);
     EntryId last = tail.last();
     for (Entry entry : append.entries()) {
@@ -406,7 +411,7 @@ public final class SegmentLog {
   }
 
   private void switchSegment() throws IOException {
-    activate(current().next(config.segmentIds().getAsLong(), tail), false);
+    activate(activeSegment().next(config.segmentIds().getAsLong(), tail), false);
   }
 
   /**

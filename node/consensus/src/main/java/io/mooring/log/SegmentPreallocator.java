@@ -42,7 +42,7 @@ final class SegmentPreallocator {
   private final LogMeter meter;
 
   /** Hands a finished file, synced under a temporary name, to the log thread. */
-  private final AtomicReference<@Nullable Preallocated> done = new AtomicReference<>();
+  private final AtomicReference<@Nullable Preallocated> ready = new AtomicReference<>();
 
   /**
    * Set synchronously by {@link #close}, so that a log that was opened only for reading
@@ -83,7 +83,7 @@ final class SegmentPreallocator {
    * can take it.
    */
   @Nullable Preallocated take() {
-    return done.getAndSet(null);
+    return ready.getAndSet(null);
   }
 
   /**
@@ -136,13 +136,13 @@ final class SegmentPreallocator {
           closed = true;
           closeQuietly(filling);
           filling = null;
-          Preallocated prepared = done.getAndSet(null);
+          Preallocated prepared = ready.getAndSet(null);
           closeQuietly(prepared == null ? null : prepared.file());
         });
   }
 
   private void create(String name) {
-    if (closing || filling != null || done.get() != null) {
+    if (closing || filling != null || ready.get() != null) {
       return;
     }
     if (store.freeBytes() < 2 * segmentBytes) {
@@ -174,7 +174,7 @@ final class SegmentPreallocator {
       } else {
         filling = null;
         meter.lacksSpace = false;
-        done.set(new Preallocated(name, file));
+        ready.set(new Preallocated(name, file));
       }
     } catch (IOException e) {
       failed(name, e);

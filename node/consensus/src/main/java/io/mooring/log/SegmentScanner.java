@@ -26,7 +26,7 @@ final class SegmentScanner {
   private static final int CORRUPT = -1;
 
   /** The offset and description of the corruption that stopped a scan. */
-  record Corruption(long offset, String what) {}
+  record Corruption(long offset, String description) {}
 
   /**
    * Creates a scanner at the start of a segment.
@@ -54,7 +54,7 @@ final class SegmentScanner {
   /**
    * The corruption that stopped the scan, or null if it stopped at zeros or at the end of the file.
    */
-  @Nullable Corruption damage() {
+  @Nullable Corruption corruption() {
     return corruption;
   }
 
@@ -227,8 +227,8 @@ final class SegmentScanner {
     return new Entry(id.index(), id.term(), RecordFormat.kind(in.get(at + 4)), data);
   }
 
-  private @Nullable List<Entry> corrupt(long offset, String what) {
-    corruption = new Corruption(offset, what);
+  private @Nullable List<Entry> corrupt(long offset, String description) {
+    corruption = new Corruption(offset, description);
     return null;
   }
 }

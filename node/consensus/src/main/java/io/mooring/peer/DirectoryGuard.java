@@ -85,16 +85,16 @@ public final class DirectoryGuard {
    * @return a member that the two bind to different directories, or {@link #NO_CONFLICT}
    */
   public long findConflict(long otherId, DirectoryIds peerIds) {
-    DirectoryIds known = ids;
-    if (differ(known.getServedOrDefault(otherId, 0), peerIds.getOwn())) {
+    DirectoryIds ownIds = ids;
+    if (differ(ownIds.getServedOrDefault(otherId, 0), peerIds.getOwn())) {
       return otherId;
     }
-    if (differ(known.getOwn(), peerIds.getServedOrDefault(memberId, 0))) {
+    if (differ(ownIds.getOwn(), peerIds.getServedOrDefault(memberId, 0))) {
       return memberId;
     }
-    for (Map.Entry<Long, Long> pair : peerIds.getServedMap().entrySet()) {
-      if (differ(known.getServedOrDefault(pair.getKey(), 0), pair.getValue())) {
-        return pair.getKey();
+    for (Map.Entry<Long, Long> binding : peerIds.getServedMap().entrySet()) {
+      if (differ(ownIds.getServedOrDefault(binding.getKey(), 0), binding.getValue())) {
+        return binding.getKey();
       }
     }
     return NO_CONFLICT;
@@ -117,24 +117,24 @@ public final class DirectoryGuard {
       listener.dataLost(otherId);
     } else if (peerIds.containsServed(otherId) && voters.contains(otherId)) {
       conflictingMembers.add(otherId);
-      List<Long> foreignVoters = voters.stream().filter(conflictingMembers::contains).toList();
-      if (foreignVoters.size() > voters.size() / 2) {
-        listener.historyMismatch(foreignVoters);
+      List<Long> conflictingVoters = voters.stream().filter(conflictingMembers::contains).toList();
+      if (conflictingVoters.size() > voters.size() / 2) {
+        listener.historyMismatch(conflictingVoters);
       }
     }
     return conflictingId;
   }
 
-  private void learn(Map<Long, Long> pairs) {
-    DirectoryIds.Builder more = ids.toBuilder();
-    pairs.forEach(
+  private void learn(Map<Long, Long> bindings) {
+    DirectoryIds.Builder merged = ids.toBuilder();
+    bindings.forEach(
         (member, directory) -> {
-          if (member != 0 && directory != 0 && more.getServedCount() < MAX_BINDINGS) {
-            more.putServed(member, directory);
+          if (member != 0 && directory != 0 && merged.getServedCount() < MAX_BINDINGS) {
+            merged.putServed(member, directory);
           }
         });
-    if (more.getServedCount() > ids.getServedCount()) {
-      ids = more.build();
+    if (merged.getServedCount() > ids.getServedCount()) {
+      ids = merged.build();
       listener.changed(ids);
     }
   }

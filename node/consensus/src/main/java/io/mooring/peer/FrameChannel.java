@@ -137,7 +137,7 @@ final class FrameChannel {
     channel
         .deregister()
         .addListener(
-            left ->
+            deregistered ->
                 target.register(channel).addListener(done -> moved.complete(this, done.cause())));
   }
 

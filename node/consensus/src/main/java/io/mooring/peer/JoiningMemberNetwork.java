@@ -47,9 +47,9 @@ public final class JoiningMemberNetwork {
     /**
      * Handles {@code mooring init}.
      *
-     * @param certified whether the caller presented a peer certificate
+     * @param hasPeerCertificate whether the caller presented a peer certificate
      */
-    Future<InitAnswer> init(InitRequest request, boolean certified);
+    Future<InitAnswer> init(InitRequest request, boolean hasPeerCertificate);
 
     /** Called with the greeting of a member that is trying to send Raft messages to this one. */
     void greeted(PeerGreeting greeting);

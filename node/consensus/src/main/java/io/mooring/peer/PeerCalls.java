@@ -31,7 +31,7 @@ final class PeerCalls {
   private final PeerClient client;
 
   /** The index of the URL to try first, by member ID. Only set once one of the URLs has failed. */
-  private final Map<Long, Integer> firstUrls = new HashMap<>();
+  private final Map<Long, Integer> firstUrlIndexByMember = new HashMap<>();
 
   private int callCount;
 
@@ -59,16 +59,16 @@ final class PeerCalls {
           new PeerUnavailableException(MAX_CALLS + " requests to other members are in flight"));
     }
     callCount++;
-    Promise<A> respond = loop.promise();
+    Promise<A> response = loop.promise();
     PeerMethod.GreetingField<Q> field = method.greetingField();
     Q message = field == null ? request : field.set().apply(request, greeting);
     String metadata =
         field == null ? Base64.getEncoder().encodeToString(greeting.toByteArray()) : null;
     Call<Q, A> call =
-        new Call<>(memberId, urls, method, message, metadata, loop.nowNs() + timeoutNs, respond);
+        new Call<>(memberId, urls, method, message, metadata, loop.nowNs() + timeoutNs, response);
     Loop.Timer timeout = loop.timer(timeoutNs, () -> timedOut(call));
-    Future<A> ended =
-        respond
+    Future<A> result =
+        response
             .future()
             .onComplete(
                 done -> {
@@ -76,11 +76,11 @@ final class PeerCalls {
                   timeout.cancel();
                 });
     connect(call, urls.size());
-    return ended;
+    return result;
   }
 
   private void timedOut(Call<?, ?> call) {
-    call.respond.tryFail(new PeerUnavailableException("request timed out"));
+    call.response.tryFail(new PeerUnavailableException("request timed out"));
     call.urls.forEach(client::closeIfUnresponsive);
   }
 
@@ -96,9 +96,9 @@ final class PeerCalls {
       Q message,
       @Nullable String greeting,
       long deadlineNs,
-      Promise<A> respond) {
+      Promise<A> response) {
     boolean isDone() {
-      return respond.future().isComplete();
+      return response.future().isComplete();
     }
   }
 
@@ -108,20 +108,20 @@ final class PeerCalls {
    */
   private <Q extends MessageLite, A extends MessageLite> void connect(
       Call<Q, A> call, int urlsLeft) {
-    int first = firstUrls.getOrDefault(call.memberId, 0);
+    int first = firstUrlIndexByMember.getOrDefault(call.memberId, 0);
     URI url = call.urls.get(first % call.urls.size());
     client
         .request(url, PeerGrpc.client(call.method))
         .onSuccess(request -> send(call, request))
         .onFailure(
             cause -> {
-              if (firstUrls.getOrDefault(call.memberId, 0) == first) {
-                firstUrls.put(call.memberId, (first + 1) % call.urls.size());
+              if (firstUrlIndexByMember.getOrDefault(call.memberId, 0) == first) {
+                firstUrlIndexByMember.put(call.memberId, (first + 1) % call.urls.size());
               }
               if (urlsLeft > 1 && !call.isDone()) {
                 connect(call, urlsLeft - 1);
               } else {
-                call.respond.tryFail(cause);
+                call.response.tryFail(cause);
               }
             });
   }
@@ -140,13 +140,13 @@ final class PeerCalls {
       request.headers().set(PeerGrpc.GREETING, call.greeting);
     }
     // Cancel after a timeout, so that the peer can stop working on the request too.
-    call.respond.future().onFailure(cause -> request.cancel());
+    call.response.future().onFailure(cause -> request.cancel());
     request
         .timeout(leftMs, TimeUnit.MILLISECONDS)
         .send(call.message)
         .compose(GrpcClientResponse::last)
-        .onSuccess(call.respond::tryComplete)
-        .onFailure(call.respond::tryFail);
+        .onSuccess(call.response::tryComplete)
+        .onFailure(call.response::tryFail);
   }
 
   void close() {

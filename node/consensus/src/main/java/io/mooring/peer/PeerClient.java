@@ -45,8 +45,8 @@ final class PeerClient {
   private final TlsSupport tls;
   private final PeerWarnings warnings;
   private final long connectTimeoutNs;
-  private final GrpcConnections calls;
-  private final Connector upgrades;
+  private final GrpcConnections grpcConnections;
+  private final Connector upgradeConnector;
 
   /**
    * Creates a client.
@@ -64,27 +64,30 @@ final class PeerClient {
     this.tls = tls;
     this.warnings = warnings;
     this.connectTimeoutNs = connectTimeoutNs;
-    this.calls =
+    this.grpcConnections =
         new GrpcConnections(
             vertx,
             new Connector(vertx, resolver, secure -> options(HttpVersion.HTTP_2, secure)),
             maxMessageBytes);
-    this.upgrades = new Connector(vertx, resolver, secure -> options(HttpVersion.HTTP_1_1, secure));
+    this.upgradeConnector =
+        new Connector(vertx, resolver, secure -> options(HttpVersion.HTTP_1_1, secure));
   }
 
   /** Starts a gRPC call to a peer URL. */
   <I, O> Future<GrpcClientRequest<I, O>> request(URI url, ServiceMethod<O, I> method) {
-    return calls.request(url, method).onFailure(cause -> reportMisconfiguration(url, cause));
+    return grpcConnections
+        .request(url, method)
+        .onFailure(cause -> reportMisconfiguration(url, cause));
   }
 
   /** Closes the connection to a URL if it is unresponsive, so that later calls reconnect. */
   void closeIfUnresponsive(URI url) {
-    calls.closeIfUnresponsive(url, connectTimeoutNs);
+    grpcConnections.closeIfUnresponsive(url, connectTimeoutNs);
   }
 
   /** See {@link Connector#resolve}. */
   Future<List<SocketAddress>> resolve(URI url) {
-    return upgrades.resolve(url);
+    return upgradeConnector.resolve(url);
   }
 
   /**
@@ -92,7 +95,7 @@ final class PeerClient {
    */
   Future<Channel> upgrade(URI url, SocketAddress address, String path) {
     Future<Channel> upgraded =
-        upgrades.connect(url, address).compose(connection -> upgrade(connection, path));
+        upgradeConnector.connect(url, address).compose(connection -> upgrade(connection, path));
     return path.equals(FrameChannel.PATH)
         ? upgraded.onFailure(cause -> reportMisconfiguration(url, cause))
         : upgraded;
@@ -130,7 +133,7 @@ final class PeerClient {
         .setTcpNoDelay(true)
         .setIdleTimeout(IDLE_SECONDS)
         .setConnectTimeout((int) TimeUnit.NANOSECONDS.toMillis(connectTimeoutNs));
-    return secure ? tls.secure(options) : options;
+    return secure ? tls.enableTls(options) : options;
   }
 
   /** Logs these failures immediately, because they won't clear when the peer finishes starting. */
@@ -144,7 +147,7 @@ final class PeerClient {
 
   /** Closes all connections. */
   void close() {
-    calls.close();
-    upgrades.close();
+    grpcConnections.close();
+    upgradeConnector.close();
   }
 }

@@ -140,7 +140,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
       if (method.access() == Access.MUTUAL_TLS && !isAuthenticated(greeting.getFrom(), call)) {
         return Future.failedFuture("only for members, over mutual TLS");
       }
-      PeerWelcome welcome = network.check(greeting);
+      PeerWelcome welcome = network.checkGreeting(greeting);
       if (welcome.getRefusal() != Refusal.NONE) {
         Function<PeerWelcome, A> rejection = method.rejection();
         return rejection == null

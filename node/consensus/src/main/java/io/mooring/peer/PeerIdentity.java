@@ -65,7 +65,7 @@ public record PeerIdentity(
    * @param removed the members that were removed from the cluster
    * @return the response; the stream must be closed unless it contains {@link Refusal#NONE}
    */
-  PeerWelcome check(PeerGreeting greeting, Set<Long> removed) {
+  PeerWelcome checkGreeting(PeerGreeting greeting, Set<Long> removed) {
     if (greeting.getClusterId() != clusterId) {
       return rejection(
           Refusal.WRONG_CLUSTER,
@@ -117,7 +117,7 @@ public record PeerIdentity(
       return true;
     }
     return session != null
-        && (!tls.secure(new HttpClientOptions()).isVerifyHost()
+        && (!tls.enableTls(new HttpClientOptions()).isVerifyHost()
             || memberUrls.stream().anyMatch(url -> Connector.hasCertificateFor(session, url)));
   }
 

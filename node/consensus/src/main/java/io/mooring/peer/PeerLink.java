@@ -181,7 +181,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
                 welcomed.close();
               } else {
                 senderProcess = process;
-                use(welcomed);
+                switchToStream(welcomed);
               }
             });
   }
@@ -198,7 +198,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
           target.url(),
           urls());
     }
-    use(dialed);
+    switchToStream(dialed);
   }
 
   @Override
@@ -238,7 +238,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     dialer.restart();
   }
 
-  private void use(OutgoingStream welcomed) {
+  private void switchToStream(OutgoingStream welcomed) {
     LOG.info(
         "connected to member {} {}, version {}",
         network.name(memberId),

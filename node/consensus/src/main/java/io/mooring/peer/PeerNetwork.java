@@ -250,11 +250,11 @@ public final class PeerNetwork {
       Loop caller, long memberId, PeerMethod<Q, A> method, Q request, long timeoutNs) {
     Promise<A> response = caller.promise();
     caller.execute(
-        () -> callHere(caller, memberId, method, request, timeoutNs).onComplete(response));
+        () -> callOnCallerLoop(caller, memberId, method, request, timeoutNs).onComplete(response));
     return response.future();
   }
 
-  private <Q extends MessageLite, A extends MessageLite> Future<A> callHere(
+  private <Q extends MessageLite, A extends MessageLite> Future<A> callOnCallerLoop(
       Loop caller, long memberId, PeerMethod<Q, A> method, Q request, long timeoutNs) {
     List<URI> urls = callUrls(memberId);
     if (urls == null || closed) {
@@ -354,7 +354,7 @@ public final class PeerNetwork {
   }
 
   private void deliver(List<List<Message>> batches) {
-    Set<PeerLink> used = new HashSet<>();
+    Set<PeerLink> linksToFlush = new HashSet<>();
     for (List<Message> batch : batches) {
       for (Message message : batch) {
         PeerLink link = links.get(message.to());
@@ -362,11 +362,11 @@ public final class PeerNetwork {
           events.unreachable(message.to());
         } else {
           link.send(message);
-          used.add(link);
+          linksToFlush.add(link);
         }
       }
     }
-    used.forEach(PeerLink::flush);
+    linksToFlush.forEach(PeerLink::flush);
   }
 
   private void updateLinks() {
@@ -375,22 +375,22 @@ public final class PeerNetwork {
     }
     PeerAddresses current = addresses;
     guests.keySet().removeAll(current.removed());
-    Map<Long, List<URI>> wanted = new HashMap<>(guests);
-    wanted.putAll(current.urls());
-    Set<Long> members = Set.copyOf(wanted.keySet());
+    Map<Long, List<URI>> urlsByMember = new HashMap<>(guests);
+    urlsByMember.putAll(current.urls());
+    Set<Long> members = Set.copyOf(urlsByMember.keySet());
     peerLoop.execute(() -> snapshots.retainMembers(members));
-    wanted.keySet().removeIf(isPartitioned::test);
+    urlsByMember.keySet().removeIf(isPartitioned::test);
     links
         .entrySet()
         .removeIf(
             link -> {
-              boolean removed = !wanted.containsKey(link.getKey());
+              boolean removed = !urlsByMember.containsKey(link.getKey());
               if (removed) {
                 link.getValue().close();
               }
               return removed;
             });
-    wanted.forEach(
+    urlsByMember.forEach(
         (memberId, urls) -> {
           PeerLink link = links.get(memberId);
           if (link != null) {
@@ -502,11 +502,11 @@ public final class PeerNetwork {
   }
 
   /**
-   * Validates a greeting with {@link PeerIdentity#check} and compares its directory IDs. A conflict
-   * takes precedence over a removal, which is only meaningful within the same history.
+   * Validates a greeting with {@link PeerIdentity#checkGreeting} and compares its directory IDs. A
+   * conflict takes precedence over a removal, which is only meaningful within the same history.
    */
-  PeerWelcome check(PeerGreeting greeting) {
-    PeerWelcome welcome = self.check(greeting, addresses.removed());
+  PeerWelcome checkGreeting(PeerGreeting greeting) {
+    PeerWelcome welcome = self.checkGreeting(greeting, addresses.removed());
     if (welcome.getRefusal() != Refusal.NONE && welcome.getRefusal() != Refusal.REMOVED) {
       return welcome;
     }
@@ -546,13 +546,13 @@ public final class PeerNetwork {
    * been {@linkplain #partitionFrom partitioned} from this member.
    */
   @Nullable List<URI> callUrls(long memberId) {
-    List<URI> listed = addresses.urls().get(memberId);
+    List<URI> registeredUrls = addresses.urls().get(memberId);
     PeerLink link = links.get(memberId);
     if (link == null && isPartitioned.test(memberId)) {
       return null;
     }
     List<URI> movedTo = link == null ? null : link.movedTo();
-    return listed == null || movedTo == null ? listed : movedTo;
+    return registeredUrls == null || movedTo == null ? registeredUrls : movedTo;
   }
 
   /** Returns the URLs that peers use to reach this member. */

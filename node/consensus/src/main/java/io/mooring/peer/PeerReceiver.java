@@ -41,9 +41,9 @@ final class PeerReceiver implements FrameChannel.Listener {
    * sends a message, at the latest when it campaigns. A learner only ever responds, so this timer
    * notifies it after the same delay.
    */
-  private final LivenessTimer removal;
+  private final LivenessTimer removalTimer;
 
-  private List<URI> greetedUrls = List.of();
+  private List<URI> announcedUrls = List.of();
   private boolean greeted;
   private boolean ended;
 
@@ -74,7 +74,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     this.channel = channel;
     this.config = network.config();
     this.liveness = new LivenessTimer(config.streamTimeoutNs(), config.pingIntervalNs());
-    this.removal = new LivenessTimer(config.linkTimeoutNs(), config.pingIntervalNs());
+    this.removalTimer = new LivenessTimer(config.linkTimeoutNs(), config.pingIntervalNs());
   }
 
   void start() {
@@ -89,14 +89,15 @@ final class PeerReceiver implements FrameChannel.Listener {
       case BATCH -> batch(frame.getBatch());
       case PING -> ping(frame);
       case REQUEST -> request(frame.getRequest());
-      case WELCOME, PONG, RECEIVING, RESPONSE -> malformed("a response in place of a request");
-      case BODY_NOT_SET -> malformed("an empty frame");
+      case WELCOME, PONG, RECEIVING, RESPONSE ->
+          rejectAsMalformed("a response in place of a request");
+      case BODY_NOT_SET -> rejectAsMalformed("an empty frame");
     }
   }
 
   @Override
   public void unreadable() {
-    malformed("unreadable frame");
+    rejectAsMalformed("unreadable frame");
   }
 
   @Override
@@ -107,7 +108,7 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   private void greetingTimedOut() {
     if (!greeted && !ended) {
-      malformed("missing handshake");
+      rejectAsMalformed("missing handshake");
     }
   }
 
@@ -119,7 +120,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     if (ended) {
       return;
     }
-    if (isRemoved() && removal.tick()) {
+    if (isRemoved() && removalTimer.tick()) {
       rejectAsRemoved();
       return;
     }
@@ -157,8 +158,8 @@ final class PeerReceiver implements FrameChannel.Listener {
   }
 
   /** Returns the peer URLs from the sender's greeting. */
-  List<URI> greetedUrls() {
-    return greetedUrls;
+  List<URI> announcedUrls() {
+    return announcedUrls;
   }
 
   /** See {@link FrameChannel#tlsSession}. */
@@ -175,25 +176,25 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   private void greeting(PeerGreeting greeting) {
     if (greeted) {
-      malformed("duplicate handshake");
+      rejectAsMalformed("duplicate handshake");
       return;
     }
     if (memberId != ANY_MEMBER && greeting.getFrom() != memberId) {
-      malformed("handshake from a member other than " + network.name(memberId));
+      rejectAsMalformed("handshake from a member other than " + network.name(memberId));
       return;
     }
-    greetedUrls = PeerAddresses.reachable(greeting.getPeerUrlsList());
-    PeerWelcome answer = sessions.accept(greeting, this);
-    if (answer.getRefusal() != Refusal.NONE) {
-      rejectMember(greeting.getFrom(), answer);
+    announcedUrls = PeerAddresses.reachable(greeting.getPeerUrlsList());
+    PeerWelcome result = sessions.accept(greeting, this);
+    if (result.getRefusal() != Refusal.NONE) {
+      rejectMember(greeting.getFrom(), result);
       return;
     }
     greeted = true;
     memberId = greeting.getFrom();
-    if (answer.getProtocol() == ReleaseCheck.AMBIGUOUS_PROTOCOL) {
+    if (result.getProtocol() == ReleaseCheck.AMBIGUOUS_PROTOCOL) {
       channel.write(ReleaseCheck.REJECTION_IF_TOO_OLD);
     }
-    respond(PeerFrame.newBuilder().setWelcome(answer.toBuilder().setAcceptsRequests(true)));
+    respond(PeerFrame.newBuilder().setWelcome(result.toBuilder().setAcceptsRequests(true)));
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }
 
@@ -218,7 +219,7 @@ final class PeerReceiver implements FrameChannel.Listener {
    */
   private boolean admitSender() {
     if (!greeted) {
-      malformed("messages before the handshake");
+      rejectAsMalformed("messages before the handshake");
       return false;
     }
     if (isRemoved()) {
@@ -237,9 +238,9 @@ final class PeerReceiver implements FrameChannel.Listener {
         .streamHandler()
         .handle(network.raftLoop(), memberId, request.getPayload())
         .onComplete(
-            answer -> {
-              if (answer.succeeded()) {
-                response.setPayload(answer.result());
+            result -> {
+              if (result.succeeded()) {
+                response.setPayload(result.result());
               }
               if (!ended) {
                 respond(PeerFrame.newBuilder().setResponse(response));
@@ -289,7 +290,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
   }
 
-  private void malformed(String what) {
+  private void rejectAsMalformed(String what) {
     network.warnings().warn("rejected a peer stream: " + what);
     reject(PeerIdentity.rejection(Refusal.MALFORMED, what));
   }

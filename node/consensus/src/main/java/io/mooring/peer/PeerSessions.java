@@ -73,14 +73,14 @@ final class PeerSessions {
    * @return the response; the stream must be closed unless it contains {@link Refusal#NONE}
    */
   PeerWelcome accept(PeerGreeting greeting, PeerReceiver stream) {
-    PeerWelcome welcome = network.check(greeting);
+    PeerWelcome welcome = network.checkGreeting(greeting);
     if (welcome.getRefusal() == Refusal.NONE || welcome.getRefusal() == Refusal.OTHER_DIRECTORY) {
       network.mergeDirectoryIds(greeting.getFrom(), greeting.getDirectories());
     }
     if (welcome.getRefusal() == Refusal.NONE) {
-      String duplicate = open(greeting, stream);
-      if (duplicate != null) {
-        return PeerIdentity.rejection(Refusal.TWICE, duplicate);
+      String duplicateReason = registerSender(greeting, stream);
+      if (duplicateReason != null) {
+        return PeerIdentity.rejection(Refusal.TWICE, duplicateReason);
       }
       network.addGuest(greeting);
     }
@@ -92,7 +92,7 @@ final class PeerSessions {
    *
    * @return null on success, otherwise the reason for the rejection
    */
-  private @Nullable String open(PeerGreeting greeting, PeerReceiver stream) {
+  private @Nullable String registerSender(PeerGreeting greeting, PeerReceiver stream) {
     long memberId = greeting.getFrom();
     List<URI> memberUrls = network.addresses().urls().get(memberId);
     boolean hasRegisteredUrls =
@@ -102,15 +102,15 @@ final class PeerSessions {
     long sinceNs = network.raftLoop().nowNs();
     List<PeerReceiver> streams = new ArrayList<>();
     if (current != null && current.process != process && process != 0) {
-      String duplicate =
+      String duplicateReason =
           "member "
               + Long.toHexString(memberId)
               + " is already connected from another process; check whether one of them is running"
               + " on a copied data directory";
       if (current.isAlive() && (current.hasRegisteredUrls || !hasRegisteredUrls)) {
-        return duplicate;
+        return duplicateReason;
       }
-      current.streams.forEach(old -> old.replaced(duplicate));
+      current.streams.forEach(old -> old.replaced(duplicateReason));
     } else if (current != null) {
       sinceNs = current.isAlive() ? current.sinceNs : sinceNs;
       streams.addAll(current.streams);
@@ -178,7 +178,9 @@ final class PeerSessions {
     boolean needsTls = memberUrls.stream().allMatch(MemberUrl::isSecure);
     PeerReceiver newest = session.newest();
     return network.self().isAuthenticatedFor(newest.tlsSession(), memberUrls)
-        ? newest.greetedUrls().stream().filter(url -> !needsTls || MemberUrl.isSecure(url)).toList()
+        ? newest.announcedUrls().stream()
+            .filter(url -> !needsTls || MemberUrl.isSecure(url))
+            .toList()
         : List.of();
   }
 }

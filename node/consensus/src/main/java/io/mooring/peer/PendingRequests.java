@@ -15,7 +15,7 @@ final class PendingRequests {
 
   private static final int MAX_REQUESTS = 4_096;
 
-  private record Request(Promise<Optional<ByteString>> respond, Loop.Timer timeout) {}
+  private record Request(Promise<Optional<ByteString>> result, Loop.Timer timeout) {}
 
   private final Loop loop;
   private final Map<Long, Request> requests = new HashMap<>();
@@ -29,9 +29,9 @@ final class PendingRequests {
   }
 
   /** Adds a request that fails after a timeout. */
-  void add(long id, long timeoutNs, Promise<Optional<ByteString>> respond) {
+  void add(long id, long timeoutNs, Promise<Optional<ByteString>> result) {
     requests.put(
-        id, new Request(respond, loop.timer(timeoutNs, () -> fail(id, "request timed out"))));
+        id, new Request(result, loop.timer(timeoutNs, () -> fail(id, "request timed out"))));
   }
 
   /** Completes a request. A response that arrives after the timeout is ignored. */
@@ -43,7 +43,7 @@ final class PendingRequests {
     Request request = requests.remove(response.getId());
     if (request != null) {
       request.timeout.cancel();
-      request.respond.complete(Optional.of(response.getPayload()));
+      request.result.complete(Optional.of(response.getPayload()));
     }
   }
 
@@ -56,7 +56,7 @@ final class PendingRequests {
     Request request = requests.remove(id);
     if (request != null) {
       request.timeout.cancel();
-      request.respond.fail(new PeerUnavailableException(reason));
+      request.result.fail(new PeerUnavailableException(reason));
     }
   }
 }

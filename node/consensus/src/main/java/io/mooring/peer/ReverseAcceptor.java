@@ -36,9 +36,9 @@ final class ReverseAcceptor implements FrameChannel.Listener {
     }
     PeerGreeting greeting = frame.getGreeting();
     PeerLink link = network.link(greeting.getFrom());
-    String fault = rejectionReason(greeting, link);
-    if (fault != null) {
-      reject("member " + network.name(greeting.getFrom()) + ": " + fault);
+    String reason = rejectionReason(greeting, link);
+    if (reason != null) {
+      reject("member " + network.name(greeting.getFrom()) + ": " + reason);
     } else if (link != null) {
       decided = true;
       link.openReverseStream(channel, greeting.getProcess());
@@ -46,7 +46,7 @@ final class ReverseAcceptor implements FrameChannel.Listener {
   }
 
   private @Nullable String rejectionReason(PeerGreeting greeting, @Nullable PeerLink link) {
-    PeerWelcome welcome = network.check(greeting);
+    PeerWelcome welcome = network.checkGreeting(greeting);
     if (welcome.getRefusal() != Refusal.NONE) {
       return welcome.getText();
     }

@@ -97,7 +97,7 @@ final class SnapshotReceiver {
       reject(Refusal.MALFORMED, "a second header");
       return;
     }
-    PeerWelcome welcome = network.check(header.getGreeting());
+    PeerWelcome welcome = network.checkGreeting(header.getGreeting());
     if (welcome.getRefusal() != Refusal.NONE) {
       reject(welcome.getRefusal(), welcome.getText());
       return;
@@ -145,20 +145,21 @@ final class SnapshotReceiver {
   }
 
   private void chunk(byte[] bytes) {
-    SnapshotSink.Incoming into = incoming;
-    if (into == null || complete) {
+    SnapshotSink.Incoming target = incoming;
+    if (target == null || complete) {
       reject(Refusal.MALFORMED, "a chunk before the header or after the last chunk");
       return;
     }
     if (meter != null) {
       meter.bytes.add(bytes.length);
     }
-    into.chunk(bytes)
-        .onSuccess(last -> loaded(into, last))
+    target
+        .chunk(bytes)
+        .onSuccess(last -> loaded(target, last))
         .onFailure(cause -> reject(Refusal.NONE, String.valueOf(cause.getMessage())));
   }
 
-  private void loaded(SnapshotSink.Incoming into, boolean last) {
+  private void loaded(SnapshotSink.Incoming target, boolean last) {
     if (ended) {
       return;
     }
@@ -171,7 +172,8 @@ final class SnapshotReceiver {
     }
     request.fetch(1);
     if (last) {
-      into.install()
+      target
+          .install()
           .onSuccess(this::installed)
           .onFailure(cause -> reject(Refusal.NONE, String.valueOf(cause.getMessage())));
     }

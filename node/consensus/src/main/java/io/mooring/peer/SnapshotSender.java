@@ -182,7 +182,7 @@ final class SnapshotSender {
     private final ChunkWindow window = new ChunkWindow();
 
     /** Expires when the receiver stops accepting chunks, or reconnecting keeps failing. */
-    private final LivenessTimer progress =
+    private final LivenessTimer stallTimer =
         new LivenessTimer(config.snapshotStallTimeoutNs(), config.pingIntervalNs());
 
     private SnapshotSource.@Nullable Outgoing snapshot;
@@ -222,7 +222,7 @@ final class SnapshotSender {
       }
       loop.timer(config.pingIntervalNs(), this::tick);
       Connection current = connection;
-      if ((current == null || current.isBlocked()) && progress.tick()) {
+      if ((current == null || current.isBlocked()) && stallTimer.tick()) {
         long seconds = TimeUnit.NANOSECONDS.toSeconds(config.snapshotStallTimeoutNs());
         fail("no progress for " + seconds + " s");
       } else if (current == null) {
@@ -263,7 +263,7 @@ final class SnapshotSender {
 
     private void read(byte @Nullable [] chunk) {
       reading = false;
-      progress.reset();
+      stallTimer.reset();
       if (chunk == null) {
         lastChunkRead = true;
         closeSnapshot();
@@ -343,19 +343,19 @@ final class SnapshotSender {
             : connecting;
       }
 
-      private void connected(GrpcClientRequest<TransferFrame, TransferAnswer> to) {
+      private void connected(GrpcClientRequest<TransferFrame, TransferAnswer> call) {
         if (isClosed()) {
-          to.cancel();
+          call.cancel();
           return;
         }
-        stream = to;
-        to.setWriteQueueMaxSize(STREAM_QUEUE_BYTES);
-        to.exceptionHandler(cause -> broken(cause.getMessage()));
-        openSnapshot().onSuccess(opened -> sendHeader(to, opened));
+        stream = call;
+        call.setWriteQueueMaxSize(STREAM_QUEUE_BYTES);
+        call.exceptionHandler(cause -> broken(cause.getMessage()));
+        openSnapshot().onSuccess(opened -> sendHeader(call, opened));
       }
 
       private void sendHeader(
-          GrpcClientRequest<TransferFrame, TransferAnswer> to, SnapshotSource.Outgoing opened) {
+          GrpcClientRequest<TransferFrame, TransferAnswer> call, SnapshotSource.Outgoing opened) {
         if (isClosed()) {
           return;
         }
@@ -365,7 +365,7 @@ final class SnapshotSender {
             opened.metadata().last(),
             name,
             firstChunk);
-        to.response()
+        call.response()
             .onFailure(cause -> broken(cause.getMessage()))
             .onSuccess(
                 response -> {
@@ -384,11 +384,11 @@ final class SnapshotSender {
                 .setLeastBytes(opened.minBytes())
                 .setTransferId(id)
                 .setFirstChunk(firstChunk);
-        write(to, TransferFrame.newBuilder().setHeader(header));
+        write(call, TransferFrame.newBuilder().setHeader(header));
         headerSent = true;
         // A write can invoke this handler before its own frame is sent. Use a separate task, or the
         // next chunk would overtake that frame.
-        to.drainHandler(ready -> loop.execute(this::sendChunks));
+        call.drainHandler(ready -> loop.execute(this::sendChunks));
         sendChunks();
       }
 
@@ -396,17 +396,18 @@ final class SnapshotSender {
        * Sends the window's chunks until the connection is full, or reads another if none is left.
        */
       void sendChunks() {
-        GrpcClientRequest<TransferFrame, TransferAnswer> to = stream;
-        while (to != null && headerSent && !endSent && !isClosed() && !to.writeQueueFull()) {
+        GrpcClientRequest<TransferFrame, TransferAnswer> call = stream;
+        while (call != null && headerSent && !endSent && !isClosed() && !call.writeQueueFull()) {
           byte[] chunk = window.poll();
           if (chunk != null) {
             sentBytes += chunk.length;
             meter.bytes.add(chunk.length);
-            write(to, TransferFrame.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(chunk)));
+            write(
+                call, TransferFrame.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(chunk)));
           } else if (lastChunkRead) {
             endSent = true;
             // The stream itself stays open until the response arrives.
-            write(to, TransferFrame.newBuilder().setEnd(TransferEnd.getDefaultInstance()))
+            write(call, TransferFrame.newBuilder().setEnd(TransferEnd.getDefaultInstance()))
                 .onSuccess(written -> delivered = true);
           } else {
             readNext();
@@ -416,8 +417,8 @@ final class SnapshotSender {
       }
 
       private Future<Void> write(
-          GrpcClientRequest<TransferFrame, TransferAnswer> to, TransferFrame.Builder frame) {
-        return to.write(frame.build()).onFailure(cause -> broken(cause.getMessage()));
+          GrpcClientRequest<TransferFrame, TransferAnswer> call, TransferFrame.Builder frame) {
+        return call.write(frame.build()).onFailure(cause -> broken(cause.getMessage()));
       }
 
       private void responded(TransferAnswer answer) {
@@ -426,7 +427,7 @@ final class SnapshotSender {
         }
         if (answer.getLoadedChunks() > 0) {
           window.acknowledge(answer.getLoadedChunks());
-          progress.reset();
+          stallTimer.reset();
           sendChunks();
         } else if (answer.getInstalled()) {
           installed();

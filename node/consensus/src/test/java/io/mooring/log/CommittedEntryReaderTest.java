@@ -19,7 +19,7 @@ class CommittedEntryReaderTest {
     List<Entry> read = new ArrayList<>();
     long previous = from;
     while (previous < f.committed) {
-      LogPart part = next(f, previous, f.committed, 1 + f.random.nextInt(3_000));
+      CommittedEntries part = next(f, previous, f.committed, 1 + f.random.nextInt(3_000));
       assertThat(part).isNotNull();
       assertThat(part.previous())
           .isEqualTo(previous == 0 ? EntryId.ZERO : EntryId.of(f.entries.get((int) previous - 1)));
@@ -38,8 +38,8 @@ class CommittedEntryReaderTest {
     f.scheduler.runReady();
   }
 
-  private static LogPart next(LogFixture f, long previous, long committed, long maxBytes) {
-    List<LogPart> answer = new ArrayList<>();
+  private static CommittedEntries next(LogFixture f, long previous, long committed, long maxBytes) {
+    List<CommittedEntries> answer = new ArrayList<>();
     f.log.readCommitted(previous, committed, maxBytes, answer::add);
     f.scheduler.runReady();
     assertThat(answer).hasSize(1);

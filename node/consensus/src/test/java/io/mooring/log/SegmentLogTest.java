@@ -118,7 +118,7 @@ class SegmentLogTest {
   void deletesNothingMoreAfterAFailedSyncOfTheDirectory() {
     LogFixture h = new LogFixture(20).create().fill(300);
     int before = h.segmentNames().size();
-    h.store.failSync = h.store.syncs() + 1;
+    h.store.failAtSync = h.store.syncs() + 1;
     h.log.truncateBefore(250);
     h.scheduler.advance(3 * SegmentPreallocator.RETRY_NS);
     assertThat(h.segmentNames()).hasSize(before - 1);
@@ -153,7 +153,7 @@ class SegmentLogTest {
   @Covers("S3")
   void retriesAFailedPreparationAtTheNextSwitch() throws IOException {
     LogFixture h = new LogFixture(15).create();
-    h.store.failSync = h.store.syncs() + 1;
+    h.store.failAtSync = h.store.syncs() + 1;
     h.scheduler.runReady();
     assertThat(h.store.list()).noneMatch(name -> name.startsWith("prepared-"));
     while (h.segmentNames().size() < 2) {
@@ -239,7 +239,7 @@ class SegmentLogTest {
   void refusesAllWritesAfterAFailedSync() {
     LogFixture h = new LogFixture(8).create().fill(5);
     Append append = h.group(1, 10);
-    h.store.failSync = h.store.syncs() + 1;
+    h.store.failAtSync = h.store.syncs() + 1;
     assertThatThrownBy(() -> h.log.append(append))
         .isInstanceOf(LogException.class)
         .hasMessageContaining(h.lastSegment())
@@ -328,11 +328,13 @@ class SegmentLogTest {
     h.store = h.store.kill();
     h.open(boundary);
     assertThat(h.log.anchor()).isEqualTo(last);
-    assertThat(h.log.beforeAnchor()).isEqualTo(last);
+    assertThat(h.log.entryBeforeAnchorSegment()).isEqualTo(last);
     LogFixture.assertSame(
         h.read(boundary + 1), h.entries.subList((int) boundary, h.entries.size()));
     h.open(boundary - 1);
-    assertThat(h.log.beforeAnchor().index()).as("the beginning of its segment").isZero();
+    assertThat(h.log.entryBeforeAnchorSegment().index())
+        .as("the beginning of its segment")
+        .isZero();
   }
 
   @Test

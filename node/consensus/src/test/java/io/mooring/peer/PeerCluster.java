@@ -173,7 +173,7 @@ public final class PeerCluster implements AutoCloseable {
                               .createHttpServer(
                                   tls == NO_TLS
                                       ? new HttpServerOptions()
-                                      : tls.secure(new HttpServerOptions()))
+                                      : tls.enableTls(new HttpServerOptions()))
                               .requestHandler(this::handle)
                               .listen(port, "127.0.0.1")
                               .onComplete(bound)));

@@ -35,17 +35,19 @@ class ApiRoutes extends JsonApi {
   /**
    * Adds a read-only route.
    *
-   * @param need the minimum access that the caller needs when authentication is enabled
+   * @param privilege the minimum access that the caller needs when authentication is enabled
    */
-  void get(String path, Privilege need, Function<ApiCall, Future<JsonObject>> handler) {
-    add("GET", path, call -> handler.apply(call).map(this::ok)).needs(need);
+  void get(String path, Privilege privilege, Function<ApiCall, Future<JsonObject>> handler) {
+    add("GET", path, call -> handler.apply(call).map(this::ok)).needs(privilege);
   }
 
   /**
    * Like {@link #get}, for a route that modifies state or takes its arguments in the request body.
    */
-  void post(String path, Privilege need, Function<ApiCall, Future<JsonObject>> handler) {
-    add("POST", path, call -> handler.apply(call).map(this::ok)).body(MAX_BODY_BYTES).needs(need);
+  void post(String path, Privilege privilege, Function<ApiCall, Future<JsonObject>> handler) {
+    add("POST", path, call -> handler.apply(call).map(this::ok))
+        .body(MAX_BODY_BYTES)
+        .needs(privilege);
   }
 
   /**
@@ -66,13 +68,14 @@ class ApiRoutes extends JsonApi {
 
   @Override
   public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
-    String known =
+    String availableRoutes =
         routes().all().stream()
             .map(route -> route.method() + " " + route.pattern().substring(prefix.length()))
             .sorted()
             .collect(Collectors.joining(", "));
     return errorReply(
-        HttpErrors.of(Code.NOT_FOUND, "unknown route; the available routes are " + known));
+        HttpErrors.of(
+            Code.NOT_FOUND, "unknown route; the available routes are " + availableRoutes));
   }
 
   @Override

@@ -68,9 +68,9 @@ public final class Assets {
           + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
           + " require-trusted-types-for 'script'; trusted-types lit-html";
 
-  private record Asset(Buffer content, String type, String tag, String policy) {}
+  private record Asset(Buffer content, String type, String etag, String policy) {}
 
-  private final Pattern names = Pattern.compile(ASSET_PATH);
+  private final Pattern assetPathPattern = Pattern.compile(ASSET_PATH);
   private final Map<String, Asset> loaded = new ConcurrentHashMap<>();
   private final ReaderPool readers;
 
@@ -95,10 +95,10 @@ public final class Assets {
       return;
     }
     String name = path.isEmpty() ? INDEX : path;
-    Asset known = loaded.get(name);
+    Asset cached = loaded.get(name);
     Future<@Nullable Asset> found =
-        known != null
-            ? Future.succeededFuture(known)
+        cached != null
+            ? Future.succeededFuture(cached)
             : readers.submit(loop, () -> load(name), EtcdError.TOO_MANY_REQUESTS);
     found
         .onFailure(busy -> context.response().setStatusCode(503).end())
@@ -118,10 +118,10 @@ public final class Assets {
         context
             .response()
             .putHeader(HttpHeaders.CACHE_CONTROL, "no-cache")
-            .putHeader(HttpHeaders.ETAG, asset.tag())
+            .putHeader(HttpHeaders.ETAG, asset.etag())
             .putHeader("Content-Security-Policy", asset.policy())
             .putHeader("Referrer-Policy", "same-origin");
-    if (asset.tag().equals(context.request().getHeader(HttpHeaders.IF_NONE_MATCH))) {
+    if (asset.etag().equals(context.request().getHeader(HttpHeaders.IF_NONE_MATCH))) {
       response.setStatusCode(304).end();
     } else {
       // Over HTTP/2, Vert.x would send a body even for a HEAD request.
@@ -133,16 +133,16 @@ public final class Assets {
   }
 
   private @Nullable Asset load(String name) {
-    Matcher parts = names.matcher(name);
-    if (!parts.matches()) {
+    Matcher matcher = assetPathPattern.matcher(name);
+    if (!matcher.matches()) {
       return null;
     }
-    String library = parts.group(1);
+    String library = matcher.group(1);
     if (library != null && !LIBRARIES.containsKey(library)) {
       return null;
     }
     String directory = library == null ? CONSOLE_RESOURCES : WEBJARS + LIBRARIES.get(library);
-    try (InputStream file = Assets.class.getResourceAsStream(directory + parts.group(2))) {
+    try (InputStream file = Assets.class.getResourceAsStream(directory + matcher.group(2))) {
       if (file == null) {
         return null;
       }
@@ -150,7 +150,7 @@ public final class Assets {
       Asset asset =
           new Asset(
               Buffer.buffer(content),
-              Check.present(TYPES.get(parts.group(3)), "a file of an unknown type"),
+              Check.present(TYPES.get(matcher.group(3)), "a file of an unknown type"),
               '"' + sha256(content) + '"',
               name.equals(INDEX)
                   ? CONTENT_SECURITY_POLICY.formatted(sha256(importMap(content)))

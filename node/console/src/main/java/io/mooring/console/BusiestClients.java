@@ -94,7 +94,7 @@ public final class BusiestClients {
     }
   }
 
-  private final PeerQueries inquiries;
+  private final PeerQueries peerQueries;
   private final ClientTraffic traffic;
   private final List<WatchHub> hubs;
   private final HttpTraffic http;
@@ -106,12 +106,12 @@ public final class BusiestClients {
    * @param hubs one for each client loop; hubs may be added later
    */
   public BusiestClients(
-      PeerQueries inquiries,
+      PeerQueries peerQueries,
       ClientTraffic traffic,
       List<WatchHub> hubs,
       HttpTraffic http,
       ReaderPool readers) {
-    this.inquiries = inquiries;
+    this.peerQueries = peerQueries;
     this.traffic = traffic;
     this.hubs = hubs;
     this.http = http;
@@ -119,8 +119,8 @@ public final class BusiestClients {
   }
 
   /** Registers the peer query handler. */
-  void addTopic() {
-    inquiries.register(
+  void registerQueryHandler() {
+    peerQueries.register(
         TOPIC,
         Privilege.ROOT,
         (context, query) -> ofMember(context.loop(), query.getString("sort")));
@@ -136,7 +136,7 @@ public final class BusiestClients {
     CallContext context = call.derive(call.loop().nowNs() + TIMEOUT_NS, call.credentials());
     List<Future<JsonObject>> reports =
         members.stream()
-            .map(it -> inquiries.query(context, it.getID(), TOPIC, JsonObject.of("sort", sort)))
+            .map(it -> peerQueries.query(context, it.getID(), TOPIC, JsonObject.of("sort", sort)))
             .toList();
     return Future.join(reports)
         .otherwiseEmpty()
@@ -165,7 +165,8 @@ public final class BusiestClients {
   }
 
   private static JsonObject missing(Member member, Throwable cause) {
-    Code code = cause instanceof EtcdException known ? known.error().code() : Code.UNKNOWN;
+    Code code =
+        cause instanceof EtcdException etcdException ? etcdException.error().code() : Code.UNKNOWN;
     String reason =
         switch (code) {
           case UNIMPLEMENTED -> "runs an older release";

@@ -43,10 +43,10 @@ public final class Diagnostics {
     ApiRoutes api =
         new ApiRoutes("diagnostics API", PREFIX, pipeline) {
           @Override
-          public PresentedCredentials login(HttpServerRequest request) {
+          public PresentedCredentials credentialsOf(HttpServerRequest request) {
             PresentedCredentials password =
                 PresentedCredentials.basic(request.getHeader(HttpHeaders.AUTHORIZATION));
-            return password.isNone() ? super.login(request) : password;
+            return password.isNone() ? super.credentialsOf(request) : password;
           }
 
           @Override

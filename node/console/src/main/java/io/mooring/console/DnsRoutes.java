@@ -22,17 +22,18 @@ public final class DnsRoutes {
 
   private final @Nullable DnsServer dns;
   private final CatalogueReader catalogue;
-  private final CatalogueService access;
+  private final CatalogueService catalogueService;
 
   /**
    * Creates the route for a client event loop.
    *
    * @param dns null if the member does not serve DNS
    */
-  public DnsRoutes(@Nullable DnsServer dns, CatalogueReader catalogue, CatalogueService access) {
+  public DnsRoutes(
+      @Nullable DnsServer dns, CatalogueReader catalogue, CatalogueService catalogueService) {
     this.dns = dns;
     this.catalogue = catalogue;
-    this.access = access;
+    this.catalogueService = catalogueService;
   }
 
   void addTo(ApiRoutes api) {
@@ -46,11 +47,11 @@ public final class DnsRoutes {
       return Future.succeededFuture(new JsonObject().put("enabled", false));
     }
     InetSocketAddress address = server.address();
-    JsonObject answer = new JsonObject().put("enabled", true).put("port", address.getPort());
+    JsonObject response = new JsonObject().put("enabled", true).put("port", address.getPort());
     if (!address.getAddress().isAnyLocalAddress()) {
-      answer.put("host", address.getAddress().getHostAddress());
+      response.put("host", address.getAddress().getHostAddress());
     }
-    return access
+    return catalogueService
         .authenticateReader(call.context())
         .compose(
             reader -> {
@@ -58,10 +59,10 @@ public final class DnsRoutes {
               Service service = catalogue.view().service(name);
               if (service == null
                   || InstanceFilter.of(reader::mayRead).count(service).total() == 0) {
-                return Future.succeededFuture(answer);
+                return Future.succeededFuture(response);
               }
               return Future.fromCompletionStage(server.nameOf(name), Vertx.currentContext())
-                  .map(found -> answer.put("name", found.orElse(null)));
+                  .map(found -> response.put("name", found.orElse(null)));
             });
   }
 }

@@ -20,14 +20,14 @@ public final class HeldLeasesQuery {
   private static final String TOPIC = "held-leases";
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
 
-  private final PeerQueries inquiries;
+  private final PeerQueries peerQueries;
   private final Consensus consensus;
 
   /** Registers the query handler. */
-  HeldLeasesQuery(PeerQueries inquiries, Consensus consensus, LeaseExpiry leases) {
-    this.inquiries = inquiries;
+  HeldLeasesQuery(PeerQueries peerQueries, Consensus consensus, LeaseExpiry leases) {
+    this.peerQueries = peerQueries;
     this.consensus = consensus;
-    inquiries.register(
+    peerQueries.register(
         TOPIC,
         Privilege.USER,
         (context, arguments) -> leases.heldLeases(context.loop()).map(HeldLeasesQuery::toJson));
@@ -48,7 +48,7 @@ public final class HeldLeasesQuery {
     }
     CallContext context =
         new CallContext(call.loop(), call.loop().nowNs() + TIMEOUT_NS, call.credentials(), false);
-    return inquiries
+    return peerQueries
         .query(context, leaderId, TOPIC, new JsonObject())
         .map(
             it ->

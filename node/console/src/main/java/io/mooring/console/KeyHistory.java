@@ -41,25 +41,28 @@ final class KeyHistory {
     long newest = keys.newestRevision();
     long oldest = keys.oldestRevision();
     JsonArray rows = new JsonArray();
-    long at = from > 0 ? Math.min(from, newest) : newest;
+    long probeRevision = from > 0 ? Math.min(from, newest) : newest;
     boolean present = keys.get(key, newest, false) != null;
-    while (at >= oldest) {
-      Version version = keys.snapshot().get(key, at, true);
+    while (probeRevision >= oldest) {
+      Version version = keys.snapshot().get(key, probeRevision, true);
       if (version == null) {
-        at--;
+        probeRevision--;
       } else {
-        if (at < newest && keys.snapshot().get(key, at + 1, false) == null) {
-          rows.add(new JsonObject().put("revision", Long.toString(at + 1)).put("deleted", true));
+        if (probeRevision < newest && keys.snapshot().get(key, probeRevision + 1, false) == null) {
+          rows.add(
+              new JsonObject()
+                  .put("revision", Long.toString(probeRevision + 1))
+                  .put("deleted", true));
         }
         rows.add(row(version, oldest));
-        at = version.modRevision() - 1;
+        probeRevision = version.modRevision() - 1;
       }
       if (rows.size() >= MAX_VERSIONS || keys.isOutOfTime()) {
         break;
       }
     }
     JsonObject history = new JsonObject().put("rows", rows).put("present", present);
-    return at >= oldest ? history.put("next", Long.toString(at)) : history;
+    return probeRevision >= oldest ? history.put("next", Long.toString(probeRevision)) : history;
   }
 
   private static JsonObject row(Version version, long oldest) {
@@ -83,17 +86,17 @@ final class KeyHistory {
     long first = Math.max(keys.oldestRevision(), newest - MAX_REVISIONS + 1);
     long from = Math.max(first, Math.min(after, newest) + 1);
     KeyRange range = KeyRange.ofPrefix(prefix);
-    List<Change> last = new ArrayList<>();
+    List<Change> latestChanges = new ArrayList<>();
     boolean complete = true;
     // Cursors only move forward, so scan windows of doubling size, starting with the newest
     // revisions.
     for (long to = newest, step = 16; to >= from && complete; to -= step, step *= 2) {
-      complete = collect(keys, range, Math.max(from, to - step + 1), to, last);
+      complete = collect(keys, range, Math.max(from, to - step + 1), to, latestChanges);
     }
     // If the page is ahead of the store, the history that it saw has been lost.
     boolean gap = !complete || (after > 0 && from > after + 1) || after > newest;
     KeyRows rows = new KeyRows(MAX_CHANGES);
-    for (Change change : last) {
+    for (Change change : latestChanges) {
       if (rows.isFull()) {
         gap = true;
         break;
@@ -108,7 +111,7 @@ final class KeyHistory {
    * omitted.
    */
   private static boolean collect(
-      ReadableKeys keys, KeyRange range, long from, long to, List<Change> last) {
+      ReadableKeys keys, KeyRange range, long from, long to, List<Change> latestChanges) {
     ArrayDeque<Change> found = new ArrayDeque<>();
     boolean complete = true;
     try (ChangeCursor cursor = keys.snapshot().changes(from, to)) {
@@ -121,13 +124,13 @@ final class KeyHistory {
         if (range.contains(key.toByteArray()) && keys.contains(key.asReadOnlyByteBuffer())) {
           found.addFirst(new Change(key, cursor.modRevision(), cursor.tombstone()));
         }
-        if (last.size() + found.size() > MAX_CHANGES) {
+        if (latestChanges.size() + found.size() > MAX_CHANGES) {
           found.removeLast();
           complete = false;
         }
       }
     }
-    last.addAll(found);
+    latestChanges.addAll(found);
     return complete;
   }
 

@@ -18,10 +18,10 @@ import java.util.function.Function;
  */
 final class KeyRoutes {
 
-  private final ReadableKeys.Factory source;
+  private final ReadableKeys.Factory keysFactory;
 
-  KeyRoutes(ReadableKeys.Factory source) {
-    this.source = source;
+  KeyRoutes(ReadableKeys.Factory keysFactory) {
+    this.keysFactory = keysFactory;
   }
 
   void addTo(ApiRoutes api) {
@@ -95,7 +95,7 @@ final class KeyRoutes {
   }
 
   private Future<JsonObject> read(ApiCall call, Function<ReadableKeys, JsonObject> work) {
-    return source.read(
+    return keysFactory.read(
         call.context(),
         keys ->
             work.apply(keys)

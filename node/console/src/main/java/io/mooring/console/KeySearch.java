@@ -29,14 +29,14 @@ record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
   JsonObject run(ReadableKeys keys, ByteString from, long revision) {
     KeyRows rows = new KeyRows(MAX_ROWS);
     JsonObject found = new JsonObject().put("rows", rows.json());
-    byte[] wanted = text.toByteArray();
-    for (int i = 0; i < wanted.length; i++) {
-      wanted[i] = lowerCase(wanted[i]);
+    byte[] needle = text.toByteArray();
+    for (int i = 0; i < needle.length; i++) {
+      needle[i] = lowerCase(needle[i]);
     }
     long scanned = 0;
     boolean advanced = false;
-    for (KeyRange part : keys.readableRanges(prefix, from.toByteArray())) {
-      try (VersionCursor cursor = keys.snapshot().range(part.from(), part.to(), revision)) {
+    for (KeyRange subrange : keys.readableRanges(prefix, from.toByteArray())) {
+      try (VersionCursor cursor = keys.snapshot().range(subrange.from(), subrange.to(), revision)) {
         for (VersionCursor.Step step; (step = cursor.step()) != VersionCursor.Step.END; ) {
           if (rows.isFull() || (advanced && keys.isOutOfTime())) {
             String next = KeyRows.base64(ByteString.copyFrom(cursor.key()));
@@ -45,7 +45,7 @@ record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
           advanced = true;
           if (step == VersionCursor.Step.VERSION) {
             scanned++;
-            addIfMatches(cursor, wanted, rows);
+            addIfMatches(cursor, needle, rows);
           }
         }
       }
@@ -53,28 +53,29 @@ record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
     return found.put("scanned", scanned);
   }
 
-  private void addIfMatches(VersionCursor cursor, byte[] wanted, KeyRows rows) {
+  private void addIfMatches(VersionCursor cursor, byte[] needle, KeyRows rows) {
     ByteBuffer key = cursor.key();
-    boolean byName = contains(key, wanted);
+    boolean byName = contains(key, needle);
     if (!byName && !inValues) {
       return;
     }
     ByteString name = ByteString.copyFrom(key);
     ByteString value = KeyValueCodec.parse(cursor.payload()).getValue();
-    if (byName || contains(value.asReadOnlyByteBuffer(), wanted)) {
+    if (byName || contains(value.asReadOnlyByteBuffer(), needle)) {
       KeyRows.putValuePreview(rows.add(name), value)
           .put("revision", Long.toString(cursor.modRevision()))
           .put("lease", Long.toString(cursor.leaseId()));
     }
   }
 
-  private static boolean contains(ByteBuffer bytes, byte[] wanted) {
-    for (int at = bytes.position(), last = bytes.limit() - wanted.length; at <= last; at++) {
-      int same = 0;
-      while (same < wanted.length && lowerCase(bytes.get(at + same)) == wanted[same]) {
-        same++;
+  private static boolean contains(ByteBuffer bytes, byte[] needle) {
+    for (int at = bytes.position(), last = bytes.limit() - needle.length; at <= last; at++) {
+      int matchedBytes = 0;
+      while (matchedBytes < needle.length
+          && lowerCase(bytes.get(at + matchedBytes)) == needle[matchedBytes]) {
+        matchedBytes++;
       }
-      if (same == wanted.length) {
+      if (matchedBytes == needle.length) {
         return true;
       }
     }

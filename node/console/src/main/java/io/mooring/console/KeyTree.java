@@ -46,10 +46,11 @@ final class KeyTree {
 
   /** Returns the key at which the next request continues, or null at the end. */
   private @Nullable ByteString scan() {
-    for (KeyRange part : keys.readableRanges(KeyRange.ofPrefix(prefix))) {
-      while (position != null && KeyRange.compareEnds(position, part.to()) < 0) {
-        byte[] from = KeyRange.compareEnds(position, part.from()) > 0 ? position : part.from();
-        ByteString next = scanToFolder(from, part.to());
+    for (KeyRange subrange : keys.readableRanges(KeyRange.ofPrefix(prefix))) {
+      while (position != null && KeyRange.compareEnds(position, subrange.to()) < 0) {
+        byte[] from =
+            KeyRange.compareEnds(position, subrange.from()) > 0 ? position : subrange.from();
+        ByteString next = scanToFolder(from, subrange.to());
         if (next != null) {
           return next;
         }
@@ -75,9 +76,9 @@ final class KeyTree {
         }
         ByteString folder = folderOf(key);
         if (folder != null) {
-          KeyRange below = KeyRange.ofPrefix(folder);
-          rows.add(folder).put("count", keys.count(below, revision));
-          position = below.to();
+          KeyRange folderRange = KeyRange.ofPrefix(folder);
+          rows.add(folder).put("count", keys.count(folderRange, revision));
+          position = folderRange.to();
           return null;
         }
         rows.add(key).put("leased", cursor.leaseId() != 0);

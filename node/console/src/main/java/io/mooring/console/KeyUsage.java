@@ -151,15 +151,15 @@ final class KeyUsage {
     if (nextChange.main() > lastRevision) {
       return true;
     }
-    ByteBuffer wanted = prefix.asReadOnlyByteBuffer();
+    ByteBuffer prefixBytes = prefix.asReadOnlyByteBuffer();
     try (ChangeCursor change = keys.snapshot().changes(nextChange, lastRevision)) {
       for (int records = 0; change.next(); records++) {
-        if (endsStep(keys, records)) {
+        if (shouldEndStep(keys, records)) {
           nextChange = new Revision(change.modRevision(), change.modSub());
           return false;
         }
         ByteBuffer key = change.key();
-        if (startsWith(key, wanted) && keys.contains(key)) {
+        if (startsWith(key, prefixBytes) && keys.contains(key)) {
           ByteString name = childOf(key);
           addHistory(name, HistorySizes.replacedBytes(keys.snapshot(), change));
         }
@@ -196,12 +196,12 @@ final class KeyUsage {
       expectedKeys = keys.count(KeyRange.ofPrefix(prefix), keys.newestRevision());
     }
     int records = 0;
-    for (KeyRange part : keys.readableRanges(prefix, nextKey)) {
+    for (KeyRange subrange : keys.readableRanges(prefix, nextKey)) {
       try (VersionCursor cursor =
-          keys.snapshot().range(part.from(), part.to(), keys.newestRevision())) {
+          keys.snapshot().range(subrange.from(), subrange.to(), keys.newestRevision())) {
         for (VersionCursor.Step step; (step = cursor.step()) != VersionCursor.Step.END; records++) {
           ByteBuffer key = cursor.key();
-          if (endsStep(keys, records)) {
+          if (shouldEndStep(keys, records)) {
             nextKey = ByteString.copyFrom(key).toByteArray();
             return false;
           }
@@ -236,7 +236,7 @@ final class KeyUsage {
    * Limits a step by time as well as by record count, because each record may involve a large value
    * or a disk read.
    */
-  private static boolean endsStep(ReadableKeys keys, int records) {
+  private static boolean shouldEndStep(ReadableKeys keys, int records) {
     return records == STEP_RECORDS || (records > 0 && keys.elapsedNs() > STEP_NS);
   }
 

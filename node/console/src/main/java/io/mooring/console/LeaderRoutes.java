@@ -31,8 +31,8 @@ final class LeaderRoutes {
    * Registers the query handler that runs on the leader and delegates to the MoveLeader RPC's
    * service.
    */
-  static void registerQueryHandler(PeerQueries inquiries, MaintenanceService maintenance) {
-    inquiries.register(
+  static void registerQueryHandler(PeerQueries peerQueries, MaintenanceService maintenance) {
+    peerQueries.register(
         TOPIC,
         Privilege.ROOT,
         (context, arguments) ->
@@ -62,7 +62,7 @@ final class LeaderRoutes {
     if (leaderId == 0) {
       throw EtcdError.NO_LEADER.exception();
     }
-    Supplier<Future<JsonObject>> ask =
+    Supplier<Future<JsonObject>> sendQuery =
         () ->
             parts
                 .cluster()
@@ -70,7 +70,7 @@ final class LeaderRoutes {
                 .query(call.context(), leaderId, TOPIC, JsonObject.of("to", to));
     Auditor auditor = parts.services().auditor();
     return auditor == null
-        ? ask.get()
-        : auditor.administer(call.context(), AuditChanges.ofMember("move-leader", to), ask);
+        ? sendQuery.get()
+        : auditor.administer(call.context(), AuditChanges.ofMember("move-leader", to), sendQuery);
   }
 }

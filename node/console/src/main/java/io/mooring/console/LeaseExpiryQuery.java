@@ -22,22 +22,24 @@ final class LeaseExpiryQuery {
   private static final String TOPIC = "expiries";
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
-  private final PeerQueries inquiries;
+  private final PeerQueries peerQueries;
   private final Consensus consensus;
 
   /**
    * Registers the query handler, which responds from {@code local} while this member is the leader.
    */
-  LeaseExpiryQuery(PeerQueries inquiries, Consensus consensus, LeaseExpiry local) {
-    this.inquiries = inquiries;
+  LeaseExpiryQuery(PeerQueries peerQueries, Consensus consensus, LeaseExpiry local) {
+    this.peerQueries = peerQueries;
     this.consensus = consensus;
-    inquiries.register(
+    peerQueries.register(
         TOPIC,
         Privilege.USER,
-        (context, asked) ->
+        (context, arguments) ->
             local
                 .nextExpiries(
-                    context.loop(), unpack(asked.getBinary("among")), asked.getInteger("limit"))
+                    context.loop(),
+                    unpack(arguments.getBinary("among")),
+                    arguments.getInteger("limit"))
                 .map(pairs -> new JsonObject().put("pairs", pack(pairs))));
   }
 
@@ -66,14 +68,14 @@ final class LeaseExpiryQuery {
     }
     CallContext context =
         new CallContext(call.loop(), call.loop().nowNs() + TIMEOUT_NS, call.credentials(), false);
-    JsonObject question = new JsonObject().put("among", pack(among)).put("limit", limit);
-    return inquiries
-        .query(context, leaderId, TOPIC, question)
-        .map(response -> times(unpack(response.getBinary("pairs"))))
+    JsonObject queryArguments = new JsonObject().put("among", pack(among)).put("limit", limit);
+    return peerQueries
+        .query(context, leaderId, TOPIC, queryArguments)
+        .map(response -> remainingMsByLease(unpack(response.getBinary("pairs"))))
         .otherwise(Map.of());
   }
 
-  private static Map<Long, Long> times(long[] pairs) {
+  private static Map<Long, Long> remainingMsByLease(long[] pairs) {
     Map<Long, Long> times = new LinkedHashMap<>();
     for (int i = 0; i + 1 < pairs.length; i += 2) {
       times.put(pairs[i], TimeUnit.NANOSECONDS.toMillis(pairs[i + 1]));

@@ -42,17 +42,17 @@ final class LeaseRoutes {
    */
   private record Candidates(LongArrayList ids, boolean all, long total, boolean complete) {}
 
-  private final ReadableKeys.Factory source;
+  private final ReadableKeys.Factory keysFactory;
   private final LeaseExpiryQuery expiries;
 
-  LeaseRoutes(ReadableKeys.Factory source, LeaseExpiryQuery expiries) {
-    this.source = source;
+  LeaseRoutes(ReadableKeys.Factory keysFactory, LeaseExpiryQuery expiries) {
+    this.keysFactory = keysFactory;
     this.expiries = expiries;
   }
 
   void addTo(ApiRoutes api) {
     api.post("leases/list", Privilege.USER, this::list);
-    api.post("leases/one", Privilege.USER, this::one);
+    api.post("leases/one", Privilege.USER, this::leaseDetail);
     api.post("locks/list", Privilege.USER, this::locks);
     api.post("locks/one", Privilege.USER, this::lock);
   }
@@ -64,15 +64,16 @@ final class LeaseRoutes {
   private Future<JsonObject> list(ApiCall call) {
     CallContext context = call.context();
     ByteString prefix = call.arguments().bytes("prefix");
-    return source
+    return keysFactory
         .read(context, keys -> candidates(keys, prefix))
         .compose(
             found -> {
-              Future<Map<Long, Long>> times =
+              Future<Map<Long, Long>> remainingMs =
                   found.all
                       ? expiries.nextToExpire(context, MAX_ROWS)
                       : expiries.nextToExpireAmong(context, found.ids.toLongArray(), MAX_ROWS);
-              return times.compose(known -> source.read(context, keys -> list(keys, found, known)));
+              return remainingMs.compose(
+                  known -> keysFactory.read(context, keys -> list(keys, found, known)));
             });
   }
 
@@ -96,18 +97,18 @@ final class LeaseRoutes {
     return new Candidates(ids, false, ids.size(), complete);
   }
 
-  private static JsonObject list(ReadableKeys keys, Candidates found, Map<Long, Long> times) {
+  private static JsonObject list(ReadableKeys keys, Candidates found, Map<Long, Long> remainingMs) {
     // The leader may return leases granted since the permission check, whose keys this user cannot
     // read.
     boolean unchecked = found.all && !keys.mayListLeases();
-    Iterable<Long> ids = times.isEmpty() || unchecked ? found.ids : times.keySet();
+    Iterable<Long> ids = remainingMs.isEmpty() || unchecked ? found.ids : remainingMs.keySet();
     JsonArray rows = new JsonArray();
     for (long id : ids) {
       Lease lease = keys.view().leases().get(id);
       if (rows.size() == MAX_ROWS) {
         break;
       } else if (lease != null) {
-        rows.add(LeasedKeys.describe(row(lease, times), keys, id, 1, LIST_COUNTED_KEYS));
+        rows.add(LeasedKeys.describe(row(lease, remainingMs), keys, id, 1, LIST_COUNTED_KEYS));
       }
     }
     return new JsonObject()
@@ -117,28 +118,29 @@ final class LeaseRoutes {
         .put("incomplete", !found.complete);
   }
 
-  private Future<JsonObject> one(ApiCall call) {
+  private Future<JsonObject> leaseDetail(ApiCall call) {
     CallContext context = call.context();
     long id = call.arguments().number("id", 0);
     return expiries
         .nextToExpireAmong(context, new long[] {id}, 1)
-        .compose(times -> source.read(context, keys -> one(keys, id, times)));
+        .compose(
+            remainingMs -> keysFactory.read(context, keys -> leaseDetail(keys, id, remainingMs)));
   }
 
-  private static JsonObject one(ReadableKeys keys, long id, Map<Long, Long> times) {
+  private static JsonObject leaseDetail(ReadableKeys keys, long id, Map<Long, Long> remainingMs) {
     Lease lease = keys.view().leases().get(id);
     if (lease == null) {
       throw EtcdError.LEASE_NOT_FOUND.exception();
     }
-    return LeasedKeys.describe(row(lease, times), keys, id, DETAIL_KEYS, DETAIL_COUNTED_KEYS)
+    return LeasedKeys.describe(row(lease, remainingMs), keys, id, DETAIL_KEYS, DETAIL_COUNTED_KEYS)
         .put("revocable", keys.mayRevoke(id));
   }
 
-  private static JsonObject row(Lease lease, Map<Long, Long> times) {
+  private static JsonObject row(Lease lease, Map<Long, Long> remainingMs) {
     return new JsonObject()
         .put("lease", Long.toString(lease.id()))
         .put("ttl", lease.ttlSeconds())
-        .put("remainingMs", times.get(lease.id()));
+        .put("remainingMs", remainingMs.get(lease.id()));
   }
 
   private Future<JsonObject> locks(ApiCall call) {
@@ -164,7 +166,7 @@ final class LeaseRoutes {
       Function<ReadableKeys, JsonObject> read,
       Function<JsonObject, List<JsonObject>> queues) {
     record Found(JsonObject response, LeaseTable table) {}
-    return source
+    return keysFactory
         .read(context, keys -> new Found(read.apply(keys), keys.view().leases()))
         .compose(
             found -> {
@@ -176,11 +178,11 @@ final class LeaseRoutes {
               return expiries
                   .nextToExpireAmong(context, ids, ids.length)
                   .map(
-                      times -> {
+                      remainingMs -> {
                         for (JsonObject request : requests) {
                           Lease lease = found.table.get(leaseOf(request));
                           if (lease != null) {
-                            request.mergeIn(row(lease, times));
+                            request.mergeIn(row(lease, remainingMs));
                           }
                         }
                         return found.response;

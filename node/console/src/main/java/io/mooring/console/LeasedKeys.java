@@ -51,24 +51,24 @@ final class LeasedKeys {
     List<Attachment> sorted = fewerKeysThanLeases ? sortByLease(keys, range) : null;
     return sorted == null
         ? scanLeases(keys, prefix, visitor)
-        : sorted.stream().allMatch(one -> visitor.visit(one.leaseId, one.key));
+        : sorted.stream().allMatch(attachment -> visitor.visit(attachment.leaseId, attachment.key));
   }
 
   /** Returns the leased keys in a range, or null if they are too large to sort. */
   private static @Nullable List<Attachment> sortByLease(ReadableKeys keys, KeyRange range) {
     List<Attachment> found = new ArrayList<>();
     long bytes = 0;
-    for (KeyRange part : keys.readableRanges(range)) {
-      try (VersionCursor at =
-          keys.snapshot().range(part.from(), part.to(), keys.newestRevision())) {
-        while (at.next()) {
+    for (KeyRange subrange : keys.readableRanges(range)) {
+      try (VersionCursor cursor =
+          keys.snapshot().range(subrange.from(), subrange.to(), keys.newestRevision())) {
+        while (cursor.next()) {
           // A key restored from an etcd backup can name a lease that no longer exists.
-          if (keys.view().leases().get(at.leaseId()) != null) {
-            bytes += at.key().remaining();
+          if (keys.view().leases().get(cursor.leaseId()) != null) {
+            bytes += cursor.key().remaining();
             if (bytes > MAX_SORTED_BYTES) {
               return null;
             }
-            found.add(new Attachment(at.leaseId(), Buffers.toArray(at.key())));
+            found.add(new Attachment(cursor.leaseId(), Buffers.toArray(cursor.key())));
           }
         }
       }
@@ -101,15 +101,15 @@ final class LeasedKeys {
    * {@code more} if counting stopped at the limit.
    */
   static JsonObject describe(
-      JsonObject lease, ReadableKeys keys, long leaseId, int listed, int counted) {
-    KeyRows names = new KeyRows(listed);
+      JsonObject lease, ReadableKeys keys, long leaseId, int maxListed, int maxCounted) {
+    KeyRows names = new KeyRows(maxListed);
     lease.put("keys", names.json());
     int count = 0;
-    for (KeyRange part : keys.readableRanges(KeyRange.ofPrefix(ByteString.EMPTY))) {
+    for (KeyRange subrange : keys.readableRanges(KeyRange.ofPrefix(ByteString.EMPTY))) {
       try (TableCursor rows =
-          LeaseRows.attachments(keys.snapshot(), leaseId, part.from(), part.to())) {
+          LeaseRows.attachments(keys.snapshot(), leaseId, subrange.from(), subrange.to())) {
         for (; rows.next(); count++) {
-          if (count == counted) {
+          if (count == maxCounted) {
             return lease.put("count", count).put("more", true);
           }
           if (!names.isFull()) {

@@ -42,10 +42,10 @@ final class LockQueues {
   /** The maximum number of keys that one response scans to sort its queues. */
   private static final int MAX_SORTED_KEYS = 200_000;
 
-  private record Request(ByteString key, long created, long leaseId) {}
+  private record Request(ByteString key, long createRevision, long leaseId) {}
 
   private static final Comparator<Request> OLDEST_FIRST =
-      Comparator.comparingLong(Request::created)
+      Comparator.comparingLong(Request::createRevision)
           .thenComparing(Request::key, ByteString.unsignedLexicographicalComparator());
 
   private LockQueues() {}
@@ -142,23 +142,24 @@ final class LockQueues {
    * Lists a queue's oldest requests. If the result is marked {@code partial}, unlisted requests may
    * be ahead of them.
    */
-  private static JsonObject queue(ReadableKeys keys, ByteString name, int listed, int ordered) {
-    KeyRange below = KeyRange.ofPrefix(name.concat(ByteString.copyFromUtf8("/")));
+  private static JsonObject queue(
+      ReadableKeys keys, ByteString name, int maxListed, int maxScanned) {
+    KeyRange queueRange = KeyRange.ofPrefix(name.concat(ByteString.copyFromUtf8("/")));
     long revision = keys.newestRevision();
     PriorityQueue<Request> youngestFirst = new PriorityQueue<>(OLDEST_FIRST.reversed());
     int length = 0;
-    for (KeyRange part : keys.readableRanges(below)) {
-      try (VersionCursor cursor = keys.snapshot().range(part.from(), part.to(), revision)) {
-        for (; length < ordered && cursor.next(); length++) {
+    for (KeyRange subrange : keys.readableRanges(queueRange)) {
+      try (VersionCursor cursor = keys.snapshot().range(subrange.from(), subrange.to(), revision)) {
+        for (; length < maxScanned && cursor.next(); length++) {
           ByteString key = ByteString.copyFrom(cursor.key());
           youngestFirst.add(new Request(key, cursor.createRevision(), cursor.leaseId()));
-          if (youngestFirst.size() > listed) {
+          if (youngestFirst.size() > maxListed) {
             youngestFirst.remove();
           }
         }
       }
     }
-    KeyRows requests = new KeyRows(listed);
+    KeyRows requests = new KeyRows(maxListed);
     for (Request request : youngestFirst.stream().sorted(OLDEST_FIRST).toList()) {
       if (!requests.isFull()) {
         describe(requests.add(request.key), request, keys, revision);
@@ -167,7 +168,7 @@ final class LockQueues {
     return new JsonObject()
         .put("name", KeyRows.base64(name))
         .put("length", length)
-        .put("partial", length == ordered || !keys.covers(below))
+        .put("partial", length == maxScanned || !keys.covers(queueRange))
         .put("requests", requests.json());
   }
 
@@ -175,7 +176,7 @@ final class LockQueues {
     Version version = keys.get(request.key.toByteArray(), revision, true);
     byte[] payload = version == null ? null : version.payload();
     KeyRows.putValuePreview(row, payload == null ? ByteString.EMPTY : KeyValueCodec.value(payload))
-        .put("created", Long.toString(request.created))
+        .put("created", Long.toString(request.createRevision))
         .put("lease", Long.toString(request.leaseId));
   }
 

@@ -63,8 +63,8 @@ public final class MemberActivity {
   }
 
   /** Registers the peer query handler. */
-  void addTo(PeerQueries inquiries) {
-    inquiries.register(
+  void addTo(PeerQueries peerQueries) {
+    peerQueries.register(
         TOPIC,
         Privilege.ROOT,
         (context, arguments) ->
@@ -85,32 +85,32 @@ public final class MemberActivity {
             .toList();
     long nowNs = System.nanoTime();
     JsonArray requests = new JsonArray();
-    for (RecordedRequest seen : newestFirst) {
-      SlowRequest request = seen.request;
+    for (RecordedRequest recorded : newestFirst) {
+      SlowRequest request = recorded.request;
       requests.add(
           new JsonObject()
-              .put("ageSeconds", (nowNs - seen.atNs) / 1e9)
+              .put("ageSeconds", (nowNs - recorded.atNs) / 1e9)
               .put("kind", request.kind())
-              .put("subject", request.subject())
+              .put("subject", request.keys())
               .put("size", request.bytes())
               .put("seconds", request.tookNs() / 1e9)
               .put("cause", request.cause().name())
               .put("stages", request.stages())
-              .put("ending", request.ending())
+              .put("ending", request.result())
               .put("client", request.client()));
     }
     return requests;
   }
 
   private Future<JsonArray> laggingStreams(Loop caller) {
-    List<Future<List<LaggingStream>>> parts =
+    List<Future<List<LaggingStream>>> perHub =
         hubs.stream().map(hub -> laggingStreams(caller, hub)).toList();
-    return Future.all(parts)
+    return Future.all(perHub)
         .map(
             done ->
                 new JsonArray(
-                    parts.stream()
-                        .flatMap(part -> part.result().stream())
+                    perHub.stream()
+                        .flatMap(hubResult -> hubResult.result().stream())
                         .sorted(LaggingStream.WORST_FIRST)
                         .limit(MAX_STREAMS)
                         .map(MemberActivity::json)

@@ -52,14 +52,14 @@ final class MemberRoutes {
   private final Console.Parts parts;
   private final Loop loop;
   private final MemberLinks links;
-  private final PeerQueries inquiries;
-  private final Map<Long, CachedStats> sources = new HashMap<>();
+  private final PeerQueries peerQueries;
+  private final Map<Long, CachedStats> statsByMember = new HashMap<>();
 
   MemberRoutes(Console.Parts parts) {
     this.parts = parts;
     this.loop = parts.loop();
     this.links = parts.cluster().links();
-    this.inquiries = parts.cluster().peerQueries();
+    this.peerQueries = parts.cluster().peerQueries();
   }
 
   void addTo(ApiRoutes api) {
@@ -97,12 +97,12 @@ final class MemberRoutes {
       }
       Promise<Void> done = loop.promise();
       inFlight = done;
-      Loop.Timer patience = loop.timer(MAX_WAIT_NS, done::tryComplete);
-      inquiries
+      Loop.Timer waitTimer = loop.timer(MAX_WAIT_NS, done::tryComplete);
+      peerQueries
           .query(context(Credentials.NONE), memberId, MemberStats.TOPIC, new JsonObject())
           .onComplete(
               response -> {
-                patience.cancel();
+                waitTimer.cancel();
                 inFlight = null;
                 latest = response;
                 latestNs = loop.nowNs();
@@ -127,12 +127,12 @@ final class MemberRoutes {
 
   private Future<JsonObject> members() {
     View view = parts.consensus().view();
-    sources.keySet().removeIf(id -> view.members().get(id) == null);
+    statsByMember.keySet().removeIf(id -> view.members().get(id) == null);
     List<Member> members = new ArrayList<>(view.members().list());
     members.sort(Comparator.comparing(Member::getName));
     List<CachedStats> all =
         members.stream()
-            .map(each -> sources.computeIfAbsent(each.getID(), CachedStats::new))
+            .map(each -> statsByMember.computeIfAbsent(each.getID(), CachedStats::new))
             .toList();
     return Future.all(
             all.stream()
@@ -185,20 +185,21 @@ final class MemberRoutes {
    * Adds the number of entries by which a member lags. For a member that has not reported its
    * applied index, this falls back to the leader's match index.
    */
-  private static void putLag(JsonObject row, JsonObject leader, RaftStatus here) {
-    if (here.leaderId() == 0) {
+  private static void putLag(JsonObject row, JsonObject leader, RaftStatus localStatus) {
+    if (localStatus.leaderId() == 0) {
       return;
     }
     Long applied = row.getLong("appliedIndex");
     if (applied != null) {
-      row.put("lag", Math.max(0, leader.getLong("commitIndex", here.commitIndex()) - applied));
+      row.put(
+          "lag", Math.max(0, leader.getLong("commitIndex", localStatus.commitIndex()) - applied));
       return;
     }
     JsonObject matches = leader.getJsonObject("matchIndexes", new JsonObject());
-    Long has = matches.getLong(row.getString("id"));
-    Long newest = matches.getLong(hex(here.leaderId()));
-    if (has != null && newest != null) {
-      row.put("lag", Math.max(0, newest - has));
+    Long matchIndex = matches.getLong(row.getString("id"));
+    Long leaderMatchIndex = matches.getLong(hex(localStatus.leaderId()));
+    if (matchIndex != null && leaderMatchIndex != null) {
+      row.put("lag", Math.max(0, leaderMatchIndex - matchIndex));
     }
   }
 

@@ -55,10 +55,10 @@ public record MemberStats(
       Histogram engineWritesNs) {}
 
   /** Registers the peer query handlers. Like the metrics, they require no authentication. */
-  void addTo(PeerQueries inquiries) {
-    inquiries.register(
+  void addTo(PeerQueries peerQueries) {
+    peerQueries.register(
         TOPIC, Privilege.NOTHING, (context, arguments) -> Future.succeededFuture(read()));
-    inquiries.register(
+    peerQueries.register(
         TrafficSampler.TOPIC,
         Privilege.NOTHING,
         (context, arguments) -> Future.succeededFuture(traffic.samples()));
@@ -68,7 +68,7 @@ public record MemberStats(
     RaftStatus raft = consensus.status();
     View view = consensus.view();
     Runtime runtime = Runtime.getRuntime();
-    JsonObject figures =
+    JsonObject stats =
         new JsonObject()
             .put("version", member.ownVersion())
             .put("uptimeSeconds", uptimeNs.getAsLong() / 1e9)
@@ -81,16 +81,16 @@ public record MemberStats(
             .put("compactRevision", Math.max(0, view.compactRevision()))
             .put("traffic", traffic.read())
             .put("dangers", activeWarnings());
-    putStore(figures, view);
-    putWatchers(figures);
-    putPeers(figures, view);
-    return figures;
+    putStore(stats, view);
+    putWatchers(stats);
+    putPeers(stats, view);
+    return stats;
   }
 
-  private void putStore(JsonObject figures, View view) {
+  private void putStore(JsonObject stats, View view) {
     StoreStats store = StoreStats.of(view);
     EngineStats engine = view.engine().stats();
-    figures
+    stats
         .put("engine", member.engine())
         .put("keys", store.keyCount())
         .put("dataSize", StoreStats.liveBytes(view))
@@ -109,11 +109,11 @@ public record MemberStats(
         .put("engineWrites", durations(storage.engineWritesNs));
     long quota = storage.capacity.limitBytes(view);
     if (quota != StoreCapacity.UNKNOWN) {
-      figures.put("quota", quota).put("quotaUsed", storage.capacity.usedBytes(view));
+      stats.put("quota", quota).put("quotaUsed", storage.capacity.usedBytes(view));
     }
     long free = storage.disk.freeBytes();
     if (free != Long.MAX_VALUE) {
-      figures
+      stats
           .put("diskFree", free)
           .put("diskSize", storage.disk.totalBytes())
           .put("diskFull", storage.disk.isNearlyFull());
@@ -131,15 +131,15 @@ public record MemberStats(
     return raised;
   }
 
-  private void putWatchers(JsonObject figures) {
+  private void putWatchers(JsonObject stats) {
     int watchers = hubs.stream().mapToInt(WatchHub::watcherCount).sum();
     int synced = hubs.stream().mapToInt(WatchHub::syncedCount).sum();
-    figures
+    stats
         .put("watchers", watchers + traffic.catalogueWatchers())
         .put("slowWatchers", Math.max(0, watchers - synced));
   }
 
-  private void putPeers(JsonObject figures, View view) {
+  private void putPeers(JsonObject stats, View view) {
     JsonObject matches = new JsonObject();
     JsonObject roundTrips = new JsonObject();
     JsonArray sending = new JsonArray();
@@ -160,7 +160,7 @@ public record MemberStats(
       }
       receiving |= peer.snapshotsReceived.inFlight() > 0;
     }
-    figures
+    stats
         .put("matchIndexes", matches)
         .put("roundTrips", roundTrips)
         .put("sendingSnapshots", sending)

@@ -44,7 +44,7 @@ final class ReadableKeys {
     /** Runs {@code work} on a reader thread, with the keys that the caller may read. */
     <T> Future<T> read(CallContext context, Function<ReadableKeys, T> work) {
       return access
-          .local(context, () -> Access.need(Access.Privilege.USER))
+          .authorizeLocal(context, () -> Access.need(Access.Privilege.USER))
           .compose(
               view ->
                   access
@@ -53,10 +53,10 @@ final class ReadableKeys {
     }
 
     private <T> Future<T> read(
-        CallContext context, View seen, Caller caller, Function<ReadableKeys, T> work) {
-      List<KeyRange> ranges = Authorizer.readable(seen.auth(), caller);
+        CallContext context, View authView, Caller caller, Function<ReadableKeys, T> work) {
+      List<KeyRange> ranges = Authorizer.readable(authView.auth(), caller);
       return access
-          .local(context, () -> Access.reading(ranges))
+          .authorizeLocal(context, () -> Access.reading(ranges))
           .compose(
               view ->
                   readers.submit(
@@ -80,7 +80,7 @@ final class ReadableKeys {
   private final List<KeyRange> ranges;
   private final KeyRangeSet union;
   private final Snapshot snapshot;
-  private final long beganNs;
+  private final long startNs;
 
   private ReadableKeys(
       Loop clock, View view, Caller caller, List<KeyRange> ranges, Snapshot snapshot) {
@@ -90,7 +90,7 @@ final class ReadableKeys {
     this.ranges = ranges;
     this.union = KeyRangeSet.of(ranges);
     this.snapshot = snapshot;
-    this.beganNs = clock.nowNs();
+    this.startNs = clock.nowNs();
   }
 
   View view() {
@@ -114,7 +114,7 @@ final class ReadableKeys {
   }
 
   long elapsedNs() {
-    return clock.nowNs() - beganNs;
+    return clock.nowNs() - startNs;
   }
 
   /**
@@ -149,19 +149,19 @@ final class ReadableKeys {
    * key.
    */
   List<KeyRange> readableRanges(KeyRange range) {
-    List<KeyRange> parts = new ArrayList<>();
+    List<KeyRange> subranges = new ArrayList<>();
     for (KeyRange readable : ranges) {
       byte[] from =
           Arrays.compareUnsigned(readable.from(), range.from()) > 0
               ? readable.from()
               : range.from();
       byte[] to = KeyRange.compareEnds(readable.to(), range.to()) < 0 ? readable.to() : range.to();
-      KeyRange part = new KeyRange(from, to, false);
-      if (!part.isEmpty()) {
-        parts.add(part);
+      KeyRange subrange = new KeyRange(from, to, false);
+      if (!subrange.isEmpty()) {
+        subranges.add(subrange);
       }
     }
-    return parts;
+    return subranges;
   }
 
   /** Returns the readable subranges of a prefix, starting at {@code from}, inclusive. */
@@ -173,8 +173,8 @@ final class ReadableKeys {
 
   long count(KeyRange range, long revision) {
     long count = 0;
-    for (KeyRange part : readableRanges(range)) {
-      count += snapshot.count(part.from(), part.to(), revision);
+    for (KeyRange subrange : readableRanges(range)) {
+      count += snapshot.count(subrange.from(), subrange.to(), revision);
     }
     return count;
   }

@@ -62,16 +62,16 @@ public final class ServiceWatchers {
    * Registers the peer query handler. It accepts any user, because the querying member filters the
    * results by that user's permissions.
    */
-  public void addTo(PeerQueries inquiries) {
-    inquiries.register(
+  public void addTo(PeerQueries peerQueries) {
+    peerQueries.register(
         TOPIC,
         Privilege.USER,
-        (context, asked) ->
+        (context, arguments) ->
             localWatchers(
                 context.loop(),
-                Namespace.of(asked.getString("namespace")),
-                asked.getString("service"),
-                asked.getJsonArray("prefixes").stream()
+                Namespace.of(arguments.getString("namespace")),
+                arguments.getString("service"),
+                arguments.getJsonArray("prefixes").stream()
                     .map(text -> prefix(text.toString()))
                     .toList()));
   }
@@ -82,7 +82,7 @@ public final class ServiceWatchers {
 
   private Future<JsonObject> localWatchers(
       Loop caller, Namespace namespace, String service, List<KeyRange> keys) {
-    KeyRange controls = prefix(namespace.keys().overrides());
+    KeyRange overrideKeys = prefix(namespace.keys().overrides());
     List<Future<List<WatchingStream>>> parts = new ArrayList<>();
     for (WatchHub hub : hubs) {
       Promise<List<WatchingStream>> found = caller.promise();
@@ -91,13 +91,13 @@ public final class ServiceWatchers {
           .execute(
               () ->
                   found.complete(
-                      WatchingStream.of(hub, keys, range -> controls.contains(range.from()))));
+                      WatchingStream.of(hub, keys, range -> overrideKeys.contains(range.from()))));
     }
     return Future.all(parts)
         .map(
             done -> {
               List<WatchingStream> all =
-                  parts.stream().flatMap(part -> part.result().stream()).toList();
+                  parts.stream().flatMap(hubResult -> hubResult.result().stream()).toList();
               List<HttpTraffic.Watcher> overHttp =
                   httpWatchers(new ServiceName(namespace, service));
               List<JsonObject> rows =
@@ -124,7 +124,7 @@ public final class ServiceWatchers {
 
   private static JsonObject row(WatchingStream stream, Namespace namespace, List<KeyRange> keys) {
     int start = namespace.keys().overrides().length();
-    List<String> registers =
+    List<String> registeredServices =
         stream.others().stream()
             .map(range -> new String(range.from(), UTF_8).substring(start).split("/", 2)[0])
             .distinct()
@@ -137,16 +137,23 @@ public final class ServiceWatchers {
                 range ->
                     keys.stream()
                         .anyMatch(
-                            own ->
-                                own.overlaps(range)
-                                    && range.from().length >= own.from().length - 1));
-    return row(stream.address(), stream.user(), registers, byName);
+                            serviceRange ->
+                                serviceRange.overlaps(range)
+                                    && range.from().length >= serviceRange.from().length - 1));
+    return row(stream.address(), stream.user(), registeredServices, byName);
   }
 
   private static JsonObject row(
-      String address, String user, List<String> registers, boolean byName) {
+      String address, String user, List<String> registeredServices, boolean byName) {
     return JsonObject.of(
-        "address", address, "user", user, "services", new JsonArray(registers), "byName", byName);
+        "address",
+        address,
+        "user",
+        user,
+        "services",
+        new JsonArray(registeredServices),
+        "byName",
+        byName);
   }
 
   /** Adds the route, which requires read access to the service's keys. */
@@ -176,7 +183,7 @@ public final class ServiceWatchers {
     if (prefixes.isEmpty()) {
       throw EtcdError.PERMISSION_DENIED.exception();
     }
-    JsonObject question =
+    JsonObject queryArguments =
         JsonObject.of(
             "namespace",
             service.namespace().name(),
@@ -186,7 +193,7 @@ public final class ServiceWatchers {
             new JsonArray(prefixes));
     return parts
         .cluster()
-        .queryAllMembers(call.context(), reader.view().members(), TOPIC, question, TIMEOUT_NS)
+        .queryAllMembers(call.context(), reader.view().members(), TOPIC, queryArguments, TIMEOUT_NS)
         .map(
             responses -> {
               JsonArray rows = new JsonArray();

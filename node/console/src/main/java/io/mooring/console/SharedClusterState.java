@@ -37,7 +37,7 @@ public final class SharedClusterState {
    */
   public SharedClusterState(
       PeerQueries peerQueries,
-      MemberStats figures,
+      MemberStats stats,
       MemberActivity activity,
       ServiceWatchers watchers,
       BusiestClients clients,
@@ -46,15 +46,15 @@ public final class SharedClusterState {
       LeaseExpiry leases) {
     this.expiries = new LeaseExpiryQuery(peerQueries, consensus, leases);
     this.peerQueries = peerQueries;
-    this.memberId = figures.member().memberId();
+    this.memberId = stats.member().memberId();
     this.watchers = watchers;
     this.clients = clients;
-    this.links = figures.links();
+    this.links = stats.links();
     this.heldLeases = new HeldLeasesQuery(peerQueries, consensus, leases);
-    figures.addTo(peerQueries);
+    stats.addTo(peerQueries);
     activity.addTo(peerQueries);
     watchers.addTo(peerQueries);
-    clients.addTopic();
+    clients.registerQueryHandler();
     LeaderRoutes.registerQueryHandler(peerQueries, maintenance);
   }
 
@@ -73,21 +73,21 @@ public final class SharedClusterState {
    * by hexadecimal member ID.
    */
   Future<Map<String, JsonObject>> queryAllMembers(
-      CallContext call, MemberTable members, String topic, JsonObject question, long timeoutNs) {
+      CallContext call, MemberTable members, String topic, JsonObject arguments, long timeoutNs) {
     CallContext context =
         new CallContext(call.loop(), call.loop().nowNs() + timeoutNs, call.credentials(), false);
     Map<String, JsonObject> responses = new TreeMap<>();
-    List<Future<?>> asked = new ArrayList<>();
+    List<Future<?>> queries = new ArrayList<>();
     for (Member member : members.list()) {
       long id = member.getID();
       if (id == memberId || links.connectedNs(id) >= 0) {
-        asked.add(
+        queries.add(
             peerQueries
-                .query(context, id, topic, question)
+                .query(context, id, topic, arguments)
                 .map(response -> responses.put(Long.toHexString(id), response)));
       }
     }
-    return Future.join(asked).otherwiseEmpty().map(responses);
+    return Future.join(queries).otherwiseEmpty().map(responses);
   }
 
   ServiceWatchers watchers() {

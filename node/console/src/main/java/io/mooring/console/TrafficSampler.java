@@ -136,8 +136,8 @@ public final class TrafficSampler {
     long sumNs = 0;
     for (DurationsByResult durations : all) {
       Histogram histogram = durations.succeeded;
-      long[] more = histogram.counts();
-      Arrays.setAll(counts, i -> counts[i] + more[i]);
+      long[] bucketCounts = histogram.counts();
+      Arrays.setAll(counts, i -> counts[i] + bucketCounts[i]);
       sumNs += histogram.sum();
     }
     return new JsonObject()

@@ -21,24 +21,24 @@ final class UsageStream implements HttpReply.Pages {
   private static final int DEFAULT_LIMIT = 20;
   private static final long LOGIN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(15);
 
-  private final ReadableKeys.Factory source;
+  private final ReadableKeys.Factory keysFactory;
   private final CallContext call;
   private final KeyUsage usage;
   private boolean ended;
 
-  private UsageStream(ReadableKeys.Factory source, CallContext call, KeyUsage usage) {
-    this.source = source;
+  private UsageStream(ReadableKeys.Factory keysFactory, CallContext call, KeyUsage usage) {
+    this.keysFactory = keysFactory;
     this.call = call;
     this.usage = usage;
   }
 
-  static HttpReply open(ReadableKeys.Factory source, ApiCall call) {
+  static HttpReply open(ReadableKeys.Factory keysFactory, ApiCall call) {
     int limit = (int) call.arguments().number("limit", 1, KeyUsage.MAX_LIMIT, DEFAULT_LIMIT);
     KeyUsage usage = new KeyUsage(call.arguments().bytes("prefix"), limit);
     call.exchange().reserve(KeyUsage.HEAP_BYTES);
     return HttpReply.of(200, "application/x-ndjson", List.of())
         .with("X-Accel-Buffering", "no")
-        .followedBy(new UsageStream(source, call.context(), usage));
+        .followedBy(new UsageStream(keysFactory, call.context(), usage));
   }
 
   @Override
@@ -48,7 +48,7 @@ final class UsageStream implements HttpReply.Pages {
     }
     // The scan may outlast the request's own deadline.
     CallContext step = call.derive(call.loop().nowNs() + LOGIN_TIMEOUT_NS, call.credentials());
-    return source
+    return keysFactory
         .read(step, usage::step)
         .andThen(line -> ended = line.failed() || !line.result().containsKey("progress"))
         .map(line -> line.toBuffer().appendByte((byte) '\n'))

@@ -93,7 +93,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       implements Work {}
 
   /** Departures that another member has recorded. */
-  private record Copied(List<Change> departures) implements Work {}
+  private record CopiedDepartures(List<Change> departures) implements Work {}
 
   /** A caller of {@link #current}, which waits until all earlier work in the queue is done. */
   private record Waiter(Promise<CatalogueView> promise) implements Work {}
@@ -214,7 +214,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    * Queues another member's departures for the log; {@link #current} waits for them. Thread-safe.
    */
   public void addDepartures(List<Change> departures) {
-    queue.add(new Copied(departures));
+    queue.add(new CopiedDepartures(departures));
     wake();
   }
 
@@ -324,18 +324,18 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
 
   private void processBatch() {
     // Dequeue before reading reloadRequested, so that the reload covers any gap in these events.
-    List<Work> taken = new ArrayList<>();
-    for (Work next; taken.size() < REVISIONS_PER_BATCH && (next = queue.poll()) != null; ) {
-      taken.add(next);
+    List<Work> workItems = new ArrayList<>();
+    for (Work next; workItems.size() < REVISIONS_PER_BATCH && (next = queue.poll()) != null; ) {
+      workItems.add(next);
       queueMemory.release(next instanceof Events events ? events.bytes() : 0);
     }
     try {
-      update(taken);
+      update(workItems);
     } catch (RuntimeException | Error e) {
-      scheduleRecovery(taken, e);
+      scheduleRecovery(workItems, e);
       return;
     }
-    for (Work work : taken) {
+    for (Work work : workItems) {
       if (work instanceof Waiter waiter) {
         waiter.promise().complete(view);
       }
@@ -346,9 +346,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     }
   }
 
-  private void update(List<Work> taken) {
-    for (Work work : taken) {
-      if (work instanceof Copied copied) {
+  private void update(List<Work> workItems) {
+    for (Work work : workItems) {
+      if (work instanceof CopiedDepartures copied) {
         departureLog().addAll(copied.departures());
       }
     }
@@ -357,7 +357,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     if (reloading) {
       reload();
     }
-    for (Work work : taken) {
+    for (Work work : workItems) {
       if (work instanceof Events events && events.revision() > revision) {
         revision = events.revision();
         events.events().forEach(event -> apply(event, events.deleteCause()));
@@ -456,16 +456,16 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    * Schedules a reload after a failure. The member can serve without its catalog, so no failure
    * here is fatal.
    */
-  private void scheduleRecovery(List<Work> taken, Throwable cause) {
+  private void scheduleRecovery(List<Work> workItems, Throwable cause) {
     // Installing a Raft snapshot closes the engine, even in the middle of a reload.
-    boolean replaced =
+    boolean engineReplaced =
         cause instanceof EngineException fault && fault.kind() == EngineException.Kind.CLOSED;
-    if (!replaced) {
+    if (!engineReplaced) {
       LOG.error("the service catalog failed; reloading it", cause);
     }
-    taken.stream().filter(Waiter.class::isInstance).forEach(queue::add);
+    workItems.stream().filter(Waiter.class::isInstance).forEach(queue::add);
     reloadRequested.set(true);
-    schedule(this::processBatch, replaced ? RETRY_NS / 50 : RETRY_NS);
+    schedule(this::processBatch, engineReplaced ? RETRY_NS / 50 : RETRY_NS);
   }
 
   /**

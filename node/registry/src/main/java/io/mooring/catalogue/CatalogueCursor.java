@@ -66,9 +66,9 @@ public final class CatalogueCursor {
   // Catching up.
 
   /** Delivers the pending changes in the catalog's latest view, and returns that view. */
-  public CatalogueView deliver(ChangeConsumer follower) {
+  public CatalogueView deliver(ChangeConsumer consumer) {
     CatalogueView view = catalogue.view();
-    deliver(view, follower);
+    deliver(view, consumer);
     return view;
   }
 
@@ -76,19 +76,19 @@ public final class CatalogueCursor {
    * Delivers the pending changes in a view. Does nothing if the view is not loaded or is behind the
    * cursor.
    */
-  public void deliver(CatalogueView view, ChangeConsumer follower) {
+  public void deliver(CatalogueView view, ChangeConsumer consumer) {
     if (!view.loaded()) {
       return;
     }
     ChangeHistory history = historyOf.apply(view);
     if (next < history.start()) {
       next = history.end();
-      follower.reset(view);
+      consumer.reset(view);
       return;
     }
     // The consumer may rewind or move the cursor while it applies a change.
-    while (next >= history.start() && next < history.end() && !follower.isFull()) {
-      follower.changed(history.get(next++));
+    while (next >= history.start() && next < history.end() && !consumer.isFull()) {
+      consumer.changed(history.get(next++));
     }
   }
 
@@ -181,8 +181,8 @@ public final class CatalogueCursor {
 
     Notifier(Loop loop, long coalesceNs, @Nullable Predicate<Change> relevant, Runnable task) {
       this.relevant = relevant;
-      Executor afterGathering = run -> loop.execute(() -> loop.timer(coalesceNs, run));
-      this.task = new CoalescingTask(coalesceNs == 0 ? loop::execute : afterGathering, task);
+      Executor delayedExecutor = run -> loop.execute(() -> loop.timer(coalesceNs, run));
+      this.task = new CoalescingTask(coalesceNs == 0 ? loop::execute : delayedExecutor, task);
     }
 
     @Override

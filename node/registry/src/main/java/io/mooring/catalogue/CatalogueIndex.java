@@ -52,14 +52,14 @@ public final class CatalogueIndex {
   private final ChangeHistory.Writer nodeHistory;
   private final Map<ServiceName, ServiceEditor> edited = new HashMap<>();
   private final ReconcileQueue reconcileQueue = new ReconcileQueue();
-  private final VanishedServices departures;
+  private final VanishedServices vanished;
   private final DepartureLog departureLog;
 
   /**
    * Departures since the last view. They are logged when the next view is published, unless they
    * turn out to be moves.
    */
-  private final List<Change> unlogged = new ArrayList<>();
+  private final List<Change> unloggedDepartures = new ArrayList<>();
 
   private CatalogueView published = CatalogueView.NOT_LOADED;
   private long instanceCount;
@@ -80,17 +80,17 @@ public final class CatalogueIndex {
       long maxBytes,
       LongSupplier unixMs,
       Function<byte[], @Nullable Version> store) {
-    long part = maxBytes / 32;
+    long unitBytes = maxBytes / 32;
     this.sources = sources;
     this.unixMs = unixMs;
     this.store = store;
-    this.shares = new NamespaceShares(23 * part, 4 * part);
-    this.history = new ChangeHistory.Writer(2 * part);
-    this.overrides = new OverrideTable(part / 2);
-    this.skipped = new KeyTable<>(part / 2, entry -> entry.reason().length());
-    this.departures = new VanishedServices(part - part / 4);
-    this.departureLog = new DepartureLog(part, unixMs);
-    this.nodeHistory = new ChangeHistory.Writer(part / 4);
+    this.shares = new NamespaceShares(23 * unitBytes, 4 * unitBytes);
+    this.history = new ChangeHistory.Writer(2 * unitBytes);
+    this.overrides = new OverrideTable(unitBytes / 2);
+    this.skipped = new KeyTable<>(unitBytes / 2, entry -> entry.reason().length());
+    this.vanished = new VanishedServices(unitBytes - unitBytes / 4);
+    this.departureLog = new DepartureLog(unitBytes, unixMs);
+    this.nodeHistory = new ChangeHistory.Writer(unitBytes / 4);
   }
 
   /** Applies a put. The caller must not modify {@code key} afterward. */
@@ -116,13 +116,13 @@ public final class CatalogueIndex {
       }
       String text = new String(value, UTF_8);
       if (source.equals(Source.CONTROL)) {
-        InstanceOverride control = Decoders.control(service, key, text, modRevision);
-        checkSize(control.sizeBytes());
-        setOverride(service, key, control, revision);
+        InstanceOverride override = Decoders.decodeOverride(service, key, text, modRevision);
+        checkSize(override.sizeBytes());
+        setOverride(service, key, override, revision);
       } else {
-        Decoded found = Decoders.instance(source, key, text);
+        Decoded decoded = Decoders.instance(source, key, text);
         Instance instance =
-            found == null ? null : new Instance(key, source, leaseId, modRevision, found);
+            decoded == null ? null : new Instance(key, source, leaseId, modRevision, decoded);
         checkSize(instance == null ? 0 : instance.sizeBytes());
         setInstance(service, key, instance, revision, null);
         Instance listed = instance(service, key);
@@ -198,10 +198,10 @@ public final class CatalogueIndex {
     }
     ServiceName service = serviceOf(source, key);
     Instance instance = service == null ? null : instance(service, key);
-    InstanceOverride control = overrides.get(key);
+    InstanceOverride override = overrides.get(key);
     SkippedKey entry = skipped.get(key);
     return (instance != null && instance.modRevision() == modRevision)
-        || (control != null && control.modRevision() == modRevision)
+        || (override != null && override.modRevision() == modRevision)
         || (entry != null && entry.modRevision() == modRevision);
   }
 
@@ -286,13 +286,13 @@ public final class CatalogueIndex {
     }
     replace(service, before, after, revision, deletion);
 
-    InstanceOverride controlBefore = before == null ? null : before.override();
-    InstanceOverride controlAfter = after == null ? null : after.override();
-    if (controlBefore != null) {
-      overrides.put(controlBefore, withId(controlBefore.name()).isEmpty());
+    InstanceOverride overrideBefore = before == null ? null : before.override();
+    InstanceOverride overrideAfter = after == null ? null : after.override();
+    if (overrideBefore != null) {
+      overrides.put(overrideBefore, withId(overrideBefore.name()).isEmpty());
     }
-    if (controlAfter != null) {
-      overrides.put(controlAfter, false);
+    if (overrideAfter != null) {
+      overrides.put(overrideAfter, false);
     }
   }
 
@@ -311,9 +311,9 @@ public final class CatalogueIndex {
       return null;
     }
     byte[] key = OverrideTable.keyOf(new InstanceName(service, instance.id()));
-    InstanceOverride held = overrides.get(key);
-    if (held != null || !overrides.evictedIn().contains(service.namespace())) {
-      return held;
+    InstanceOverride cached = overrides.get(key);
+    if (cached != null || !overrides.evictedIn().contains(service.namespace())) {
+      return cached;
     }
     // The stored version may be ahead of the events applied so far. Later events converge on the
     // same value.
@@ -323,7 +323,7 @@ public final class CatalogueIndex {
     }
     try {
       String value = new String(Reloader.valueOf(stored), UTF_8);
-      InstanceOverride evicted = Decoders.control(service, key, value, stored.modRevision());
+      InstanceOverride evicted = Decoders.decodeOverride(service, key, value, stored.modRevision());
       checkSize(evicted.sizeBytes());
       return evicted;
     } catch (MalformedException e) {
@@ -339,18 +339,18 @@ public final class CatalogueIndex {
       ServiceName service, byte[] key, @Nullable InstanceOverride next, long revision) {
     InstanceName name = new InstanceName(service, KeyNames.lastSegment(key));
     List<Instance> instances = withId(name);
-    InstanceOverride control = next;
-    if (control == null) {
+    InstanceOverride override = next;
+    if (override == null) {
       overrides.remove(name);
     } else {
-      long bytes = (long) instances.size() * control.sizeBytes();
+      long bytes = (long) instances.size() * override.sizeBytes();
       if (!shares.fits(service.namespace(), bytes, NamespaceShares.Growth.CHANGE)) {
-        control = control.withoutAnnotations();
+        override = override.withoutAnnotations();
       }
-      overrides.put(control, instances.isEmpty());
+      overrides.put(override, instances.isEmpty());
     }
     for (Instance instance : instances) {
-      replace(service, instance, instance.withOverride(control), revision, null);
+      replace(service, instance, instance.withOverride(override), revision, null);
       reconcileQueue.add(name);
     }
   }
@@ -402,7 +402,7 @@ public final class CatalogueIndex {
         nodeHistory.add(change);
       } else {
         addToHistory(change, deletion);
-        departures.record(change, editor.instances().size() == 0);
+        vanished.record(change, editor.instances().size() == 0);
       }
     }
   }
@@ -411,13 +411,13 @@ public final class CatalogueIndex {
     boolean moved = history.add(change);
     if (moved && change.after() != null) {
       // The old key was deleted before the new one was put.
-      unlogged.removeIf(
-          left ->
-              left.revision() == change.revision()
-                  && left.service().equals(change.service())
-                  && left.instance().id().equals(change.instance().id()));
+      unloggedDepartures.removeIf(
+          departure ->
+              departure.revision() == change.revision()
+                  && departure.service().equals(change.service())
+                  && departure.instance().id().equals(change.instance().id()));
     } else if (!moved && deletion != null) {
-      unlogged.add(
+      unloggedDepartures.add(
           new Change(
               change.service(),
               change.instance().summary(),
@@ -444,8 +444,8 @@ public final class CatalogueIndex {
     if (instance == null) {
       return 0;
     }
-    InstanceOverride control = instance.override();
-    return serviceBytes + instance.sizeBytes() + (control == null ? 0 : control.sizeBytes());
+    InstanceOverride override = instance.override();
+    return serviceBytes + instance.sizeBytes() + (override == null ? 0 : override.sizeBytes());
   }
 
   /**
@@ -476,15 +476,15 @@ public final class CatalogueIndex {
       updateSpelling(spellings, editor.name(), service != null);
     }
     edited.clear();
-    departureLog.addAll(unlogged);
-    unlogged.clear();
+    departureLog.addAll(unloggedDepartures);
+    unloggedDepartures.clear();
     published =
         new CatalogueView(
             true,
             revision,
             services.freeze(),
             spellings.freeze(),
-            departures.publish(),
+            vanished.publish(),
             overrides.publish(),
             overrides.evictedIn(),
             skipped.publish(),
@@ -496,7 +496,7 @@ public final class CatalogueIndex {
                 + skipped.bytes()
                 + history.bytes()
                 + nodeHistory.bytes()
-                + departures.bytes()
+                + vanished.bytes()
                 + departureLog.bytes(),
             shares.publish());
     return published;

@@ -84,7 +84,7 @@ public record CatalogueView(
   public Set<Namespace> namespacesWithOverrides() {
     Set<Namespace> namespaces = new HashSet<>(evictedOverridesIn.named());
     TreeValues.of(overrides::cursor)
-        .forEach(control -> namespaces.add(control.service().namespace()));
+        .forEach(override -> namespaces.add(override.service().namespace()));
     return namespaces;
   }
 

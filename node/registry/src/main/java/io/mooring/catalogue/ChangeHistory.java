@@ -111,11 +111,16 @@ public record ChangeHistory(PersistentTree<Change> changes, long end, long compl
       if (number == null || other == null || (other.after() == null) == (change.after() == null)) {
         return false;
       }
-      Change left = change.after() == null ? change : other;
-      Change arrived = change.after() == null ? other : change;
+      Change departure = change.after() == null ? change : other;
+      Change arrival = change.after() == null ? other : change;
       Change move =
           new Change(
-              change.service(), left.before(), arrived.after(), revision, change.unixMs(), null);
+              change.service(),
+              departure.before(),
+              arrival.after(),
+              revision,
+              change.unixMs(),
+              null);
       changes.put(key(number), move);
       bytes += move.sizeBytes() - other.sizeBytes();
       moveCandidates.remove(name);

@@ -158,8 +158,8 @@ final class Decoders {
         Status.UP);
   }
 
-  static InstanceOverride control(ServiceName service, byte[] key, String value, long modRevision)
-      throws MalformedException {
+  static InstanceOverride decodeOverride(
+      ServiceName service, byte[] key, String value, long modRevision) throws MalformedException {
     try {
       OverrideValue it = OverrideValue.parse(value);
       String id = KeyNames.lastSegment(key);

@@ -69,7 +69,7 @@ public final class DepartureCodec {
             registration);
     DeleteCause.Kind kind =
         Stream.of(DeleteCause.Kind.values())
-            .filter(known -> known.text().equals(json.getString("cause")))
+            .filter(candidate -> candidate.text().equals(json.getString("cause")))
             .findAny()
             .orElse(DeleteCause.Kind.UNKNOWN);
     return new Change(

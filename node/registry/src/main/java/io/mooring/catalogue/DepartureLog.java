@@ -102,9 +102,9 @@ public final class DepartureLog {
   void addAll(List<Change> added) {
     for (Change departure : added) {
       byte[] position = positionOf(departure);
-      Change known = departures.get(position);
-      if (known == null || departure.unixMs() < known.unixMs()) {
-        if (known != null) {
+      Change existing = departures.get(position);
+      if (existing == null || departure.unixMs() < existing.unixMs()) {
+        if (existing != null) {
           remove(position);
         }
         add(position, departure);

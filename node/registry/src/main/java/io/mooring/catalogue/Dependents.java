@@ -79,11 +79,11 @@ public final class Dependents {
     Namespace namespace = Namespace.ofKey(key);
     if (key.startsWith(namespace.keys().alive())) {
       InstanceName owner = KeyNames.ownerOfAliveKey(namespace, keyBytes.toByteArray());
-      boolean locks =
+      boolean backsSession =
           owner != null
               && key.startsWith(owner.alivePrefix())
               && hasSession(view, store, owner, key.substring(owner.alivePrefix().length()));
-      return locks ? Kind.LOCK : Kind.RELAYED_LEASE;
+      return backsSession ? Kind.LOCK : Kind.RELAYED_LEASE;
     }
     for (String directory : List.of(namespace.keys().serving(), namespace.keys().standby())) {
       if (key.startsWith(directory)
@@ -131,16 +131,16 @@ public final class Dependents {
   }
 
   private Set<NodeCheck> sessionChecks(Format format, Snapshot store) {
-    Version mark = store.get(format.sessionsMarkerKey().getBytes(UTF_8), Long.MAX_VALUE, false);
-    if (mark == null) {
+    Version marker = store.get(format.sessionsMarkerKey().getBytes(UTF_8), Long.MAX_VALUE, false);
+    if (marker == null) {
       return Set.of();
     }
-    SessionChecks known = cache.get(format);
-    if (known == null || known.revision != mark.modRevision()) {
-      known = new SessionChecks(mark.modRevision(), readSessionChecks(format, store));
-      cache.put(format, known);
+    SessionChecks cached = cache.get(format);
+    if (cached == null || cached.revision != marker.modRevision()) {
+      cached = new SessionChecks(marker.modRevision(), readSessionChecks(format, store));
+      cache.put(format, cached);
     }
-    return known.checks;
+    return cached.checks;
   }
 
   private static Set<NodeCheck> readSessionChecks(Format format, Snapshot store) {

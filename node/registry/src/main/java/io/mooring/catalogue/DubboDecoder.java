@@ -43,10 +43,10 @@ final class DubboDecoder {
         settings.put(pair[0], pair.length == 2 ? pair[1] : "");
       }
     }
-    boolean off =
+    boolean disabled =
         setting(settings, "enabled").equalsIgnoreCase("false")
             || setting(settings, "disabled").equalsIgnoreCase("true");
-    return registration(List.of(url[0]), settings, weight(settings), off);
+    return registration(List.of(url[0]), settings, weight(settings), disabled);
   }
 
   /**
@@ -55,11 +55,12 @@ final class DubboDecoder {
    */
   static Decoded application(JsonObject json) throws MalformedException {
     Map<String, String> metadata = JsonFields.strings(json, "metadata");
-    boolean off =
+    boolean disabled =
         Stream.of("enabled", "enable", "healthy")
             .anyMatch(name -> Boolean.FALSE.equals(field(json, name)));
     int weight = intAtLeast(1, field(json, "weight"), weight(metadata));
-    return registration(urls(FrameworkFields.hostAndPort(json), metadata), metadata, weight, off);
+    return registration(
+        urls(FrameworkFields.hostAndPort(json), metadata), metadata, weight, disabled);
   }
 
   /**
@@ -98,9 +99,9 @@ final class DubboDecoder {
   }
 
   private static Decoded registration(
-      List<String> urls, Map<String, String> settings, int weight, boolean off) {
+      List<String> urls, Map<String, String> settings, int weight, boolean disabled) {
     String version = setting(settings, "version");
-    Status status = off ? Status.DOWN : Status.UP;
+    Status status = disabled ? Status.DOWN : Status.UP;
     return new Decoded(Layout.DUBBO, urls, version, settings, weight, 0, status);
   }
 

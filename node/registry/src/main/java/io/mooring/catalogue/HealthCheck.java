@@ -84,8 +84,8 @@ public record HealthCheck(
             && removeAfterMs / 1_000 <= MAX_SECONDS,
         "check durations must not exceed 365 days");
     if (reason.length() > MAX_REASON_CHARS) {
-      boolean inPair = Character.isHighSurrogate(reason.charAt(MAX_REASON_CHARS - 1));
-      reason = reason.substring(0, inPair ? MAX_REASON_CHARS - 1 : MAX_REASON_CHARS);
+      boolean splitsSurrogatePair = Character.isHighSurrogate(reason.charAt(MAX_REASON_CHARS - 1));
+      reason = reason.substring(0, splitsSurrogatePair ? MAX_REASON_CHARS - 1 : MAX_REASON_CHARS);
     }
   }
 
@@ -138,9 +138,17 @@ public record HealthCheck(
   }
 
   /** Returns a copy with a different result. */
-  public HealthCheck withResult(State next, String why) {
+  public HealthCheck withResult(State newState, String newReason) {
     return new HealthCheck(
-        id, probe, ttlSeconds, leaseId, removeAfterMs, next, why, restartCount, failedAtRevision);
+        id,
+        probe,
+        ttlSeconds,
+        leaseId,
+        removeAfterMs,
+        newState,
+        newReason,
+        restartCount,
+        failedAtRevision);
   }
 
   /** Returns a copy with a different lease. */

@@ -98,22 +98,22 @@ public final class Instance {
     }
   }
 
-  Instance(byte[] key, Source source, long leaseId, long modRevision, Decoded found) {
-    Endpoint main = Check.present(Endpoint.parse(found.urls().get(0)), "a decoded address");
+  Instance(byte[] key, Source source, long leaseId, long modRevision, Decoded decoded) {
+    Endpoint main = Check.present(Endpoint.parse(decoded.urls().get(0)), "a decoded address");
     this.key = key;
     this.source = source;
-    this.layout = found.layout();
+    this.layout = decoded.layout();
     this.leaseId = leaseId;
     this.modRevision = modRevision;
-    this.details = PackedDetails.pack(found.version(), found.urls(), found.metadata());
+    this.details = PackedDetails.pack(decoded.version(), decoded.urls(), decoded.metadata());
     this.ip = main.ip();
     this.port = (char) main.port();
-    this.priority = (char) found.priority();
-    this.weight = found.weight();
-    this.status = found.status();
+    this.priority = (char) decoded.priority();
+    this.weight = decoded.weight();
+    this.status = decoded.status();
     this.override = null;
-    this.checks = found.checks();
-    this.origin = found.origin();
+    this.checks = decoded.checks();
+    this.origin = decoded.origin();
   }
 
   private Instance(
@@ -172,7 +172,7 @@ public final class Instance {
    * Returns whether overrides are applied to the instance's key itself, which is true only for the
    * Java client's layout.
    */
-  public boolean ownerObeys() {
+  public boolean storesOverridesInKey() {
     return layout == Layout.MOORING;
   }
 

@@ -243,8 +243,8 @@ public final class InstanceDraft {
   }
 
   /** Returns the record to store, with the check results and the given override applied. */
-  public InstanceRecord toStored(OverrideValue control) {
-    return record.toStoredForm(control);
+  public InstanceRecord toStored(OverrideValue override) {
+    return record.toStoredForm(override);
   }
 
   /**

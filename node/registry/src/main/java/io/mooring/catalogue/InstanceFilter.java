@@ -50,13 +50,14 @@ public final class InstanceFilter {
    * text, ignoring case.
    */
   public InstanceFilter containing(String text) {
-    Predicate<String> found = containsIgnoringCase(text);
-    return and(instance -> found.test(instance.id()) || instance.anyDetailMatches(found));
+    Predicate<String> containsText = containsIgnoringCase(text);
+    return and(
+        instance -> containsText.test(instance.id()) || instance.anyDetailMatches(containsText));
   }
 
   /** Returns a predicate that tests for a substring, ignoring case. */
-  public static Predicate<String> containsIgnoringCase(String part) {
-    String lower = part.toLowerCase(Locale.ROOT);
+  public static Predicate<String> containsIgnoringCase(String substring) {
+    String lower = substring.toLowerCase(Locale.ROOT);
     return text -> text.toLowerCase(Locale.ROOT).contains(lower);
   }
 
@@ -101,7 +102,7 @@ public final class InstanceFilter {
 
   /** Returns whether every instance of a service is selected. */
   public boolean matchesAll(Service service) {
-    return count(service).total() == service.tally().total();
+    return count(service).total() == service.counts().total();
   }
 
   /** Returns true if {@link #matchesAll} is known to hold without visiting the instances. */
@@ -119,11 +120,11 @@ public final class InstanceFilter {
   /** Counts the selected instances of a service. */
   public InstanceCounts count(Service service) {
     if (isUnrestricted(service)) {
-      return service.tally();
+      return service.counts();
     }
-    InstanceCounts tally = new InstanceCounts();
-    forEach(service, instance -> tally.add(instance, 1));
-    return tally;
+    InstanceCounts counts = new InstanceCounts();
+    forEach(service, instance -> counts.add(instance, 1));
+    return counts;
   }
 
   /**

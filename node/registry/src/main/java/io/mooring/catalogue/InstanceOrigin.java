@@ -59,13 +59,13 @@ public final class InstanceOrigin {
 
   /** Returns a small, immutable summary of the {@link #details}, and caches it for later calls. */
   public <T> T summary(Class<T> type, Function<JsonObject, T> summarize) {
-    Object known = summary;
-    if (type.isInstance(known)) {
-      return type.cast(known);
+    Object cached = summary;
+    if (type.isInstance(cached)) {
+      return type.cast(cached);
     }
-    T made = summarize.apply(details());
-    summary = made;
-    return made;
+    T computed = summarize.apply(details());
+    summary = computed;
+    return computed;
   }
 
   /** Estimates the heap size of the details and their summary. */

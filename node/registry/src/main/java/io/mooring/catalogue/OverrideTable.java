@@ -45,13 +45,13 @@ final class OverrideTable {
   }
 
   /** Adds or replaces an override, and evicts the oldest orphans if they exceed their limit. */
-  void put(InstanceOverride control, boolean orphaned) {
-    InstanceName name = control.name();
+  void put(InstanceOverride override, boolean orphaned) {
+    InstanceName name = override.name();
     removeOrphan(name);
-    byKey.put(keyOf(name), control);
+    byKey.put(keyOf(name), override);
     if (orphaned) {
-      orphans.put(name, control.sizeBytes());
-      orphanBytes += control.sizeBytes();
+      orphans.put(name, override.sizeBytes());
+      orphanBytes += override.sizeBytes();
     }
     while (orphanBytes > maxOrphanBytes) {
       InstanceName oldest = orphans.keySet().iterator().next();

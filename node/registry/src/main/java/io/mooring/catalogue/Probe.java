@@ -226,8 +226,8 @@ public record Probe(
   }
 
   private static void putUnlessDefault(
-      JsonObject json, String name, Object value, Object byDefault) {
-    if (!value.equals(byDefault)) {
+      JsonObject json, String name, Object value, Object defaultValue) {
+    if (!value.equals(defaultValue)) {
       json.put(name, value);
     }
   }

@@ -234,9 +234,10 @@ final class Reloader {
     }
 
     void offer(AgedKey key) {
-      boolean done = after != null && AgedKey.OLDEST_FIRST.compare(key, after) <= 0;
-      boolean later = oldestDropped != null && AgedKey.OLDEST_FIRST.compare(key, oldestDropped) > 0;
-      if (done || later) {
+      boolean inEarlierBatch = after != null && AgedKey.OLDEST_FIRST.compare(key, after) <= 0;
+      boolean inLaterBatch =
+          oldestDropped != null && AgedKey.OLDEST_FIRST.compare(key, oldestDropped) > 0;
+      if (inEarlierBatch || inLaterBatch) {
         return;
       }
       selected.add(key);

@@ -65,21 +65,22 @@ public final class Retention {
    * retention period.
    */
   public Cutoff observe(long revision) {
-    Observation now = new Observation(revision, nowNs.getAsLong(), unixMs.getAsLong());
+    Observation current = new Observation(revision, nowNs.getAsLong(), unixMs.getAsLong());
     if (first == null) {
-      first = now;
+      first = current;
     }
     if (recent.isEmpty() || recent.getLast().revision < revision) {
-      recent.add(now);
+      recent.add(current);
     }
-    while (!recent.isEmpty() && now.timeNs - recent.getFirst().timeNs >= periodNs) {
+    while (!recent.isEmpty() && current.timeNs - recent.getFirst().timeNs >= periodNs) {
       expiredRevision = recent.removeFirst().revision;
     }
-    long elapsedNs = now.timeNs - first.timeNs;
-    long steadyMs = Math.min(now.unixMs, first.unixMs + TimeUnit.NANOSECONDS.toMillis(elapsedNs));
+    long elapsedNs = current.timeNs - first.timeNs;
+    long clampedUnixMs =
+        Math.min(current.unixMs, first.unixMs + TimeUnit.NANOSECONDS.toMillis(elapsedNs));
     return new Cutoff(
         expiredRevision,
         elapsedNs >= periodNs / GRACE_PERIODS_PER_RETENTION ? first.revision : 0,
-        Instant.ofEpochMilli(steadyMs).minusNanos(periodNs));
+        Instant.ofEpochMilli(clampedUnixMs).minusNanos(periodNs));
   }
 }

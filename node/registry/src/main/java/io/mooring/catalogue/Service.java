@@ -19,14 +19,14 @@ import java.util.Objects;
  *     has not changed since it was loaded, this is the revision of the load.
  * @param instances all instances in any status, by store key
  * @param up the instances that are up, by store key
- * @param tally the instance counts by status and by framework
+ * @param counts the instance counts by status and by framework
  */
 public record Service(
     ServiceName fullName,
     long revision,
     PersistentTree<Instance> instances,
     PersistentTree<Instance> up,
-    InstanceCounts tally) {
+    InstanceCounts counts) {
 
   /** Returns the name without the namespace. */
   public String name() {
@@ -91,12 +91,14 @@ public record Service(
   }
 
   private static void addWithAddress(TreeCursor<Instance> all, String id, List<Instance> found) {
-    Endpoint wanted = Endpoint.parse(id);
-    byte[] ip = wanted == null ? null : wanted.ip();
-    while (wanted != null && all.next()) {
-      Instance one = all.value();
-      if (one.port() == wanted.port() && Arrays.equals(one.ip(), ip) && one.id().equals(id)) {
-        found.add(one);
+    Endpoint address = Endpoint.parse(id);
+    byte[] ip = address == null ? null : address.ip();
+    while (address != null && all.next()) {
+      Instance instance = all.value();
+      if (instance.port() == address.port()
+          && Arrays.equals(instance.ip(), ip)
+          && instance.id().equals(id)) {
+        found.add(instance);
       }
     }
   }

@@ -15,7 +15,7 @@ final class ServiceEditor {
   private final ServiceName name;
   private final TreeEditor<Instance> instances;
   private final TreeEditor<Instance> up;
-  private final InstanceCounts tally;
+  private final InstanceCounts counts;
   private long revision;
 
   /** Starts from an existing service, or from an empty one if {@code from} is null. */
@@ -23,7 +23,7 @@ final class ServiceEditor {
     this.name = from == null ? name : from.fullName();
     instances = (from == null ? PersistentTree.<Instance>empty() : from.instances()).edit();
     up = (from == null ? PersistentTree.<Instance>empty() : from.up()).edit();
-    tally = from == null ? new InstanceCounts() : from.tally().copy();
+    counts = from == null ? new InstanceCounts() : from.counts().copy();
     revision = from == null ? 0 : from.revision();
   }
 
@@ -49,19 +49,19 @@ final class ServiceEditor {
     if (instance.status() == Status.UP) {
       up.put(instance.key(), instance);
     }
-    tally.add(instance, 1);
+    counts.add(instance, 1);
   }
 
   void remove(Instance instance) {
     instances.remove(instance.key());
     up.remove(instance.key());
-    tally.add(instance, -1);
+    counts.add(instance, -1);
   }
 
   /** Finishes editing and returns the service, or null if it has no instances left. */
   @Nullable Service freeze() {
     return instances.size() == 0
         ? null
-        : new Service(name, revision, instances.freeze(), up.freeze(), tally);
+        : new Service(name, revision, instances.freeze(), up.freeze(), counts);
   }
 }

@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A service that needs an operator's attention.
  *
- * @param tally the instance counts, which are zero if the service has vanished
+ * @param counts the instance counts, which are zero if the service has vanished
  * @param example the instance that best illustrates the problem
  * @param departure the last instance's departure if the service has vanished, otherwise null
  */
 public record ServiceProblem(
     ServiceName service,
     Kind kind,
-    InstanceCounts tally,
+    InstanceCounts counts,
     Instance example,
     @Nullable Change departure) {
 
@@ -44,36 +44,40 @@ public record ServiceProblem(
   }
 
   /** Returns the problems in all namespaces that are visible through a filter, worst first. */
-  public static List<ServiceProblem> allOf(
-      CatalogueView view, InstanceFilter selection, long nowMs) {
+  public static List<ServiceProblem> allOf(CatalogueView view, InstanceFilter filter, long nowMs) {
     List<ServiceProblem> problems = new ArrayList<>();
     for (TreeCursor<Service> all = view.services().cursor(); all.next(); ) {
       Service service = all.value();
-      InstanceCounts tally =
-          service.up().size() == service.instances().size() ? null : selection.count(service);
-      if (tally != null
-          && tally.total() > 0
-          && (tally.count(Status.UP) == 0 || tally.count(Status.DOWN) > 0)) {
-        Kind kind = tally.count(Status.UP) == 0 ? Kind.UNAVAILABLE : Kind.DEGRADED;
+      InstanceCounts counts =
+          service.up().size() == service.instances().size() ? null : filter.count(service);
+      if (counts != null
+          && counts.total() > 0
+          && (counts.count(Status.UP) == 0 || counts.count(Status.DOWN) > 0)) {
+        Kind kind = counts.count(Status.UP) == 0 ? Kind.UNAVAILABLE : Kind.DEGRADED;
         problems.add(
-            new ServiceProblem(service.fullName(), kind, tally, example(service, selection), null));
+            new ServiceProblem(service.fullName(), kind, counts, example(service, filter), null));
       }
     }
     for (TreeCursor<Change> all = view.vanished().cursor(); all.next(); ) {
-      Change left = all.value();
-      if (nowMs - left.unixMs() < VANISHED_MS && selection.matches(left.instance())) {
+      Change lastDeparture = all.value();
+      if (nowMs - lastDeparture.unixMs() < VANISHED_MS
+          && filter.matches(lastDeparture.instance())) {
         problems.add(
             new ServiceProblem(
-                left.service(), Kind.VANISHED, new InstanceCounts(), left.instance(), left));
+                lastDeparture.service(),
+                Kind.VANISHED,
+                new InstanceCounts(),
+                lastDeparture.instance(),
+                lastDeparture));
       }
     }
     problems.sort(Comparator.comparing(ServiceProblem::kind));
     return problems;
   }
 
-  private static Instance example(Service service, InstanceFilter selection) {
+  private static Instance example(Service service, InstanceFilter filter) {
     List<Instance> notUp = new ArrayList<>();
-    selection.and(instance -> instance.status() != Status.UP).forEach(service, notUp::add);
+    filter.and(instance -> instance.status() != Status.UP).forEach(service, notUp::add);
     return notUp.stream().filter(it -> it.status() == Status.DOWN).findFirst().orElse(notUp.get(0));
   }
 }

@@ -47,14 +47,14 @@ final class Sources {
    * changed key.
    */
   @Nullable Source of(byte[] key) {
-    Source plain = at(key, 0);
+    Source plain = sourceAt(key, 0);
     int root = plain == null ? rootBytes(key) : 0;
-    return root == 0 ? plain : at(key, root);
+    return root == 0 ? plain : sourceAt(key, root);
   }
 
   /** Returns the namespace of a key, which must belong to a source. */
   Namespace namespaceOf(byte[] key) {
-    return at(key, 0) != null ? Namespace.DEFAULT : Namespace.ofKey(new String(key, UTF_8));
+    return sourceAt(key, 0) != null ? Namespace.DEFAULT : Namespace.ofKey(new String(key, UTF_8));
   }
 
   private static int rootBytes(byte[] key) {
@@ -63,7 +63,7 @@ final class Sources {
         : 0;
   }
 
-  private @Nullable Source at(byte[] key, int offset) {
+  private @Nullable Source sourceAt(byte[] key, int offset) {
     for (int i = 0; i < prefixes.length; i++) {
       if (hasPrefixAt(key, offset, prefixes[i])) {
         return sources[i];

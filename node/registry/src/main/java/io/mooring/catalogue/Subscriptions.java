@@ -154,9 +154,10 @@ public final class Subscriptions {
 
     @Override
     public void changed(Change change) {
-      Collection<?> concerned = subjects.of(change);
+      Collection<?> affectedSubjects = subjects.of(change);
       long position = change.service().ofNodes() ? start : instances.position() - 1;
-      (concerned == null ? bySubject.keySet() : concerned).forEach(one -> mark(one, position));
+      (affectedSubjects == null ? bySubject.keySet() : affectedSubjects)
+          .forEach(affectedSubject -> mark(affectedSubject, position));
     }
 
     private void mark(Object subject, long position) {

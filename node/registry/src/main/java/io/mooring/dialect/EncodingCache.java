@@ -29,8 +29,8 @@ public final class EncodingCache<V> {
   private record Key(EncodingCache<?> owner, Object key) {}
 
   private record Entry<V>(Object version, CompletableFuture<V> value) {
-    boolean isValidFor(Object wanted) {
-      return version.equals(wanted) && !value.isCompletedExceptionally();
+    boolean isValidFor(Object requestedVersion) {
+      return version.equals(requestedVersion) && !value.isCompletedExceptionally();
     }
   }
 
@@ -56,10 +56,10 @@ public final class EncodingCache<V> {
     if (cached != null && cached.isDone()) {
       return cached.join();
     }
-    V made = encode.get();
-    Entry<V> entry = new Entry<>(version, CompletableFuture.completedFuture(made));
-    cache.put(new Key(this, key), entry, sizeOf(key, version) + sizeBytes.applyAsLong(made));
-    return made;
+    V encoded = encode.get();
+    Entry<V> entry = new Entry<>(version, CompletableFuture.completedFuture(encoded));
+    cache.put(new Key(this, key), entry, sizeOf(key, version) + sizeBytes.applyAsLong(encoded));
+    return encoded;
   }
 
   /**
@@ -74,19 +74,20 @@ public final class EncodingCache<V> {
     CompletableFuture<V> value = find(key, version);
     if (value == null) {
       // After a change, all loops miss at the same time, but only one of them should encode.
-      Key owned = new Key(this, key);
-      Entry<V> own = new Entry<>(version, new CompletableFuture<>());
+      Key cacheKey = new Key(this, key);
+      Entry<V> newEntry = new Entry<>(version, new CompletableFuture<>());
       long keyBytes = sizeOf(key, version);
       Entry<V> entry =
           (Entry<V>)
-              cache.putUnless(old -> ((Entry<?>) old).isValidFor(version), owned, own, keyBytes);
-      if (entry == own) {
+              cache.putUnless(
+                  old -> ((Entry<?>) old).isValidFor(version), cacheKey, newEntry, keyBytes);
+      if (entry == newEntry) {
         return loop.offLoop(encode)
-            .onFailure(own.value::completeExceptionally)
+            .onFailure(newEntry.value::completeExceptionally)
             .onSuccess(
-                made -> {
-                  own.value.complete(made);
-                  cache.resize(owned, own, keyBytes + sizeBytes.applyAsLong(made));
+                encoded -> {
+                  newEntry.value.complete(encoded);
+                  cache.resize(cacheKey, newEntry, keyBytes + sizeBytes.applyAsLong(encoded));
                 });
       }
       value = entry.value;

@@ -26,9 +26,9 @@ public final class FoldedNames {
   private record Table(
       CatalogueView view, Namespace namespace, SortedMap<String, List<Service>> services) {}
 
-  private record Vanished(PersistentTree<Change> of, Map<ServiceName, Long> revisions) {}
+  private record Vanished(PersistentTree<Change> source, Map<ServiceName, Long> revisions) {}
 
-  private volatile @Nullable Table newest;
+  private volatile @Nullable Table cachedTable;
   private volatile @Nullable Vanished vanished;
 
   public static String fold(String name) {
@@ -41,14 +41,14 @@ public final class FoldedNames {
    */
   @SuppressWarnings("ReferenceEquality") // a view is far too large to compare by value
   public SortedMap<String, List<Service>> byLowercaseName(CatalogueView view, Namespace namespace) {
-    Table table = newest;
+    Table table = cachedTable;
     if (table == null || table.view != view || !table.namespace.equals(namespace)) {
       SortedMap<String, List<Service>> services = new TreeMap<>();
       for (Service service : view.servicesOf(namespace)) {
         services.computeIfAbsent(fold(service.name()), any -> new ArrayList<>(1)).add(service);
       }
       table = new Table(view, namespace, Collections.unmodifiableSortedMap(services));
-      newest = table;
+      cachedTable = table;
     }
     return table.services;
   }
@@ -64,18 +64,18 @@ public final class FoldedNames {
    */
   @SuppressWarnings("ReferenceEquality") // trees are immutable
   public long lastRemovalRevision(CatalogueView view, Namespace namespace, String name) {
-    Vanished known = vanished;
-    if (known == null || known.of != view.vanished()) {
-      known = new Vanished(view.vanished(), new HashMap<>());
+    Vanished cached = vanished;
+    if (cached == null || cached.source != view.vanished()) {
+      cached = new Vanished(view.vanished(), new HashMap<>());
       for (TreeCursor<Change> all = view.vanished().cursor(); all.next(); ) {
         ServiceName service = all.value().service();
-        known.revisions.merge(
+        cached.revisions.merge(
             new ServiceName(service.namespace(), fold(service.name())),
             all.value().revision(),
             Math::max);
       }
-      vanished = known;
+      vanished = cached;
     }
-    return known.revisions.getOrDefault(new ServiceName(namespace, fold(name)), 0L);
+    return cached.revisions.getOrDefault(new ServiceName(namespace, fold(name)), 0L);
   }
 }

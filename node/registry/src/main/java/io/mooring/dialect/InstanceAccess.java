@@ -35,7 +35,7 @@ public final class InstanceAccess {
   private final Catalogue catalogue;
   private final ProbePolicy policy;
   private final InstanceRegistrar registrar;
-  private final OverrideWriter controlKeys;
+  private final OverrideWriter overrideWriter;
 
   private final BooleanSupplier rejectsWrites;
 
@@ -47,7 +47,7 @@ public final class InstanceAccess {
     this.catalogue = member.catalogue();
     this.policy = member.policy();
     this.registrar = registrar;
-    this.controlKeys = new OverrideWriter(registrar, member.undrainers());
+    this.overrideWriter = new OverrideWriter(registrar, member.undrainers());
 
     this.rejectsWrites = () -> Availability.rejectsWrites(member.consensus());
   }
@@ -73,7 +73,7 @@ public final class InstanceAccess {
     if (view.instance(name) != null) {
       return name;
     }
-    InstanceName joined = name;
+    InstanceName resolved = name;
     for (Service service : view.servicesIgnoringCase(name.service())) {
       InstanceName other = new InstanceName(service.fullName(), name.id());
       Instance instance = view.instance(other);
@@ -81,12 +81,12 @@ public final class InstanceAccess {
         return other;
       }
       if (instance == null
-          && view.service(joined.service()) == null
+          && view.service(resolved.service()) == null
           && hasCompatibilityApiInstance(service)) {
-        joined = other;
+        resolved = other;
       }
     }
-    return joined;
+    return resolved;
   }
 
   private boolean hasCompatibilityApiInstance(Service service) {
@@ -124,7 +124,7 @@ public final class InstanceAccess {
       List<HealthCheck> checks,
       InstanceRegistrar.Registration registration) {
     return requireLeader()
-        .compose(led -> admit(requester, name, checks))
+        .compose(hasLeader -> admit(requester, name, checks))
         .compose(admitted -> registrar.register(requester, name, apiName, registration));
   }
 
@@ -136,14 +136,14 @@ public final class InstanceAccess {
   public Future<Boolean> update(
       Requester requester, InstanceName name, InstanceRegistrar.Update update) {
     return requireLeader()
-        .compose(led -> registrar.update(requester, name, apiName, update))
+        .compose(hasLeader -> registrar.update(requester, name, apiName, update))
         .compose(this::awaitCatalog);
   }
 
   /** Removes an instance registered through any API. Returns false if it does not exist. */
   public Future<Boolean> deregister(Requester requester, InstanceName name) {
     return requireLeader()
-        .compose(led -> registrar.deregister(requester, name, apiName))
+        .compose(hasLeader -> registrar.deregister(requester, name, apiName))
         .compose(this::awaitCatalog);
   }
 
@@ -153,27 +153,27 @@ public final class InstanceAccess {
    */
   public Future<OverrideWriter.UndrainResult> undrain(Requester requester, InstanceName name) {
     return requireLeader()
-        .compose(led -> requireWrite(requester, name))
-        .compose(allowed -> controlKeys.undrain(requester, name))
+        .compose(hasLeader -> requireWrite(requester, name))
+        .compose(allowed -> overrideWriter.undrain(requester, name))
         .compose(this::awaitCatalog);
   }
 
   /** Handles a heartbeat; see {@link InstanceRegistrar#renew}. */
   public Future<Optional<Instance>> renew(
       Requester requester, InstanceName name, ToLongFunction<Instance> leaseOf) {
-    return requireLeader().compose(led -> registrar.renew(requester, name, leaseOf));
+    return requireLeader().compose(hasLeader -> registrar.renew(requester, name, leaseOf));
   }
 
   /** Renews a lease whose ID the caller has just read. Returns false if it has expired. */
   public Future<Boolean> renewLease(Requester requester, long leaseId) {
-    return requireLeader().compose(led -> registrar.renewLease(requester, leaseId));
+    return requireLeader().compose(hasLeader -> registrar.renewLease(requester, leaseId));
   }
 
   /**
    * Renews a lease whose ID came from a local read; see {@link InstanceRegistrar#renewAndCatchUp}.
    */
   public Future<Boolean> renewAndCatchUp(Requester requester, long leaseId) {
-    return requireLeader().compose(led -> registrar.renewAndCatchUp(requester, leaseId));
+    return requireLeader().compose(hasLeader -> registrar.renewAndCatchUp(requester, leaseId));
   }
 
   /** Renews a TTL check and sets its status; returns false if there is no such check. */
@@ -185,7 +185,7 @@ public final class InstanceAccess {
       String reason) {
 
     return requireLeader()
-        .compose(led -> registrar.renewCheck(requester, name, checkId, state, reason))
+        .compose(hasLeader -> registrar.renewCheck(requester, name, checkId, state, reason))
         .compose(this::awaitCatalog);
   }
 

@@ -73,13 +73,13 @@ public final class NodeIndex {
    * The revisions at which parts of the catalog last changed. A revision may be later than the
    * actual change, but is never later than the view's revision. Immutable.
    *
-   * @param otherRevision the fallback for namespaces and nodes that have no instances
+   * @param fallbackRevision the fallback for namespaces and nodes that have no instances
    * @param nodesRevision the fallback for services that are not in {@code nodesOfServices}
    */
   public record Revisions(
       PersistentTree<Long> namespaces,
       PersistentTree<Long> nodesOfServices,
-      long otherRevision,
+      long fallbackRevision,
       long nodesRevision) {
 
     /** Returns the conservative revisions that can be derived from a view without an index. */
@@ -90,7 +90,7 @@ public final class NodeIndex {
 
     /** Returns the revision of the last change to any instance or node in the namespace. */
     public long ofNamespace(Namespace namespace) {
-      return Objects.requireNonNullElse(namespaces.get(keyOf(namespace)), otherRevision);
+      return Objects.requireNonNullElse(namespaces.get(keyOf(namespace)), fallbackRevision);
     }
 
     /**
@@ -133,7 +133,7 @@ public final class NodeIndex {
      */
     public long revisionOf(NodeName name) {
       Node node = nodes.get(name.key());
-      return node == null ? revisions.otherRevision : node.revision;
+      return node == null ? revisions.fallbackRevision : node.revision;
     }
 
     /** Returns the namespace's nodes that have instances. */
@@ -169,7 +169,7 @@ public final class NodeIndex {
   private PersistentTree<Node> nodes = PersistentTree.empty();
   private PersistentTree<Long> namespaces = PersistentTree.empty();
   private PersistentTree<Long> nodesOfServices = PersistentTree.empty();
-  private long otherRevision;
+  private long fallbackRevision;
   private long heapBytes;
 
   /**
@@ -181,7 +181,7 @@ public final class NodeIndex {
     this.instanceCursor = cursor;
     this.nodeCursor = cursor.ofNodes();
     this.nodesRevision = view.nodes().revision();
-    this.otherRevision = view.revision();
+    this.fallbackRevision = view.revision();
     instanceCursor.skipTo(view);
     nodeCursor.skipTo(view);
     for (Service service : view.allServices()) {
@@ -203,7 +203,7 @@ public final class NodeIndex {
     if (changes.hasGap) {
       return null;
     }
-    for (ServiceName service : changes.shrunk) {
+    for (ServiceName service : changes.servicesWithRemovals) {
       if (view.service(service) == null) {
         nodesOfServices = nodesOfServices.remove(service.key());
       }
@@ -221,11 +221,11 @@ public final class NodeIndex {
    */
   public Snapshot snapshotOf(CatalogueView view) {
     return new Snapshot(
-        view, nodes, new Revisions(namespaces, nodesOfServices, otherRevision, nodesRevision));
+        view, nodes, new Revisions(namespaces, nodesOfServices, fallbackRevision, nodesRevision));
   }
 
   private final class Changes implements CatalogueCursor.ChangeConsumer {
-    final Set<ServiceName> shrunk = new HashSet<>();
+    final Set<ServiceName> servicesWithRemovals = new HashSet<>();
     boolean hasGap;
 
     @Override
@@ -245,7 +245,7 @@ public final class NodeIndex {
         if (change.after() != null) {
           add(service, change.after(), change.revision());
         } else {
-          shrunk.add(service);
+          servicesWithRemovals.add(service);
         }
       }
       touch(service.namespace(), change.revision());
@@ -285,7 +285,7 @@ public final class NodeIndex {
     heapBytes += heapOf(key, instances) - (old == null ? 0 : heapOf(key, old.instances));
     if (instances.isEmpty()) {
       nodes = nodes.remove(key);
-      otherRevision = Math.max(otherRevision, revision);
+      fallbackRevision = Math.max(fallbackRevision, revision);
       return;
     }
     long newest = old == null ? revision : Math.max(old.revision, revision);
@@ -302,7 +302,7 @@ public final class NodeIndex {
     byte[] key = keyOf(namespace);
     KeyRange keys = rangeOf(namespace);
     if (nodes.count(keys.from(), keys.to()) == 0) {
-      namespaces = namespaces.remove(key); // put has already advanced otherRevision
+      namespaces = namespaces.remove(key); // put has already advanced fallbackRevision
     } else {
       long old = Objects.requireNonNullElse(namespaces.get(key), 0L);
       namespaces = namespaces.put(key, Math.max(old, revision));

@@ -56,7 +56,7 @@ public final class RegistryAccess {
 
   /** A catalog view, combined with the permissions of the caller who reads it. Thread-safe. */
   public record CatalogReading(
-      CatalogueView view, CatalogueService.AuthorizedCaller reader, InstanceFilter selection) {
+      CatalogueView view, CatalogueService.AuthorizedCaller reader, InstanceFilter filter) {
 
     private CatalogReading(CatalogueView view, CatalogueService.AuthorizedCaller reader) {
       this(view, reader, InstanceFilter.of(reader::mayRead));
@@ -64,14 +64,14 @@ public final class RegistryAccess {
 
     /** Returns the same caller's reading of a later view. */
     public CatalogReading at(CatalogueView later) {
-      return new CatalogReading(later, reader, selection);
+      return new CatalogReading(later, reader, filter);
     }
 
     /** Returns the services' instances that the caller may see. */
     public List<NamedInstance> instances(List<Service> services) {
       List<NamedInstance> all = new ArrayList<>();
       for (Service service : services) {
-        selection.forEach(
+        filter.forEach(
             service, instance -> all.add(new NamedInstance(service.fullName(), instance)));
       }
       return all;
@@ -79,14 +79,14 @@ public final class RegistryAccess {
 
     /** Counts the namespace's instances that the caller may see. */
     public InstanceCounts count(Namespace namespace) {
-      return selection.count(view.servicesOf(namespace));
+      return filter.count(view.servicesOf(namespace));
     }
 
     /**
      * Returns the change as the caller sees it in the namespace, or null if none of it is visible.
      */
     public @Nullable Change visible(Change change, Namespace namespace) {
-      return selection.filterChange(change, namespace, null);
+      return filter.filterChange(change, namespace, null);
     }
 
     /**
@@ -94,13 +94,13 @@ public final class RegistryAccess {
      * or the caller may not read it.
      */
     public String drainReason(Instance instance) {
-      InstanceOverride control = instance.override();
+      InstanceOverride override = instance.override();
       boolean visible =
-          control != null && control.drain() && reader.mayRead(Keys.key(control.key()).range());
-      return control != null && visible ? control.reason() : "";
+          override != null && override.drain() && reader.mayRead(Keys.key(override.key()).range());
+      return override != null && visible ? override.reason() : "";
     }
 
-    private boolean mayReadControls(Service service) {
+    private boolean mayReadOverrides(Service service) {
       String prefix = new InstanceName(service.fullName(), "").overrideKey();
       return reader.mayRead(Keys.prefix(prefix).range());
     }
@@ -139,7 +139,7 @@ public final class RegistryAccess {
     public Version versionOf(List<Service> services) {
       boolean seesAll =
           services.stream()
-              .allMatch(service -> selection.matchesAll(service) && mayReadControls(service));
+              .allMatch(service -> filter.matchesAll(service) && mayReadOverrides(service));
       List<Long> revisions = services.stream().map(Service::revision).toList();
       return new Version(revisions, view.shares().refillCount(), seesAll ? null : permissions());
     }
@@ -242,7 +242,7 @@ public final class RegistryAccess {
    *     no such outage
    */
   public long sinceOutageNs(long minLengthNs) {
-    return member.outages.sinceReturnNs(minLengthNs);
+    return member.outages.sinceClientsBackNs(minLengthNs);
   }
 
   public List<Member> members() {

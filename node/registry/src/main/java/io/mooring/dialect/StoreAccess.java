@@ -64,7 +64,7 @@ public final class StoreAccess {
 
   /** Fails unless the requester may read the keys. */
   public Future<?> requireRead(Requester requester, Keys keys) {
-    return access.local(requester.context(), () -> Access.reading(keys.range()));
+    return access.authorizeLocal(requester.context(), () -> Access.reading(keys.range()));
   }
 
   /**
@@ -76,7 +76,7 @@ public final class StoreAccess {
       return Future.succeededFuture();
     }
     // Linearizable, so that a lagging member does not honor a revoked permission.
-    return access.linearizable(requester.context(), () -> Access.writing(keys.range()));
+    return access.authorizeLinearizable(requester.context(), () -> Access.writing(keys.range()));
   }
 
   /** Like {@link #requireWrite}, but permission for any one of the keys is enough. */
@@ -86,8 +86,8 @@ public final class StoreAccess {
     }
     Supplier<Access> anyUser = () -> Access.need(Access.Privilege.USER);
     return (requester.isCaughtUp()
-            ? access.local(requester.context(), anyUser)
-            : access.linearizable(requester.context(), anyUser))
+            ? access.authorizeLocal(requester.context(), anyUser)
+            : access.authorizeLinearizable(requester.context(), anyUser))
         .onSuccess(view -> requester.markCaughtUp())
         .compose(view -> access.authenticate(requester.context()))
         .map(caller -> Authorizer.mayWriteAny(consensus.view().auth(), caller, keys.range()))
@@ -104,7 +104,7 @@ public final class StoreAccess {
    */
   public Future<Boolean> isRoot(Requester requester) {
     return access
-        .local(requester.context(), () -> Access.need(Access.Privilege.ROOT))
+        .authorizeLocal(requester.context(), () -> Access.need(Access.Privilege.ROOT))
         .map(true)
         .otherwise(false);
   }
@@ -117,7 +117,7 @@ public final class StoreAccess {
   public Future<String> user(Requester requester) {
     CredentialCache.Password password = requester.context().credentials().password();
     return access
-        .local(requester.context(), () -> Access.need(Access.Privilege.USER))
+        .authorizeLocal(requester.context(), () -> Access.need(Access.Privilege.USER))
         .compose(view -> access.authenticate(requester.context()))
         .map(caller -> password == null ? caller.user() : password.user());
   }

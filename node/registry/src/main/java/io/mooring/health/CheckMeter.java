@@ -18,13 +18,13 @@ public final class CheckMeter {
   public final LongAdder overruled = new LongAdder();
 
   volatile long delayNs;
-  volatile int held;
+  volatile int deferredChecks;
 
   /**
    * Returns the number of checks that the expiry guard is currently keeping from becoming critical.
    */
-  public int held() {
-    return held;
+  public int deferredChecks() {
+    return deferredChecks;
   }
 
   /**

@@ -51,7 +51,7 @@ final class CheckSchedule {
           Comparator.comparingLong((CheckTask task) -> task.dueNs)
               .thenComparingLong(task -> task.sequence));
 
-  private long nextNumber;
+  private long nextSequence;
 
   /**
    * Creates an empty schedule.
@@ -99,12 +99,12 @@ final class CheckSchedule {
   /** Catches up with the catalog, and returns the view that the tasks now reflect. */
   CatalogueView catchUp(long nowNs) {
     Set<InstanceName> changed = new HashSet<>();
-    CatalogueCursor.ChangeConsumer follower =
+    CatalogueCursor.ChangeConsumer consumer =
         new CatalogueCursor.ChangeConsumer() {
           @Override
-          public void reset(CatalogueView whole) {
+          public void reset(CatalogueView fullView) {
             changed.addAll(tasks.keySet());
-            addInstancesWithChecks(whole, changed);
+            addInstancesWithChecks(fullView, changed);
           }
 
           @Override
@@ -114,8 +114,8 @@ final class CheckSchedule {
             }
           }
         };
-    CatalogueView view = cursor.deliver(follower);
-    nodeCursor.deliver(view, follower);
+    CatalogueView view = cursor.deliver(consumer);
+    nodeCursor.deliver(view, consumer);
     changed.forEach(name -> update(name, view.instance(name), nowNs));
     return view;
   }
@@ -142,10 +142,10 @@ final class CheckSchedule {
         }
       }
     }
-    for (CheckTask gone : before) {
-      gone.removed = true;
-      scheduled.remove(gone);
-      onRemoval.accept(gone);
+    for (CheckTask removedTask : before) {
+      removedTask.removed = true;
+      scheduled.remove(removedTask);
+      onRemoval.accept(removedTask);
     }
     tasks.compute(name, (same, old) -> after.isEmpty() ? null : after);
   }
@@ -173,7 +173,7 @@ final class CheckSchedule {
         return task;
       }
     }
-    CheckTask task = new CheckTask(name, check, nextNumber++);
+    CheckTask task = new CheckTask(name, check, nextSequence++);
     restartTask(task, nowNs);
     return task;
   }

@@ -74,7 +74,7 @@ final class HealthChecker implements LeaderTask.Duty {
   private final CheckMeter meter;
   private final IndirectProbes indirectProbes;
   private final UnresponsiveChecks unresponsive;
-  private final RegistryVerticle.GuardParts holds;
+  private final RegistryVerticle.GuardParts guardParts;
   private final CatalogueCursor cursor;
   private final CatalogueCursor nodeCursor;
   private final CheckSchedule schedule;
@@ -97,7 +97,7 @@ final class HealthChecker implements LeaderTask.Duty {
     this.meter = parts.meter();
     this.indirectProbes = new IndirectProbes(loop, parts.cluster());
     this.unresponsive = unresponsive;
-    this.holds = parts.holds();
+    this.guardParts = parts.guardParts();
     this.cursor = new CatalogueCursor(catalogue);
     this.nodeCursor = cursor.ofNodes();
     SplittableRandom random = new SplittableRandom(parts.cluster().memberId());
@@ -202,25 +202,26 @@ final class HealthChecker implements LeaderTask.Duty {
     if (probe == null) {
       return removeIfDue(task);
     }
-    return prober.probe(probe).compose(own -> handleLocalResult(task, probe, own));
+    return prober.probe(probe).compose(localResult -> handleLocalResult(task, probe, localResult));
   }
 
-  private Future<Void> handleLocalResult(CheckTask task, Probe probe, ProbeResult own) {
-    (own.isCritical() ? meter.failed : meter.passed).increment();
+  private Future<Void> handleLocalResult(CheckTask task, Probe probe, ProbeResult localResult) {
+    (localResult.isCritical() ? meter.failed : meter.passed).increment();
     if (!leadership.isOnDuty()) {
       return Future.succeededFuture(); // another member has taken over
     }
-    trackResponsiveness(task, own);
-    if (!own.isCritical()) {
+    trackResponsiveness(task, localResult);
+    if (!localResult.isCritical()) {
       task.overruled = false;
-      return applyResult(task, probe, own);
+      return applyResult(task, probe, localResult);
     }
     if (!needsConfirmation(task, probe)) {
-      var unused = task.recordResult(own, probe); // below the threshold, or already critical
+      var unused =
+          task.recordResult(localResult, probe); // below the threshold, or already critical
       return Future.succeededFuture();
     }
     return indirectProbes
-        .confirm(probe, own)
+        .confirm(probe, localResult)
         .compose(
             confirmed -> {
               task.overruled = !confirmed.isCritical();
@@ -281,10 +282,10 @@ final class HealthChecker implements LeaderTask.Duty {
     String checkId = task.check.id();
     Supplier<DeferralPolicy.Kind> read =
         () ->
-            holds
+            guardParts
                 .dependents()
-                .kindOfProbe(catalogue.view(), holds.engine().get(), task.instance, checkId);
-    return holds.readers().submit(loop, read, EtcdError.TOO_MANY_REQUESTS);
+                .kindOfProbe(catalogue.view(), guardParts.engine().get(), task.instance, checkId);
+    return guardParts.readers().submit(loop, read, EtcdError.TOO_MANY_REQUESTS);
   }
 
   private Future<Void> writeStatus(CheckTask task, ProbeResult result) {
@@ -316,7 +317,7 @@ final class HealthChecker implements LeaderTask.Duty {
    */
   private Future<Void> edit(
       CheckTask task, BiFunction<InstanceDraft, HealthCheck, @Nullable InstanceDraft> edit) {
-    HealthCheck known = task.check;
+    HealthCheck scheduledCheck = task.check;
     Requester member = registrar.memberRequester();
     member.context().markHealthCheck();
     return registrar
@@ -324,8 +325,8 @@ final class HealthChecker implements LeaderTask.Duty {
             member,
             task.instance,
             stored -> {
-              HealthCheck check = stored == null ? null : stored.check(known.id());
-              return stored != null && check != null && check.hasSameTarget(known)
+              HealthCheck check = stored == null ? null : stored.check(scheduledCheck.id());
+              return stored != null && check != null && check.hasSameTarget(scheduledCheck)
                   ? edit.apply(stored, check)
                   : stored;
             })

@@ -49,48 +49,48 @@ final class IndirectProbes {
    * Returns the confirmed result, which is this member's own if there is no other voting member.
    * Fails with a {@link NotProbedException} if no other member provides a result.
    */
-  Future<ProbeResult> confirm(Probe probe, ProbeResult own) {
+  Future<ProbeResult> confirm(Probe probe, ProbeResult localResult) {
     List<Long> others = new ArrayList<>(cluster.consensus().view().members().voters());
     others.remove(Long.valueOf(cluster.memberId()));
     if (others.isEmpty()) {
-      return Future.succeededFuture(own);
+      return Future.succeededFuture(localResult);
     }
     others.removeIf(id -> cluster.links().connectedNs(id) < 0);
     Collections.rotate(others, rotation++);
-    return new Confirmation(probe, own, others.iterator()).start();
+    return new Confirmation(probe, localResult, others.iterator()).start();
   }
 
   /** The peer queries that confirm one failed probe. */
   private final class Confirmation {
     private final Probe probe;
-    private final ProbeResult own;
-    private final Iterator<Long> unasked;
+    private final ProbeResult localResult;
+    private final Iterator<Long> remainingMembers;
     private final Promise<ProbeResult> result = Promise.promise();
     private Loop.@Nullable Timer hedgeTimer;
     private int pending;
     private boolean confirmedUnresponsive;
 
-    Confirmation(Probe probe, ProbeResult own, Iterator<Long> unasked) {
+    Confirmation(Probe probe, ProbeResult localResult, Iterator<Long> remainingMembers) {
       this.probe = probe;
-      this.own = own;
-      this.unasked = unasked;
+      this.localResult = localResult;
+      this.remainingMembers = remainingMembers;
     }
 
     Future<ProbeResult> start() {
       do {
         askNext();
-      } while (own.isUnresponsive() && unasked.hasNext());
+      } while (localResult.isUnresponsive() && remainingMembers.hasNext());
       return result.future().andThen(done -> cancelHedgeTimer());
     }
 
     private void askNext() {
       cancelHedgeTimer();
-      if (unasked.hasNext()) {
+      if (remainingMembers.hasNext()) {
         pending++;
         hedgeTimer = loop.timer(HEDGE_DELAY_NS, this::askNext);
-        ask(unasked.next(), probe).onComplete(response -> responded(response.result()));
+        ask(remainingMembers.next(), probe).onComplete(response -> responded(response.result()));
       } else if (pending == 0 && confirmedUnresponsive) {
-        result.tryComplete(own);
+        result.tryComplete(localResult);
       } else if (pending == 0) {
         result.tryFail(
             new NotProbedException(
@@ -105,7 +105,8 @@ final class IndirectProbes {
     private void responded(@Nullable ProbeResult verdict) {
       pending--;
       if (verdict != null && !verdict.isUnresponsive()) {
-        result.tryComplete(verdict.isCritical() && !own.isUnresponsive() ? own : verdict);
+        result.tryComplete(
+            verdict.isCritical() && !localResult.isUnresponsive() ? localResult : verdict);
       } else if (!result.future().isComplete()) {
         confirmedUnresponsive |= verdict != null;
         askNext();
@@ -124,7 +125,7 @@ final class IndirectProbes {
         Requester.member(loop)
             .withTimeout(TimeUnit.MILLISECONDS.toNanos(probe.timeoutMs()) + MARGIN_NS);
     return cluster
-        .inquiries()
+        .peerQueries()
         .get()
         .query(root.context(), memberId, TOPIC, probe.toJson())
         .map(IndirectProbes::parseResult);

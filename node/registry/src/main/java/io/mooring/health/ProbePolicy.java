@@ -49,7 +49,7 @@ public final class ProbePolicy {
   private final Set<Integer> ownPorts;
   private final Supplier<MemberTable> members;
   private final HostResolver resolver;
-  private final AtomicReference<@Nullable Members> known = new AtomicReference<>();
+  private final AtomicReference<@Nullable Members> cachedMembers = new AtomicReference<>();
   private final LogThrottle warnings = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
   private final LogThrottle rejections = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
 
@@ -133,7 +133,7 @@ public final class ProbePolicy {
         .compose(
             resolved ->
                 memberAddresses(context, target.port())
-                    .map(taken -> allowed(target, resolved, taken)));
+                    .map(isMemberAddress -> allowed(target, resolved, isMemberAddress)));
   }
 
   private List<InetAddress> allowed(
@@ -141,11 +141,11 @@ public final class ProbePolicy {
     List<InetAddress> allowed = new ArrayList<>(1);
     String rejection = null;
     for (InetAddress address : resolved) {
-      String own = rejection(address, isMember);
-      if (own == null) {
+      String reason = rejection(address, isMember);
+      if (reason == null) {
         allowed.add(address);
       } else if (rejection == null) {
-        rejection = own;
+        rejection = reason;
       }
     }
     if (allowed.isEmpty()) {
@@ -154,8 +154,8 @@ public final class ProbePolicy {
     return allowed;
   }
 
-  private @Nullable String rejection(InetAddress given, Predicate<InetAddress> isMember) {
-    InetAddress address = unmapped(given);
+  private @Nullable String rejection(InetAddress resolvedAddress, Predicate<InetAddress> isMember) {
+    InetAddress address = unmapped(resolvedAddress);
     if (address.isLinkLocalAddress()
         || address.isAnyLocalAddress()
         || address.isMulticastAddress()
@@ -188,12 +188,12 @@ public final class ProbePolicy {
    * address.
    */
   private Future<Predicate<InetAddress>> memberAddresses(Context context, int port) {
-    Members now = members();
-    if (!now.ports.contains(port)) {
+    Members current = members();
+    if (!current.ports.contains(port)) {
       return Future.succeededFuture(address -> false);
     }
     List<Future<List<InetAddress>>> hosts =
-        now.hosts.stream().map(host -> resolver.resolve(context, host)).toList();
+        current.hosts.stream().map(host -> resolver.resolve(context, host)).toList();
     return Future.all(hosts)
         .<Predicate<InetAddress>>map(
             all ->
@@ -213,7 +213,7 @@ public final class ProbePolicy {
 
   private Members members() {
     MemberTable table = members.get();
-    Members last = known.get();
+    Members last = cachedMembers.get();
     if (last != null && last.table.equals(table)) {
       return last;
     }
@@ -230,8 +230,8 @@ public final class ProbePolicy {
                 }
               });
     }
-    Members now = new Members(table, hosts, ports);
-    known.set(now);
-    return now;
+    Members current = new Members(table, hosts, ports);
+    cachedMembers.set(current);
+    return current;
   }
 }

@@ -113,7 +113,7 @@ final class Prober {
 
   /** One run of a probe, including its redirects. */
   private final class Attempt {
-    private final Probe first;
+    private final Probe initialProbe;
     private final Promise<ProbeResult> result = loop.promise();
     private @Nullable HttpConnection connection;
     private Loop.@Nullable Timer timeout;
@@ -126,7 +126,7 @@ final class Prober {
     private long pausedAtStartNs;
 
     Attempt(Probe probe) {
-      first = probe;
+      initialProbe = probe;
       resultOnTimeout = ProbeResult.timedOut(probe.timeoutMs());
     }
 
@@ -152,7 +152,7 @@ final class Prober {
       pausedAtStartNs = pauses.pausedNs();
       redirects = 0;
       scheduleTimeout();
-      send(first).onComplete(result::tryComplete, this::failed);
+      send(initialProbe).onComplete(result::tryComplete, this::failed);
     }
 
     private long pausedNs() {
@@ -162,7 +162,7 @@ final class Prober {
     private void scheduleTimeout() {
       cancelTimeout();
       long unpausedNs = loop.nowNs() - startNs - pausedNs();
-      long remainingNs = TimeUnit.MILLISECONDS.toNanos(first.timeoutMs()) - unpausedNs;
+      long remainingNs = TimeUnit.MILLISECONDS.toNanos(initialProbe.timeoutMs()) - unpausedNs;
       if (remainingNs > 0) {
         timeout = loop.timer(remainingNs, this::scheduleTimeout);
       } else {
@@ -230,8 +230,11 @@ final class Prober {
           switch (target.scheme()) {
             case "tcp" -> tcp(address);
             case "grpc", "grpcs" ->
-                connect(probe, target, address).compose(open -> grpc(open, probe));
-            default -> connect(probe, target, address).compose(open -> http(open, probe));
+                connect(probe, target, address)
+                    .compose(httpConnection -> grpc(httpConnection, probe));
+            default ->
+                connect(probe, target, address)
+                    .compose(httpConnection -> http(httpConnection, probe));
           };
       return addresses.size() == 1
           ? verdict
@@ -248,7 +251,9 @@ final class Prober {
       }
       return sockets
           .connect(
-              new ConnectOptions().setRemoteAddress(address).setTimeout((int) first.timeoutMs()))
+              new ConnectOptions()
+                  .setRemoteAddress(address)
+                  .setTimeout((int) initialProbe.timeoutMs()))
           .onSuccess(NetSocket::close)
           .map(ProbeResult.PASSING);
     }
@@ -269,9 +274,10 @@ final class Prober {
                   .setPort(target.port())
                   .setConnectTimeout(probe.timeoutMs()))
           .onSuccess(
-              open -> {
-                connection = open.exceptionHandler(lost -> {}); // reported through the request
-                Channel channel = NettyChannel.of(open);
+              httpConnection -> {
+                connection =
+                    httpConnection.exceptionHandler(lost -> {}); // reported through the request
+                Channel channel = NettyChannel.of(httpConnection);
                 if (channel != null && channel.isOpen()) {
                   NettyChannel.addBeforeVertx(channel, new InterimResponses());
                 }
@@ -295,7 +301,7 @@ final class Prober {
               .setVerifyHost(kind.verify));
     }
 
-    private Future<ProbeResult> http(HttpClientConnection open, Probe probe) {
+    private Future<ProbeResult> http(HttpClientConnection httpConnection, Probe probe) {
       Probe.Options options = probe.options();
       RequestOptions request =
           new RequestOptions()
@@ -304,7 +310,8 @@ final class Prober {
               .putHeader(HttpHeaders.USER_AGENT, "Mooring Health Check")
               .putHeader(HttpHeaders.ACCEPT, "*/*");
       options.headers().forEach(request::putHeader);
-      return open.request(request)
+      return httpConnection
+          .request(request)
           .compose(sent -> options.body().isEmpty() ? sent.send() : sent.send(options.body()))
           .compose(response -> evaluateHttpResponse(probe, response));
     }
@@ -329,7 +336,7 @@ final class Prober {
       return body(response, 0).map(resultOnTimeout).otherwise(resultOnTimeout);
     }
 
-    private Future<ProbeResult> grpc(HttpClientConnection open, Probe probe) {
+    private Future<ProbeResult> grpc(HttpClientConnection httpConnection, Probe probe) {
       byte[] message =
           HealthCheckRequest.newBuilder()
               .setService(probe.path().substring(1))
@@ -341,7 +348,8 @@ final class Prober {
               .setURI("/grpc.health.v1.Health/Check")
               .putHeader(HttpHeaders.CONTENT_TYPE, "application/grpc")
               .putHeader("te", "trailers");
-      return open.request(request)
+      return httpConnection
+          .request(request)
           .compose(
               sent ->
                   sent.send(
@@ -377,9 +385,9 @@ final class Prober {
     AtomicInteger receivedBytes = new AtomicInteger();
     Promise<Buffer> read = Promise.promise();
     response.handler(
-        part -> {
-          kept.appendBuffer(part, 0, Math.min(part.length(), keptBytes - kept.length()));
-          if (receivedBytes.addAndGet(part.length()) > MAX_BODY_BYTES) {
+        chunk -> {
+          kept.appendBuffer(chunk, 0, Math.min(chunk.length(), keptBytes - kept.length()));
+          if (receivedBytes.addAndGet(chunk.length()) > MAX_BODY_BYTES) {
             read.tryComplete(kept);
           }
         });

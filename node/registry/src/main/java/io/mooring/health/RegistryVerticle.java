@@ -52,7 +52,7 @@ public final class RegistryVerticle extends VerticleBase {
       Function<Loop, InstanceRegistrar> registrars,
       CheckMeter meter,
       RegistrySettings settings,
-      GuardParts holds,
+      GuardParts guardParts,
       HealthWarnings warnings) {}
 
   /**
@@ -87,7 +87,7 @@ public final class RegistryVerticle extends VerticleBase {
   public RegistryVerticle(Parts parts) {
     this.parts = parts;
     this.unresponsive =
-        new UnresponsiveChecks(parts.clock, parts.holds, parts.meter, parts.warnings);
+        new UnresponsiveChecks(parts.clock, parts.guardParts, parts.meter, parts.warnings);
     this.settingsDiffer = MemberSurvey.declareWarning(parts.warnings);
     if (!parts.policy.isDisabled()) {
       parts.cluster.duties().offer(TaskAssignment.PROBES);
@@ -99,7 +99,7 @@ public final class RegistryVerticle extends VerticleBase {
     VertxLoop loop = new VertxLoop(context);
     InstanceRegistrar registrar = parts.registrars.apply(loop);
     Prober prober = new Prober(loop, parts.policy);
-    Started all =
+    Started tasks =
         new Started(
             loop,
             new Reconciler(loop, registrar, parts.catalogue.reconcileQueue()),
@@ -107,22 +107,22 @@ public final class RegistryVerticle extends VerticleBase {
             new HealthChecker(loop, parts, registrar, prober, unresponsive),
             prober,
             new MemberSurvey(loop, parts.cluster, parts.settings, settingsDiffer));
-    all.reconciler.start();
-    all.orphans.start();
-    all.checker.open();
-    all.survey.start();
-    started = all;
+    tasks.reconciler.start();
+    tasks.orphans.start();
+    tasks.checker.open();
+    tasks.survey.start();
+    started = tasks;
     return Future.succeededFuture();
   }
 
   @Override
   public Future<?> stop() {
-    Started all = started;
+    Started tasks = started;
     started = null;
-    if (all != null) {
-      all.orphans.stop();
-      all.checker.close();
-      all.survey.close();
+    if (tasks != null) {
+      tasks.orphans.stop();
+      tasks.checker.close();
+      tasks.survey.close();
     }
     return Future.succeededFuture();
   }
@@ -132,15 +132,17 @@ public final class RegistryVerticle extends VerticleBase {
    * members, subject to this member's own policy. Both fail until the verticle has started, by
    * which time the compatibility APIs have offered their duties.
    */
-  public void addTo(PeerQueries inquiries) {
-    inquiries.register(
+  public void addTo(PeerQueries peerQueries) {
+    peerQueries.register(
         MemberSurvey.TOPIC,
         Access.Privilege.ROOT,
-        (call, none) -> onLoop(call.loop(), all -> Future.succeededFuture(all.survey.respond())));
-    inquiries.register(
+        (call, none) ->
+            onLoop(call.loop(), tasks -> Future.succeededFuture(tasks.survey.respond())));
+    peerQueries.register(
         IndirectProbes.TOPIC,
         Access.Privilege.ROOT,
-        (call, probe) -> onLoop(call.loop(), all -> probeForPeer(all.prober, Probe.parse(probe))));
+        (call, probe) ->
+            onLoop(call.loop(), tasks -> probeForPeer(tasks.prober, Probe.parse(probe))));
   }
 
   private Future<JsonObject> probeForPeer(Prober prober, Probe probe) {
@@ -164,41 +166,42 @@ public final class RegistryVerticle extends VerticleBase {
    *
    * @return the number of probe rounds that a test must allow for any status to change
    */
-  public Future<Integer> roundsOfProbes(Loop caller) {
+  public Future<Integer> runProbeRound(Loop caller) {
     return onLoop(
         caller,
-        all ->
-            all.survey
+        tasks ->
+            tasks
+                .survey
                 .refresh()
-                .compose(known -> all.checker.whenIdle())
-                .map(idle -> all.checker.roundsToChangeStatus()));
+                .compose(known -> tasks.checker.whenIdle())
+                .map(idle -> tasks.checker.roundsToChangeStatus()));
   }
 
   /** Completes when all due probes have run and their results have been applied. */
   public Future<Void> whenProbed(Loop caller) {
-    return onLoop(caller, all -> all.checker.whenIdle());
+    return onLoop(caller, tasks -> tasks.checker.whenIdle());
   }
 
   /** Completes when everything that this member has applied has taken effect on the instances. */
   public Future<Void> whenSettled(Loop caller) {
     return onLoop(
         caller,
-        all ->
+        tasks ->
             parts
                 .catalogue
-                .current(all.loop)
-                .compose(view -> all.reconciler.whenIdle())
-                .compose(idle -> all.orphans.sweepIfDue())
-                .compose(swept -> all.checker.whenIdle()));
+                .current(tasks.loop)
+                .compose(view -> tasks.reconciler.whenIdle())
+                .compose(idle -> tasks.orphans.sweepIfDue())
+                .compose(swept -> tasks.checker.whenIdle()));
   }
 
   private <T> Future<T> onLoop(Loop caller, Function<Started, Future<T>> work) {
-    Started all = started;
-    if (all == null) {
+    Started tasks = started;
+    if (tasks == null) {
       return Future.failedFuture(EtcdError.STOPPED.exception());
     }
     Promise<T> result = caller.promise();
-    all.loop.execute(() -> Future.succeededFuture(all).compose(work).onComplete(result));
+    tasks.loop.execute(() -> Future.succeededFuture(tasks).compose(work).onComplete(result));
     return result.future();
   }
 }

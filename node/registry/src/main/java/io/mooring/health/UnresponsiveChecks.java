@@ -42,18 +42,18 @@ final class UnresponsiveChecks {
   /** How long the mapping from nodes to instances is cached. */
   private static final long NODES_MAX_AGE_NS = TimeUnit.SECONDS.toNanos(10);
 
-  private static final int UNGUARDED = 100;
+  private static final int UNGUARDED_PERCENT = 100;
 
   /** The state of one check whose latest probe got no response. */
   private static final class CheckState {
     final Set<InstanceName> atRisk = new HashSet<>();
-    boolean held;
+    boolean deferred;
 
     /**
      * Whether the failure has been deferred before. That happens only once per period of
      * unresponsiveness.
      */
-    boolean wasHeld;
+    boolean wasDeferred;
 
     /** When the check would have become critical without the deferral. */
     long deadlineNs;
@@ -72,12 +72,12 @@ final class UnresponsiveChecks {
 
   /** A service that has at-risk instances. */
   private static final class Group {
-    final FailureRatio loss;
+    final FailureRatio failureRatio;
     final Map<InstanceName, AtRiskInstance> atRisk = new HashMap<>();
     long countedNs;
 
-    Group(FailureRatio loss) {
-      this.loss = loss;
+    Group(FailureRatio failureRatio) {
+      this.failureRatio = failureRatio;
     }
   }
 
@@ -91,14 +91,17 @@ final class UnresponsiveChecks {
   private final Map<ServiceName, Group> groups = new HashMap<>();
   private final Map<Namespace, Map<InstanceName, List<InstanceName>>> byNode = new HashMap<>();
   private long byNodeBuiltAtNs;
-  private int heldCount;
+  private int deferredCount;
 
   UnresponsiveChecks(
-      Clock clock, RegistryVerticle.GuardParts holds, CheckMeter meter, HealthWarnings warnings) {
+      Clock clock,
+      RegistryVerticle.GuardParts guardParts,
+      CheckMeter meter,
+      HealthWarnings warnings) {
     this.clock = clock;
-    this.prefixes = holds.prefixes();
-    this.outages = holds.outages();
-    this.dependents = holds.dependents();
+    this.prefixes = guardParts.prefixes();
+    this.outages = guardParts.outages();
+    this.dependents = guardParts.dependents();
     this.meter = meter;
     this.warning =
         warnings.declare(
@@ -125,7 +128,7 @@ final class UnresponsiveChecks {
     if (state == null) {
       return;
     }
-    setHeld(state, false);
+    setDeferred(state, false);
     for (InstanceName name : state.atRisk) {
       Group group = groups.get(name.service());
       AtRiskInstance atRisk = group == null ? null : group.atRisk.get(name);
@@ -134,10 +137,10 @@ final class UnresponsiveChecks {
           && atRisk.causes.remove(state)
           && atRisk.causes.isEmpty()) {
         group.atRisk.remove(name);
-        group.loss.removeUnresponsive(1, atRisk.baseline);
-        group.loss.addHealthy(1);
+        group.failureRatio.removeUnresponsive(1, atRisk.baseline);
+        group.failureRatio.addHealthy(1);
         if (group.atRisk.isEmpty()) {
-          group.loss.updateDeferral(clock.nowNs()); // logs the end of a deferral
+          group.failureRatio.updateDeferral(clock.nowNs()); // logs the end of a deferral
           groups.remove(name.service());
         }
       }
@@ -171,7 +174,7 @@ final class UnresponsiveChecks {
   private void markAtRisk(
       InstanceName name, CheckTask task, CheckState state, CatalogueView view, long nowNs) {
     int percent = thresholdPercentOf(name);
-    if (percent == UNGUARDED || !isUp(view, name)) {
+    if (percent == UNGUARDED_PERCENT || !isUp(view, name)) {
       return;
     }
     Group group = groups.get(name.service());
@@ -185,7 +188,7 @@ final class UnresponsiveChecks {
     AtRiskInstance atRisk = group.atRisk.get(name);
     if (atRisk == null) {
       atRisk = new AtRiskInstance();
-      atRisk.baseline = group.loss.addUnresponsive(1);
+      atRisk.baseline = group.failureRatio.addUnresponsive(1);
       group.atRisk.put(name, atRisk);
     }
     atRisk.causes.add(state);
@@ -205,7 +208,7 @@ final class UnresponsiveChecks {
         .filter(prefix -> prefix.groupOf(key) != null)
         .mapToInt(GuardedPrefix::percent)
         .min()
-        .orElse(UNGUARDED);
+        .orElse(UNGUARDED_PERCENT);
   }
 
   /**
@@ -224,10 +227,10 @@ final class UnresponsiveChecks {
         size++;
       } else {
         group.atRisk.remove(entry.getKey());
-        group.loss.removeUnresponsive(1, atRisk.baseline);
+        group.failureRatio.removeUnresponsive(1, atRisk.baseline);
       }
     }
-    group.loss.resize(size);
+    group.failureRatio.resize(size);
     group.countedNs = nowNs;
   }
 
@@ -257,29 +260,30 @@ final class UnresponsiveChecks {
       return false;
     }
     long nowNs = clock.nowNs();
-    boolean groupIsLost = false;
+    boolean groupExceedsThreshold = false;
     for (InstanceName name : state.atRisk) {
       Group group = groups.get(name.service());
-      groupIsLost |= task.instanceIsUp && group != null && group.loss.updateDeferral(nowNs);
+      groupExceedsThreshold |=
+          task.instanceIsUp && group != null && group.failureRatio.updateDeferral(nowNs);
     }
-    if (!state.wasHeld) {
+    if (!state.wasDeferred) {
       state.deadlineNs = nowNs;
     }
     History history = task.hasResponded ? History.REGULAR : History.INHERITED;
     long lateNs = nowNs - state.deadlineNs;
     DeferralPolicy.Overdue overdue =
         new DeferralPolicy.Overdue(
-            kind, history, task.intervalNs(), state.deadlineNs, lateNs, groupIsLost);
-    long holdNs = DeferralPolicy.deferralNs(overdue, outages.recent(), nowNs);
-    state.deferralEndNs = nowNs + holdNs;
-    setHeld(state, holdNs > 0);
-    return state.held;
+            kind, history, task.intervalNs(), state.deadlineNs, lateNs, groupExceedsThreshold);
+    long deferralNs = DeferralPolicy.deferralNs(overdue, outages.recent(), nowNs);
+    state.deferralEndNs = nowNs + deferralNs;
+    setDeferred(state, deferralNs > 0);
+    return state.deferred;
   }
 
   /** Returns when a check's deferral ends, or {@link Long#MAX_VALUE} if none is in effect. */
   long deferralEndNs(CheckTask task) {
     CheckState state = unresponsive.get(task);
-    return state != null && state.held && state.deferralEndNs - clock.nowNs() > 0
+    return state != null && state.deferred && state.deferralEndNs - clock.nowNs() > 0
         ? state.deferralEndNs
         : Long.MAX_VALUE;
   }
@@ -291,22 +295,22 @@ final class UnresponsiveChecks {
   boolean protectsFromRemoval(CheckTask task) {
     Group group = groups.get(task.instance.service());
     return group != null
-        && heldCount > 0
+        && deferredCount > 0
         && unresponsive.containsKey(task)
         && group.atRisk.values().stream()
             .flatMap(atRisk -> atRisk.causes.stream())
-            .anyMatch(state -> state.held);
+            .anyMatch(state -> state.deferred);
   }
 
-  private void setHeld(CheckState state, boolean held) {
-    if (state.held == held) {
+  private void setDeferred(CheckState state, boolean deferred) {
+    if (state.deferred == deferred) {
       return;
     }
-    state.held = held;
-    state.wasHeld = true;
-    heldCount += held ? 1 : -1;
-    meter.held = heldCount;
-    if (heldCount == 0) {
+    state.deferred = deferred;
+    state.wasDeferred = true;
+    deferredCount += deferred ? 1 : -1;
+    meter.deferredChecks = deferredCount;
+    if (deferredCount == 0) {
       warning.clear();
     } else {
       warning.raise(

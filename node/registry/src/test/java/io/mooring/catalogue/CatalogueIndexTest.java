@@ -31,7 +31,7 @@ class CatalogueIndexTest {
     assertThat(second.service(ServiceName.of("cart")))
         .isSameAs(first.service(ServiceName.of("cart")));
     Service pay = second.service(ServiceName.of("pay"));
-    assertThat(pay.tally().layouts()).containsExactly(Layout.MOORING, Layout.KRATOS);
+    assertThat(pay.counts().layouts()).containsExactly(Layout.MOORING, Layout.KRATOS);
     assertThat(pay.upInstances()).extracting(Instance::port).containsExactly(80, 1);
     assertThat(pay.upInstances(KeyRange.ofPrefix(ByteString.copyFromUtf8("/services/"))))
         .extracting(Instance::ip)
@@ -62,7 +62,7 @@ class CatalogueIndexTest {
 
     assertThat(instances(keys.view()))
         .containsExactly("pay h:1 DRAINED", "pay h:1 DRAINED", "pay h:2 UP");
-    assertThat(keys.view().service(ServiceName.of("pay")).tally().count(Status.DRAINED))
+    assertThat(keys.view().service(ServiceName.of("pay")).counts().count(Status.DRAINED))
         .isEqualTo(2);
     assertThat(keys.view().service(ServiceName.of("pay")).upInstances())
         .extracting(Instance::weight)
@@ -142,8 +142,8 @@ class CatalogueIndexTest {
     assertThat(view.isIncomplete(Namespace.of("test"))).isTrue();
     assertThat(view.shares().admits(Namespace.of("test"), 500)).isFalse();
     assertThat(view.isIncomplete(Namespace.DEFAULT)).isFalse();
-    assertThat(view.service(ServiceName.of("pay")).tally().total()).isEqualTo(1_500);
-    assertThat(view.service(ServiceName.of("cart")).tally().total()).isEqualTo(20);
+    assertThat(view.service(ServiceName.of("pay")).counts().total()).isEqualTo(1_500);
+    assertThat(view.service(ServiceName.of("cart")).counts().total()).isEqualTo(20);
     assertThat(instances(view)).contains("load 0 UP").doesNotContain("load 4999 UP");
     assertThat(view.bytes()).isLessThanOrEqualTo(1 << 20);
   }

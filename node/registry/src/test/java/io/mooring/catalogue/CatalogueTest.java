@@ -321,14 +321,14 @@ class CatalogueTest {
     start(64 << 10);
     CatalogueView view = current();
 
-    assertThat(view.service(ServiceName.of("pay")).tally().total()).isEqualTo(100);
+    assertThat(view.service(ServiceName.of("pay")).counts().total()).isEqualTo(100);
     assertThat(view.shares().incomplete().named()).containsExactly(Namespace.of("test"));
     Service load = view.service(new ServiceName(Namespace.of("test"), "load"));
-    assertThat(load.tally().total()).isGreaterThan(50);
+    assertThat(load.counts().total()).isGreaterThan(50);
     assertThat(load.allInstances())
         .map(Instance::id)
         .isEqualTo(
-            IntStream.range(1_000 - load.tally().total(), 1_000)
+            IntStream.range(1_000 - load.counts().total(), 1_000)
                 .mapToObj(Integer::toString)
                 .toList());
   }

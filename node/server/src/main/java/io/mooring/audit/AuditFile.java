@@ -75,7 +75,7 @@ public final class AuditFile implements AutoCloseable {
   private boolean failing;
 
   /** Whether the file may end with a partial line, for example after a crash. */
-  private boolean mayBeTorn = true;
+  private boolean mayEndWithPartialLine = true;
 
   /** Does not start the writer thread. Lines stay in the queue until {@link #start}. */
   AuditFile(Path path, MemoryAccount memory, LongSupplier unixMillis, String threadName) {
@@ -180,9 +180,9 @@ public final class AuditFile implements AutoCloseable {
 
   private void writeBatch() {
     ByteArrayOutputStream batch = new ByteArrayOutputStream();
-    long missing = dropped.get() - droppedAndReported;
-    if (missing > 0) {
-      batch.writeBytes(encode(newLine().put("dropped", missing)));
+    long unreportedDrops = dropped.get() - droppedAndReported;
+    if (unreportedDrops > 0) {
+      batch.writeBytes(encode(newLine().put("dropped", unreportedDrops)));
     }
     int lineCount = 0;
     while (batch.size() < BATCH_BYTES && !queue.isEmpty()) {
@@ -205,9 +205,9 @@ public final class AuditFile implements AutoCloseable {
       return;
     }
     written.addAndGet(lineCount);
-    droppedAndReported += missing;
+    droppedAndReported += unreportedDrops;
     if (failing) {
-      LOG.info("resumed writing to audit log {}; {} entries were dropped", path, missing);
+      LOG.info("resumed writing to audit log {}; {} entries were dropped", path, unreportedDrops);
     }
     failing = false;
   }
@@ -219,13 +219,13 @@ public final class AuditFile implements AutoCloseable {
     try (FileChannel file = openChannel()) {
       long sizeBefore = file.size();
       try {
-        if (mayBeTorn && sizeBefore > 0 && lastByte(sizeBefore) != '\n') {
+        if (mayEndWithPartialLine && sizeBefore > 0 && lastByte(sizeBefore) != '\n') {
           writeFully(file, new byte[] {'\n'});
         }
         writeFully(file, lines);
-        mayBeTorn = false;
+        mayEndWithPartialLine = false;
       } catch (IOException e) {
-        mayBeTorn = true;
+        mayEndWithPartialLine = true;
         if (file.size() > sizeBefore) {
           file.truncate(sizeBefore);
         }

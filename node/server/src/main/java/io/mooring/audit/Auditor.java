@@ -85,8 +85,8 @@ public final class Auditor {
     if (origin == CallOrigin.FORWARDED) {
       return;
     }
-    if (origin instanceof AdminCallOrigin administration) {
-      administration.proposed = true;
+    if (origin instanceof AdminCallOrigin adminOrigin) {
+      adminOrigin.proposed = true;
     }
     record(new Author(origin, userOf(context, command)), command, outcome);
   }
@@ -129,23 +129,23 @@ public final class Auditor {
    */
   public <T> Future<T> administer(
       CallContext context, JsonObject change, Supplier<Future<T>> call) {
-    AdminCallOrigin administration = new AdminCallOrigin(Check.present(context.origin(), "origin"));
-    context.setOrigin(administration);
-    boolean needsLogin = access.enabled();
+    AdminCallOrigin adminOrigin = new AdminCallOrigin(Check.present(context.origin(), "origin"));
+    context.setOrigin(adminOrigin);
+    boolean authEnabled = access.enabled();
     Future<String> user =
         access
             .authenticate(context)
             .map(Caller::user)
             .compose(
                 name ->
-                    needsLogin && name.isEmpty()
+                    authEnabled && name.isEmpty()
                         ? Future.failedFuture(EtcdError.USER_EMPTY.exception())
                         : Future.succeededFuture(name));
-    Author author = new Author(administration, user);
+    Author author = new Author(adminOrigin, user);
     return call.get()
         .onComplete(
             result -> {
-              if (!administration.proposed) {
+              if (!adminOrigin.proposed) {
                 write(author, change, result);
               }
             });
@@ -157,10 +157,10 @@ public final class Auditor {
    * @param failure why the login failed; overload and timeouts are not recorded
    */
   public void loginFailed(Loop loop, CallOrigin origin, String name, Throwable failure) {
-    boolean wrong =
+    boolean wrongPassword =
         EtcdException.is(failure, EtcdError.AUTH_FAILED)
             || EtcdException.is(failure, EtcdError.NO_PASSWORD_USER);
-    if (wrong && failedLogins.admit(loop)) {
+    if (wrongPassword && failedLogins.admit(loop)) {
       write(
           new Author(origin, Future.succeededFuture("")),
           AuditChanges.ofUser("login", name),

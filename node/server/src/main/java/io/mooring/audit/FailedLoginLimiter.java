@@ -15,7 +15,7 @@ public final class FailedLoginLimiter {
   static final long WINDOW_NS = TimeUnit.MINUTES.toNanos(1);
 
   private final AuditFile file;
-  private final AtomicLong inWindow = new AtomicLong();
+  private final AtomicLong failuresInWindow = new AtomicLong();
 
   FailedLoginLimiter(AuditFile file) {
     this.file = file;
@@ -23,7 +23,7 @@ public final class FailedLoginLimiter {
 
   /** Counts a failure and returns whether to record it. {@code loop} is the current event loop. */
   boolean admit(Loop loop) {
-    long count = inWindow.incrementAndGet();
+    long count = failuresInWindow.incrementAndGet();
     if (count == 1) {
       loop.timer(WINDOW_NS, this::closeWindow);
     }
@@ -31,7 +31,7 @@ public final class FailedLoginLimiter {
   }
 
   private void closeWindow() {
-    long omitted = inWindow.getAndSet(0) - Limits.AUDIT_FAILED_LOGINS;
+    long omitted = failuresInWindow.getAndSet(0) - Limits.AUDIT_FAILED_LOGINS;
     if (omitted > 0) {
       file.add(file.newLine().put("action", "login").put("omitted", omitted));
     }

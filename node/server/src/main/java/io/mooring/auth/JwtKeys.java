@@ -109,17 +109,17 @@ public final class JwtKeys {
                     .setAlgorithm(algorithm)
                     .setNoTimestamp(true)
                     .setIgnoreExpiration(true));
-    AsymmetricKeyParameter verifying = null;
+    AsymmetricKeyParameter verificationKey = null;
     if (algorithm.startsWith("HS")) {
       options.addPubSecKey(key(algorithm, secretIn(privateKey)));
     } else {
-      verifying = addPair(options, algorithm, publicKey, privateKey);
+      verificationKey = addKeyPair(options, algorithm, publicKey, privateKey);
     }
     boolean canSign = privateKey != null;
     try {
       JWTAuth provider = JWTAuth.create(null, options);
       Verifier verifier =
-          verifying instanceof Ed25519PublicKeyParameters key
+          verificationKey instanceof Ed25519PublicKeyParameters key
               ? new EdDsaVerifier(key)
               : token -> claimsOf(token, provider);
       JwtKeys keys = new JwtKeys(provider, verifier, canSign);
@@ -129,7 +129,8 @@ public final class JwtKeys {
       return keys;
     } catch (RuntimeException unusable) {
       Path file = privateKey == null ? publicKey : privateKey;
-      throw invalidKey(file, "cannot be used with " + algorithm + ": " + whyUnusable(verifying));
+      throw invalidKey(
+          file, "cannot be used with " + algorithm + ": " + whyUnusable(verificationKey));
     }
   }
 
@@ -166,29 +167,30 @@ public final class JwtKeys {
   }
 
   /** Adds the configured keys to {@code options}, and returns the public key. */
-  private static AsymmetricKeyParameter addPair(
+  private static AsymmetricKeyParameter addKeyPair(
       JWTAuthOptions options,
       String algorithm,
       @Nullable Path publicFile,
       @Nullable Path privateFile) {
-    AsymmetricKeyParameter verifying =
+    AsymmetricKeyParameter verificationKey =
         publicFile == null ? null : publicKeyIn(publicFile, algorithm);
     if (privateFile != null) {
-      PrivateKeyInfo signing = privateKeyIn(privateFile);
-      AsymmetricKeyParameter counterpart = publicKeyOf(signing, privateFile);
-      checkKeyType(counterpart, algorithm, privateFile);
-      if (verifying != null && !Arrays.equals(encode(verifying), encode(counterpart))) {
+      PrivateKeyInfo signingKey = privateKeyIn(privateFile);
+      AsymmetricKeyParameter derivedPublicKey = publicKeyOf(signingKey, privateFile);
+      checkKeyType(derivedPublicKey, algorithm, privateFile);
+      if (verificationKey != null
+          && !Arrays.equals(encode(verificationKey), encode(derivedPublicKey))) {
         throw invalidKey(publicFile, "is not the public key of " + privateFile);
       }
-      verifying = counterpart;
+      verificationKey = derivedPublicKey;
       options.addPubSecKey(
-          key(algorithm, CertifiedKey.pem("PRIVATE KEY", encode(signing, privateFile))));
+          key(algorithm, CertifiedKey.pem("PRIVATE KEY", encode(signingKey, privateFile))));
     }
-    if (verifying == null) {
+    if (verificationKey == null) {
       throw new IllegalArgumentException("priv-key or pub-key must be set to a key file");
     }
-    options.addPubSecKey(key(algorithm, CertifiedKey.pem("PUBLIC KEY", encode(verifying))));
-    return verifying;
+    options.addPubSecKey(key(algorithm, CertifiedKey.pem("PUBLIC KEY", encode(verificationKey))));
+    return verificationKey;
   }
 
   private static PrivateKeyInfo privateKeyIn(Path file) {
@@ -260,32 +262,32 @@ public final class JwtKeys {
   }
 
   private static void checkKeyType(AsymmetricKeyParameter key, String algorithm, Path file) {
-    boolean fits;
-    String needed;
+    boolean typeMatches;
+    String requiredType;
     switch (algorithm) {
       case "ES256" -> {
-        fits = isOnCurve(SECObjectIdentifiers.secp256r1, key);
-        needed = "an EC key on the curve P-256";
+        typeMatches = isOnCurve(SECObjectIdentifiers.secp256r1, key);
+        requiredType = "an EC key on the curve P-256";
       }
       case "ES384" -> {
-        fits = isOnCurve(SECObjectIdentifiers.secp384r1, key);
-        needed = "an EC key on the curve P-384";
+        typeMatches = isOnCurve(SECObjectIdentifiers.secp384r1, key);
+        requiredType = "an EC key on the curve P-384";
       }
       case "ES512" -> {
-        fits = isOnCurve(SECObjectIdentifiers.secp521r1, key);
-        needed = "an EC key on the curve P-521";
+        typeMatches = isOnCurve(SECObjectIdentifiers.secp521r1, key);
+        requiredType = "an EC key on the curve P-521";
       }
       case EdDsaVerifier.ALGORITHM -> {
-        fits = key instanceof Ed25519PublicKeyParameters;
-        needed = "an Ed25519 key";
+        typeMatches = key instanceof Ed25519PublicKeyParameters;
+        requiredType = "an Ed25519 key";
       }
       default -> {
-        fits = key instanceof RSAKeyParameters;
-        needed = "an RSA key";
+        typeMatches = key instanceof RSAKeyParameters;
+        requiredType = "an RSA key";
       }
     }
-    if (!fits) {
-      throw invalidKey(file, "must contain " + needed + " for " + algorithm);
+    if (!typeMatches) {
+      throw invalidKey(file, "must contain " + requiredType + " for " + algorithm);
     }
   }
 
@@ -320,7 +322,7 @@ public final class JwtKeys {
     return new PubSecKeyOptions().setAlgorithm(algorithm).setBuffer(key);
   }
 
-  private static IllegalArgumentException invalidKey(@Nullable Path file, String rule) {
-    return new IllegalArgumentException(Secrets.singleValue(String.valueOf(file)) + ": " + rule);
+  private static IllegalArgumentException invalidKey(@Nullable Path file, String reason) {
+    return new IllegalArgumentException(Secrets.singleValue(String.valueOf(file)) + ": " + reason);
   }
 }

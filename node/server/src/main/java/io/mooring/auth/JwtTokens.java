@@ -93,7 +93,7 @@ public final class JwtTokens implements Tokens {
   @Override
   public Future<@Nullable Caller> verifyNew(Loop loop, long deadlineNs, String token, View view) {
     return verifiers
-        .submit(loop, () -> check(token), EtcdError.TOO_MANY_REQUESTS)
+        .submit(loop, () -> verifyAndCache(token), EtcdError.TOO_MANY_REQUESTS)
         .compose(
             signed -> {
               if (signed == null || !isWithinValidityPeriod(signed)) {
@@ -119,11 +119,11 @@ public final class JwtTokens implements Tokens {
   }
 
   /** Verifies and caches a token. Returns null if it is malformed or its signature is invalid. */
-  private @Nullable Signed check(String token) {
+  private @Nullable Signed verifyAndCache(String token) {
     ByteString digest = SimpleTokens.digest(token);
-    Signed known = cached(digest); // A concurrent request may have verified it.
-    if (known != null) {
-      return known;
+    Signed alreadyVerified = cached(digest); // A concurrent request may have verified it.
+    if (alreadyVerified != null) {
+      return alreadyVerified;
     }
     Signed signed = decode(token);
     if (signed != null) {

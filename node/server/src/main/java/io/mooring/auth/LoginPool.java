@@ -54,7 +54,7 @@ public final class LoginPool implements AutoCloseable {
   /** Number of callers to complete on an event loop before yielding to other work. */
   private static final int COMPLETION_BATCH_SIZE = 32;
 
-  private static final long PAUSE_NS = 1_000_000;
+  private static final long COMPLETION_PAUSE_NS = 1_000_000;
 
   private final MemoryAccount memory;
   private final int threadCount;
@@ -212,11 +212,11 @@ public final class LoginPool implements AutoCloseable {
   }
 
   private boolean failIfExpired(Caller caller) {
-    boolean late = caller.loop.nowNs() > caller.deadlineNs;
-    if (late) {
+    boolean expired = caller.loop.nowNs() > caller.deadlineNs;
+    if (expired) {
       fail(caller, EtcdError.DEADLINE_EXCEEDED.exception());
     }
-    return late;
+    return expired;
   }
 
   private void fail(Caller caller, EtcdException error) {
@@ -250,7 +250,8 @@ public final class LoginPool implements AutoCloseable {
     for (Caller caller : task.callers) {
       byLoop.computeIfAbsent(caller.loop, loop -> new ArrayList<>()).add(caller);
     }
-    byLoop.forEach((loop, some) -> loop.execute(() -> completeInBatches(loop, some, 0, result)));
+    byLoop.forEach(
+        (loop, loopCallers) -> loop.execute(() -> completeInBatches(loop, loopCallers, 0, result)));
   }
 
   /**
@@ -265,7 +266,7 @@ public final class LoginPool implements AutoCloseable {
       result.onComplete(caller.promise);
     }
     if (to < callers.size()) {
-      loop.timer(PAUSE_NS, () -> completeInBatches(loop, callers, to, result));
+      loop.timer(COMPLETION_PAUSE_NS, () -> completeInBatches(loop, callers, to, result));
     }
   }
 

@@ -46,7 +46,7 @@ public final class PasswordHasher {
   private final int cost;
 
   /** A hash that no password matches. */
-  private final String decoy;
+  private final String decoyHash;
 
   /**
    * Creates a member's hasher.
@@ -66,7 +66,7 @@ public final class PasswordHasher {
       cost = DEFAULT_COST;
     }
     this.cost = cost;
-    this.decoy = String.format(Locale.ROOT, "$2a$%02d$", cost) + ".".repeat(53);
+    this.decoyHash = String.format(Locale.ROOT, "$2a$%02d$", cost) + ".".repeat(53);
   }
 
   /**
@@ -100,7 +100,7 @@ public final class PasswordHasher {
    * @param deadlineNs the deadline on that loop's clock
    * @param hash null if the user does not exist, or empty if the user has no password. Both cases
    *     take as long as a wrong password, so that timing does not reveal which users exist
-   * @param known passwords to accept without hashing; a correct password is added to it
+   * @param verifiedPasswords passwords to accept without hashing; a correct password is added to it
    * @return whether the password is correct; fails if too many clients are waiting
    */
   public Future<Boolean> verify(
@@ -109,31 +109,37 @@ public final class PasswordHasher {
       String user,
       String password,
       @Nullable String hash,
-      VerifiedPasswords known) {
-    String expected = hash == null || hash.isEmpty() ? decoy : hash;
+      VerifiedPasswords verifiedPasswords) {
+    String expected = hash == null || hash.isEmpty() ? decoyHash : hash;
     Attempt verbatim = new Attempt(expected, firstBytes(password, MAX_BYTES));
     Attempt withoutBom =
         new Attempt(expected, firstBytes(ByteOrderMark.removeFromLine(password), MAX_BYTES));
-    if (known.contains(verbatim.password) || known.contains(withoutBom.password)) {
+    if (verifiedPasswords.contains(verbatim.password)
+        || verifiedPasswords.contains(withoutBom.password)) {
       return Future.succeededFuture(true);
     }
-    return pool.run(loop, deadlineNs, user, verbatim, () -> check(verbatim, known))
+    return pool.run(loop, deadlineNs, user, verbatim, () -> check(verbatim, verifiedPasswords))
         .compose(
             correct ->
                 correct || withoutBom.equals(verbatim)
                     ? Future.succeededFuture(correct)
-                    : pool.run(loop, deadlineNs, user, withoutBom, () -> check(withoutBom, known)));
+                    : pool.run(
+                        loop,
+                        deadlineNs,
+                        user,
+                        withoutBom,
+                        () -> check(withoutBom, verifiedPasswords)));
   }
 
   /** Runs on a pool thread. */
-  private boolean check(Attempt attempt, VerifiedPasswords known) {
-    if (known.contains(attempt.password)) {
+  private boolean check(Attempt attempt, VerifiedPasswords verifiedPasswords) {
+    if (verifiedPasswords.contains(attempt.password)) {
       return true; // Another member verified it while this task was queued.
     }
     checks.increment();
     boolean correct = attempt.matches();
     if (correct) {
-      known.add(attempt.password);
+      verifiedPasswords.add(attempt.password);
     }
     return correct;
   }

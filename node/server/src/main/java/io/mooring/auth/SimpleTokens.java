@@ -109,7 +109,7 @@ public final class SimpleTokens implements Tokens {
     long now = nowNs.getAsLong();
     if (isExpired(session, now)
         || session.authRevision < view.auth().credentialRevision(session.user)) {
-      forget(digest);
+      removeSession(digest);
       return null;
     }
     session.lastUsedNs = now;
@@ -186,7 +186,7 @@ public final class SimpleTokens implements Tokens {
     }
   }
 
-  private void forget(ByteString digest) {
+  private void removeSession(ByteString digest) {
     if (sessions.remove(digest) != null) {
       memory.release(SESSION_BYTES);
     }
@@ -208,13 +208,13 @@ public final class SimpleTokens implements Tokens {
       }
       Map.Entry<ByteString, Session> next = sweep.next();
       if (isExpired(next.getValue(), now)) {
-        forget(next.getKey());
+        removeSession(next.getKey());
       } else if (oldest == null || next.getValue().lastUsedNs - oldest.getValue().lastUsedNs < 0) {
         oldest = next;
       }
     }
     if (oldest != null && !memory.requestCapacity(SESSION_BYTES)) {
-      forget(oldest.getKey());
+      removeSession(oldest.getKey());
       LOG.warn(
           "reached the limit of {} auth tokens for this heap size; evicting the least recently"
               + " used, whose clients must authenticate again",

@@ -49,10 +49,10 @@ final class AuthSettings {
       throw setting.invalid("must be simple, or jwt with options such as jwt,sign-method=RS256");
     }
     Map<String, String> options = options(setting, parts.subList(1, parts.size()));
-    Set<String> known = type.equals("jwt") ? JWT_OPTIONS : Set.of();
+    Set<String> supportedOptions = type.equals("jwt") ? JWT_OPTIONS : Set.of();
     for (String option : options.keySet()) {
-      if (!known.contains(option)) {
-        settings.reportUnknown(setting.unknown("option", option, known));
+      if (!supportedOptions.contains(option)) {
+        settings.reportUnknown(setting.unknown("option", option, supportedOptions));
       }
     }
     if (!type.equals("jwt")) {

@@ -48,9 +48,9 @@ final class ClusterSettings {
    */
   Urls withAdvertisedPeers(Urls urls) {
     URI listen = urls.listenPeer().get(0);
-    String given = settings.get("initial-advertise-peer-urls").text();
+    String advertiseUrlsText = settings.get("initial-advertise-peer-urls").text();
     if (!DefaultHost.isWildcard(listen)
-        || !ETCD_DEFAULT_INITIAL_CLUSTER.equals("default=" + given)) {
+        || !ETCD_DEFAULT_INITIAL_CLUSTER.equals("default=" + advertiseUrlsText)) {
       return urls;
     }
     List<URI> advertised;
@@ -77,10 +77,10 @@ final class ClusterSettings {
     if (state.value().isBlank()) {
       throw state.invalid("must be one of new, existing, auto, join");
     }
-    State chosen =
+    State clusterState =
         State.valueOf(
             state.oneOf(List.of("new", "existing", "auto", "join")).toUpperCase(Locale.ROOT));
-    if ((chosen == State.AUTO || chosen == State.JOIN) && usesDiscovery()) {
+    if ((clusterState == State.AUTO || clusterState == State.JOIN) && usesDiscovery()) {
       throw state.invalid(
           "requires the initial members in initial-cluster, and cannot be combined with discovery");
     }
@@ -88,14 +88,18 @@ final class ClusterSettings {
     try {
       Discovery discovery = discovery();
       return new Cluster(
-          members(urls), discovery == null ? token : discovery.token(), chosen, srv(), discovery);
+          members(urls),
+          discovery == null ? token : discovery.token(),
+          clusterState,
+          srv(),
+          discovery);
     } catch (ConfigException e) {
       if (!Files.isDirectory(dataDir.resolve("member"))) {
         throw e;
       }
       settings.warn(e.getMessage() + "; ignored because it is only used at bootstrap");
       // An empty member list prevents bootstrapping if the directory turns out to have no data.
-      return new Cluster(Map.of(), token, chosen, null, null);
+      return new Cluster(Map.of(), token, clusterState, null, null);
     }
   }
 
@@ -135,7 +139,7 @@ final class ClusterSettings {
           .computeIfAbsent(member.isEmpty() ? "default" : member, n -> new ArrayList<>())
           .add(url);
     }
-    members.replaceAll((member, own) -> List.copyOf(own));
+    members.replaceAll((member, peerUrls) -> List.copyOf(peerUrls));
     return Map.copyOf(members);
   }
 

@@ -36,14 +36,14 @@ public final class CommandLineParser {
    */
   public record Parsed(Action action, Map<String, String> flags, List<String> notes) {}
 
-  private final List<String> words;
+  private final List<String> arguments;
   private final Map<String, String> flags = new LinkedHashMap<>();
   private final List<String> notes = new ArrayList<>();
   private Action action = Action.START;
   private int next;
 
-  private CommandLineParser(List<String> words) {
-    this.words = words;
+  private CommandLineParser(List<String> arguments) {
+    this.arguments = arguments;
   }
 
   /**
@@ -63,21 +63,21 @@ public final class CommandLineParser {
     return new Parsed(parser.action, parser.flags, parser.notes);
   }
 
-  private void flag(String word) {
+  private void flag(String argument) {
     // Scripts produce an empty argument for a quoted variable that is unset.
-    if (word.isEmpty() || (word.equals("--") && next == words.size())) {
+    if (argument.isEmpty() || (argument.equals("--") && next == arguments.size())) {
       return;
     }
-    if (!word.startsWith("-") || word.equals("-") || word.equals("--")) {
+    if (!argument.startsWith("-") || argument.equals("-") || argument.equals("--")) {
       throw ConfigException.of(
           // Omit the argument: it may be a password, or part of one that contains a space.
           "unexpected argument at position "
               + next
-              + PastedText.hint(word)
+              + PastedText.hint(argument)
               + "; flags start with --, and values that contain spaces need quotes");
     }
-    String dashes = word.startsWith("--") ? "--" : "-";
-    String body = word.substring(dashes.length());
+    String dashes = argument.startsWith("--") ? "--" : "-";
+    String body = argument.substring(dashes.length());
     int equals = body.indexOf('=');
     String name = equals < 0 ? body : body.substring(0, equals);
     Flag flag = FlagCatalogue.instance().find(name);
@@ -93,7 +93,7 @@ public final class CommandLineParser {
             equals >= 0 && Boolean.FALSE.equals(ValueParser.bool(body.substring(equals + 1)));
         action = off || action == Action.HELP ? action : Action.VERSION;
       }
-      default -> unknown(dashes, name, equals < 0);
+      default -> handleUnknownFlag(dashes, name, equals < 0);
     }
   }
 
@@ -103,7 +103,7 @@ public final class CommandLineParser {
   }
 
   /** Joins several items into one flag value. */
-  public static String list(String name, List<String> items) {
+  public static String joinItems(String name, List<String> items) {
     return String.join(hasPairs(name) ? "\n" : ",", items);
   }
 
@@ -118,20 +118,20 @@ public final class CommandLineParser {
    */
   private String value(Flag flag) {
     if (flag.kind() == Flag.Kind.SWITCH) {
-      return nextIsValue() && ValueParser.bool(words.get(next)) != null
-          ? words.get(next++)
+      return nextIsValue() && ValueParser.bool(arguments.get(next)) != null
+          ? arguments.get(next++)
           : "true";
     }
     if (flag.kind() == Flag.Kind.OPTIONAL) {
-      return nextIsValue() ? words.get(next++) : "";
+      return nextIsValue() ? arguments.get(next++) : "";
     }
-    if (next == words.size()) {
+    if (next == arguments.size()) {
       throw ConfigException.usage("flag --" + flag.name() + " requires a value");
     }
-    return words.get(next++);
+    return arguments.get(next++);
   }
 
-  private void unknown(String dashes, String name, boolean mayTakeNext) {
+  private void handleUnknownFlag(String dashes, String name, boolean mayTakeNext) {
     if (IGNORED_PREFIXES.stream().noneMatch(name::startsWith)) {
       String hint = Suggestions.flagHint(name, FlagGuess.flags(), "--");
       throw ConfigException.usage(
@@ -149,6 +149,6 @@ public final class CommandLineParser {
   }
 
   private boolean nextIsValue() {
-    return next < words.size() && !words.get(next).startsWith("-");
+    return next < arguments.size() && !arguments.get(next).startsWith("-");
   }
 }

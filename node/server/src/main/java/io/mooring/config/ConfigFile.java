@@ -134,7 +134,7 @@ final class ConfigFile {
   /** Reads the keys of a block. The top level has an empty block name. */
   private void readBlock(String block, MappingNode mapping) {
     for (Map.Entry<String, Entry> entry : entries(block, mapping).entrySet()) {
-      String key = within(block, entry.getKey());
+      String key = qualifiedKey(block, entry.getKey());
       Node value = entry.getValue().value();
       if (!BLOCKS.containsKey(key)) {
         String name = BLOCKS.getOrDefault(block, "") + entry.getKey();
@@ -148,7 +148,7 @@ final class ConfigFile {
     }
   }
 
-  private static String within(String block, String key) {
+  private static String qualifiedKey(String block, String key) {
     return block.isEmpty() ? key : block + "." + key;
   }
 
@@ -158,12 +158,12 @@ final class ConfigFile {
         name ->
             warn(
                 "key "
-                    + ConfigException.quote(within(block, name))
+                    + ConfigException.quote(qualifiedKey(block, name))
                     + " is repeated; using the last value"));
   }
 
   private void readKey(String block, Entry entry, String name) {
-    String key = within(block, entry.key());
+    String key = qualifiedKey(block, entry.key());
     Node value = entry.value();
     Flag flag = FlagCatalogue.instance().find(name);
     if (name.startsWith(EXPERIMENTAL)) {
@@ -190,17 +190,17 @@ final class ConfigFile {
   }
 
   private void reportUnknown(String block, Entry entry) {
-    String key = within(block, entry.key());
-    String meant =
+    String key = qualifiedKey(block, entry.key());
+    String suggestedName =
         entry.value() instanceof MappingNode
             ? Suggestions.of(key, keysWithMappings())
             : suggestedKey(block, entry.key());
-    if (meant == null && entry.definesAnchor()) {
+    if (suggestedName == null && entry.definesAnchor()) {
       settings.note(
           "key " + ConfigException.quote(key) + " is not a setting; it only defines a YAML anchor");
       return;
     }
-    if (meant == null && YamlDocument.isNull(entry.value())) {
+    if (suggestedName == null && YamlDocument.isNull(entry.value())) {
       // Omit the key: without a value, it may be the part of an unquoted password that follows a
       // comma.
       int line = entry.value().getStartMark().getLine() + 1;
@@ -209,8 +209,10 @@ final class ConfigFile {
           new UnknownSetting(String.valueOf(invalid(warning).getMessage()), null));
       return;
     }
-    List<UnknownSetting> inside = meant == null ? misplacedSettings(key, entry.value()) : List.of();
-    (inside.isEmpty() ? List.of(unknown(key, meant)) : inside).forEach(settings::reportUnknown);
+    List<UnknownSetting> nestedSettings =
+        suggestedName == null ? misplacedSettings(key, entry.value()) : List.of();
+    (nestedSettings.isEmpty() ? List.of(unknown(key, suggestedName)) : nestedSettings)
+        .forEach(settings::reportUnknown);
   }
 
   private static List<String> keysWithMappings() {
@@ -225,15 +227,16 @@ final class ConfigFile {
    * Returns the key that was probably intended, including its location, or null if none is similar.
    */
   private static @Nullable String suggestedKey(String block, String written) {
-    FlagGuess atTop = FlagGuess.of(written, FlagGuess.flags());
+    FlagGuess topLevelGuess = FlagGuess.of(written, FlagGuess.flags());
     if (block.isEmpty()) {
-      return atTop == null ? null : atTop.name();
+      return topLevelGuess == null ? null : topLevelGuess.name();
     }
-    FlagGuess inBlock = FlagGuess.of(written, keysOf(block));
-    if (atTop != null && (inBlock == null || atTop.distance() < inBlock.distance())) {
-      return atTop.name() + " at the top level";
+    FlagGuess blockGuess = FlagGuess.of(written, keysOf(block));
+    if (topLevelGuess != null
+        && (blockGuess == null || topLevelGuess.distance() < blockGuess.distance())) {
+      return topLevelGuess.name() + " at the top level";
     }
-    return inBlock == null ? null : within(block, inBlock.name());
+    return blockGuess == null ? null : qualifiedKey(block, blockGuess.name());
   }
 
   private static List<String> keysOf(String block) {
@@ -266,13 +269,14 @@ final class ConfigFile {
       found.add(unknown(key, suggestedKey("", key)));
     } else if (searched.add(mapping)) {
       for (Entry inner : YamlDocument.entries(mapping, repeated -> {}).values()) {
-        collectKeys(within(key, inner.key()), inner.value(), found);
+        collectKeys(qualifiedKey(key, inner.key()), inner.value(), found);
       }
     }
   }
 
-  private UnknownSetting unknown(String key, @Nullable String meant) {
-    return UnknownSetting.of(String.valueOf(invalid("unknown key").getMessage()), key, meant);
+  private UnknownSetting unknown(String key, @Nullable String suggestedName) {
+    return UnknownSetting.of(
+        String.valueOf(invalid("unknown key").getMessage()), key, suggestedName);
   }
 
   private String pairs(String key, Node value) {
@@ -344,7 +348,7 @@ final class ConfigFile {
   }
 
   private ConfigException invalid(String rule) {
-    return ConfigException.file("config-file", path.toString(), rule);
+    return ConfigException.invalidFile("config-file", path.toString(), rule);
   }
 
   private void warn(String text) {

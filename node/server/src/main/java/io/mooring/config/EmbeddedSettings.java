@@ -47,30 +47,32 @@ public final class EmbeddedSettings {
   /**
    * Reads and validates the settings without modifying any file or opening any socket.
    *
-   * @param given values by flag name; one of them may name a configuration file
+   * @param explicitFlags values by flag name; one of them may name a configuration file
    * @param engines the names of the available storage engines
    * @param storedEngine returns the engine that wrote a data directory, or null if there is none
    * @throws ConfigException if a setting is unknown or invalid; the message names the first such
    *     setting and the problem
    */
   public static EmbeddedSettings read(
-      Map<String, String> given,
+      Map<String, String> explicitFlags,
       Set<String> engines,
       Function<Path, @Nullable String> storedEngine) {
-    given.keySet().forEach(EmbeddedSettings::checkName);
-    Settings own = Settings.resolve(given, Map.of());
-    Map<String, String> flags = new LinkedHashMap<>(given);
-    addClientUrls(own, flags);
-    addPeerUrls(own, flags);
-    Path dataDir = own.get("data-dir").path(own.get("data-dir").value());
-    if (dataDir == null && own.isSet("data-dir")) {
+    explicitFlags.keySet().forEach(EmbeddedSettings::checkName);
+    Settings configured = Settings.resolve(explicitFlags, Map.of());
+    Map<String, String> flags = new LinkedHashMap<>(explicitFlags);
+    addClientUrls(configured, flags);
+    addPeerUrls(configured, flags);
+    Path dataDir = configured.get("data-dir").path(configured.get("data-dir").value());
+    if (dataDir == null && configured.isSet("data-dir")) {
       // More likely an unset variable than an intent to lose the data at the next shutdown.
-      throw own.get("data-dir").invalid("must not be empty; omit it to use a temporary directory");
+      throw configured
+          .get("data-dir")
+          .invalid("must not be empty; omit it to use a temporary directory");
     }
-    if (dataDir == null && !own.isSet("unsafe-no-fsync")) {
+    if (dataDir == null && !configured.isSet("unsafe-no-fsync")) {
       flags.put("unsafe-no-fsync", "true");
     }
-    if (!isGiven(own, TlsProvider.FLAG)) {
+    if (!isGiven(configured, TlsProvider.FLAG)) {
       flags.put(
           TlsProvider.FLAG,
           "jdk"); // The application may use any release of Netty's native TLS library.
@@ -81,9 +83,9 @@ public final class EmbeddedSettings {
               + " io.mooring:mooring-storage-memory, mooring-storage-lmdb or"
               + " mooring-storage-rocksdb");
     }
-    if (!isGiven(own, "storage-engine")) {
+    if (!isGiven(configured, "storage-engine")) {
       String stored = dataDir == null ? null : storedEngine.apply(dataDir);
-      flags.put("storage-engine", stored == null ? defaultEngine(own, engines) : stored);
+      flags.put("storage-engine", stored == null ? defaultEngine(configured, engines) : stored);
     }
     EmbeddedSettings read = new EmbeddedSettings(flags, engines);
     read.checkPeerPorts();
@@ -106,23 +108,25 @@ public final class EmbeddedSettings {
     return settings.isSet(flag) && !settings.get(flag).value().isBlank();
   }
 
-  private static String defaultEngine(Settings own, Set<String> engines) {
-    String usual = own.get("storage-engine").flag().defaultValue();
-    return Stream.of(usual, "memory")
+  private static String defaultEngine(Settings configured, Set<String> engines) {
+    String serverDefault = configured.get("storage-engine").flag().defaultValue();
+    return Stream.of(serverDefault, "memory")
         .filter(engines::contains)
         .findFirst()
         .orElse(Collections.min(engines));
   }
 
-  private static void addClientUrls(Settings own, Map<String, String> flags) {
-    boolean listens = isGiven(own, "listen-client-urls");
-    if (!listens) {
-      flags.put("listen-client-urls", anyLocalPort(own, ""));
+  private static void addClientUrls(Settings configured, Map<String, String> flags) {
+    boolean hasListenUrls = isGiven(configured, "listen-client-urls");
+    if (!hasListenUrls) {
+      flags.put("listen-client-urls", ephemeralLoopbackUrl(configured, ""));
     }
-    if (!isGiven(own, "advertise-client-urls")) {
+    if (!isGiven(configured, "advertise-client-urls")) {
       flags.put(
           "advertise-client-urls",
-          listens ? reachable(own.get("listen-client-urls")) : anyLocalPort(own, ""));
+          hasListenUrls
+              ? reachableUrls(configured.get("listen-client-urls"))
+              : ephemeralLoopbackUrl(configured, ""));
     }
   }
 
@@ -130,17 +134,20 @@ public final class EmbeddedSettings {
    * Derives the missing peer URL flags. Any one of the three flags that specify this member's peer
    * URLs is sufficient.
    */
-  private static void addPeerUrls(Settings own, Map<String, String> flags) {
-    boolean listens = isGiven(own, "listen-peer-urls");
-    String advertised = String.join(",", own.get("initial-advertise-peer-urls").list());
-    if (!isGiven(own, "initial-advertise-peer-urls")) {
-      advertised = inInitialCluster(own);
+  private static void addPeerUrls(Settings configured, Map<String, String> flags) {
+    boolean hasListenUrls = isGiven(configured, "listen-peer-urls");
+    String advertised = String.join(",", configured.get("initial-advertise-peer-urls").list());
+    if (!isGiven(configured, "initial-advertise-peer-urls")) {
+      advertised = peerUrlsFromInitialCluster(configured);
       if (advertised.isEmpty()) {
-        advertised = listens ? reachable(own.get("listen-peer-urls")) : anyLocalPort(own, "peer-");
+        advertised =
+            hasListenUrls
+                ? reachableUrls(configured.get("listen-peer-urls"))
+                : ephemeralLoopbackUrl(configured, "peer-");
       }
       flags.put("initial-advertise-peer-urls", advertised);
     }
-    if (!listens) {
+    if (!hasListenUrls) {
       flags.put("listen-peer-urls", advertised);
     }
   }
@@ -149,22 +156,23 @@ public final class EmbeddedSettings {
    * Returns the default URL, which uses TLS if the flags with the given prefix provide a
    * certificate.
    */
-  private static String anyLocalPort(Settings own, String prefix) {
-    boolean secure = isGiven(own, prefix + "cert-file") || own.get(prefix + "auto-tls").isTrue();
+  private static String ephemeralLoopbackUrl(Settings configured, String prefix) {
+    boolean secure =
+        isGiven(configured, prefix + "cert-file") || configured.get(prefix + "auto-tls").isTrue();
     return (secure ? "https" : "http") + "://127.0.0.1:0";
   }
 
-  private static String inInitialCluster(Settings own) {
-    String prefix = own.get("name").text() + "=";
-    return !isGiven(own, "initial-cluster")
+  private static String peerUrlsFromInitialCluster(Settings configured) {
+    String prefix = configured.get("name").text() + "=";
+    return !isGiven(configured, "initial-cluster")
         ? ""
-        : own.get("initial-cluster").list().stream()
+        : configured.get("initial-cluster").list().stream()
             .filter(entry -> entry.startsWith(prefix))
             .map(entry -> entry.substring(prefix.length()))
             .collect(Collectors.joining(","));
   }
 
-  private static String reachable(Setting listen) {
+  private static String reachableUrls(Setting listen) {
     return listen.list().stream()
         .map(text -> DefaultHost.replaceWildcard(UrlSettings.url(listen, text)).toString())
         .collect(Collectors.joining(","));
@@ -175,9 +183,9 @@ public final class EmbeddedSettings {
    * advance.
    */
   private void checkPeerPorts() {
-    boolean listed = config.cluster().existing() || config.cluster().members().size() > 1;
-    List<URI> own = config.cluster().members().getOrDefault(config.name(), List.of());
-    if (listed && own.stream().anyMatch(url -> MemberUrl.port(url) == 0)) {
+    boolean multiMember = config.cluster().existing() || config.cluster().members().size() > 1;
+    List<URI> configured = config.cluster().members().getOrDefault(config.name(), List.of());
+    if (multiMember && configured.stream().anyMatch(url -> MemberUrl.port(url) == 0)) {
       throw ConfigException.of(
           "initial-cluster: a cluster member requires a fixed peer port, because the other members"
               + " must know it in advance; only a single-member cluster can use port 0");

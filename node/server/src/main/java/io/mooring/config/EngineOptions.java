@@ -79,7 +79,7 @@ public record EngineOptions(List<Entry> entries, String origin) {
   }
 
   /** Returns only the entries that specify an engine. */
-  public EngineOptions named() {
+  public EngineOptions engineSpecificOnly() {
     return new EngineOptions(
         entries.stream().filter(it -> !it.engine().isEmpty()).toList(), origin);
   }
@@ -130,14 +130,15 @@ public record EngineOptions(List<Entry> entries, String origin) {
       }
       names.add(option.name());
     }
-    String known =
+    String supportedOptionsText =
         names.isEmpty()
             ? " has no options"
             : " supports only the options " + String.join(", ", names);
-    throw invalid(entry, engine.name() + known + Suggestions.hint(entry.name(), names, ""));
+    throw invalid(
+        entry, engine.name() + supportedOptionsText + Suggestions.hint(entry.name(), names, ""));
   }
 
   private ConfigException invalid(Entry entry, String rule) {
-    return ConfigException.displayed(FLAG, entry.text(), rule + " (" + origin + ")");
+    return ConfigException.invalidRedactedValue(FLAG, entry.text(), rule + " (" + origin + ")");
   }
 }

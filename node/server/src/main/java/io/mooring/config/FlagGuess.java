@@ -30,13 +30,13 @@ record FlagGuess(String name, int distance) {
    * @param key may be a dotted path. Each enclosing block may be part of the flag name, as in
    *     {@code storage.engine}, or just a heading, as in {@code tls.cert-file}
    */
-  static @Nullable FlagGuess of(String key, Collection<String> known) {
+  static @Nullable FlagGuess of(String key, Collection<String> validNames) {
     FlagGuess best = null;
-    for (String reading : candidateNames(key)) {
-      String name = Suggestions.flag(reading, known);
+    for (String candidate : candidateNames(key)) {
+      String name = Suggestions.flag(candidate, validNames);
       if (name != null) {
         int distance =
-            Suggestions.distance(Suggestions.normalize(reading), Suggestions.normalize(name));
+            Suggestions.distance(Suggestions.normalize(candidate), Suggestions.normalize(name));
         if (best == null || distance < best.distance) {
           best = new FlagGuess(name, distance);
         }
@@ -50,12 +50,12 @@ record FlagGuess(String name, int distance) {
    */
   private static List<String> candidateNames(String key) {
     String[] parts = key.toLowerCase(Locale.ROOT).split("\\.", -1);
-    List<String> readings = new ArrayList<>();
-    readings.add(parts[parts.length - 1].replaceFirst("^(mooring|etcd)[_-]", ""));
+    List<String> candidates = new ArrayList<>();
+    candidates.add(parts[parts.length - 1].replaceFirst("^(mooring|etcd)[_-]", ""));
     for (int i = parts.length - 2; i >= Math.max(0, parts.length - MAX_PARTS); i--) {
       String block = parts[i];
-      readings.addAll(0, readings.stream().map(rest -> block + "-" + rest).toList());
+      candidates.addAll(0, candidates.stream().map(rest -> block + "-" + rest).toList());
     }
-    return readings;
+    return candidates;
   }
 }

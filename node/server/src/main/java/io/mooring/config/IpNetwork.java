@@ -21,10 +21,11 @@ public record IpNetwork(InetAddress address, int prefixBits) {
   }
 
   public boolean contains(InetAddress other) {
-    byte[] own = address.getAddress();
-    byte[] given = other.getAddress();
-    int freeBits = Byte.SIZE * own.length - prefixBits;
-    return own.length == given.length
-        && new BigInteger(1, own).xor(new BigInteger(1, given)).bitLength() <= freeBits;
+    byte[] networkBytes = address.getAddress();
+    byte[] otherBytes = other.getAddress();
+    int hostBits = Byte.SIZE * networkBytes.length - prefixBits;
+    return networkBytes.length == otherBytes.length
+        && new BigInteger(1, networkBytes).xor(new BigInteger(1, otherBytes)).bitLength()
+            <= hostBits;
   }
 }

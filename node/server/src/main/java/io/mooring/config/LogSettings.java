@@ -58,14 +58,14 @@ final class LogSettings {
   }
 
   private static String output(Setting setting, String text) {
-    String place = text.startsWith("file:") ? pathOfUrl(setting, text) : text;
-    return switch (place) {
+    String destination = text.startsWith("file:") ? pathOfUrl(setting, text) : text;
+    return switch (destination) {
       // systemd sends a service's standard error to the journal.
       case "default", "systemd/journal" -> "stderr";
       // Under systemd these are sockets, which cannot be opened as files.
       case "/dev/stderr" -> "stderr";
       case "/dev/stdout" -> "stdout";
-      default -> place;
+      default -> destination;
     };
   }
 

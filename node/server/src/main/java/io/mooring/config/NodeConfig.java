@@ -258,12 +258,12 @@ public record NodeConfig(
    *
    * @param walDir the Raft log directory; null to keep the log in the data directory
    * @param syncs whether writes wait for fsync; if not, a power failure loses acknowledged writes
-   * @param engineGiven whether the engine is set explicitly; if not, an existing data directory
+   * @param engineExplicit whether the engine is set explicitly; if not, an existing data directory
    *     keeps its engine
    * @param engineOptions engine-specific settings
    */
   public record Disk(
-      @Nullable Path walDir, boolean syncs, boolean engineGiven, EngineOptions engineOptions) {
+      @Nullable Path walDir, boolean syncs, boolean engineExplicit, EngineOptions engineOptions) {
 
     private static Disk read(Settings settings, Set<String> engines) {
       Setting walDir = settings.get("wal-dir");

@@ -22,7 +22,7 @@ final class PastedText {
   private PastedText() {}
 
   /** Describes the mistake in a value and how to fix it; returns null if there is none. */
-  static @Nullable String inValue(Flag flag, String value) {
+  static @Nullable String describeMistake(Flag flag, String value) {
     String text = value.strip();
     boolean verbatim = flag.isSecret() || flag.kind() == Kind.FILE;
     if (verbatim && !text.isEmpty() && !text.equals(value)) {

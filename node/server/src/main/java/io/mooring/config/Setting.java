@@ -42,7 +42,7 @@ public record Setting(
    * Returns an exception that names the flag, its value, the violated rule and where it was set.
    */
   ConfigException invalid(String rule) {
-    String mistake = PastedText.inValue(flag, value);
+    String mistake = PastedText.describeMistake(flag, value);
     return describe(mistake == null ? rule : rule + "; " + mistake);
   }
 
@@ -52,8 +52,8 @@ public record Setting(
   }
 
   private ConfigException describe(String text) {
-    String place = source == Source.DEFAULT ? "" : " (" + origin + ")";
-    return ConfigException.displayed(flag.name(), printable(), text + place);
+    String originSuffix = source == Source.DEFAULT ? "" : " (" + origin + ")";
+    return ConfigException.invalidRedactedValue(flag.name(), printable(), text + originSuffix);
   }
 
   /**
@@ -61,16 +61,16 @@ public record Setting(
    *
    * @param noun what the name denotes, such as {@code option}
    */
-  UnknownSetting unknown(String noun, String name, Collection<String> known) {
-    String meant = Suggestions.of(name, known);
+  UnknownSetting unknown(String noun, String name, Collection<String> validNames) {
+    String suggestion = Suggestions.of(name, validNames);
     // Omit a name that resembles no known one: it may be the part of a secret that follows a comma.
     String consequence =
-        meant == null
+        suggestion == null
             ? "an unknown " + noun + " is ignored"
-            : UnknownSetting.of("unknown " + noun, name, meant).warning();
+            : UnknownSetting.of("unknown " + noun, name, suggestion).warning();
     return new UnknownSetting(
         String.valueOf(describe(consequence).getMessage()),
-        meant == null ? null : meant + " in " + flag.name());
+        suggestion == null ? null : suggestion + " in " + flag.name());
   }
 
   /** Returns the value with anything that may be a secret redacted. */

@@ -159,9 +159,9 @@ public final class Settings {
   private void reportUnknownVariable(String variable, String value) {
     for (String prefix : PREFIXES) {
       if (variable.regionMatches(true, 0, prefix, 0, prefix.length())) {
-        String meant = value.isEmpty() ? null : suggestedVariable(prefix, variable);
-        if (meant != null) {
-          reportUnknown(UnknownSetting.of("unknown environment variable", variable, meant));
+        String suggestion = value.isEmpty() ? null : suggestedVariable(prefix, variable);
+        if (suggestion != null) {
+          reportUnknown(UnknownSetting.of("unknown environment variable", variable, suggestion));
         } else if (variable.startsWith(prefix)) {
           note("unknown environment variable " + Secrets.safePrefix(variable) + " is ignored");
         }
@@ -183,8 +183,8 @@ public final class Settings {
         variables.put(other.substring(prefix.length()), other);
       }
     }
-    String meant = Suggestions.flag(name, variables.keySet());
-    return meant == null ? null : variables.get(meant);
+    String suggestion = Suggestions.flag(name, variables.keySet());
+    return suggestion == null ? null : variables.get(suggestion);
   }
 
   private void addCertsDirectory() {
@@ -253,14 +253,15 @@ public final class Settings {
       Flag flag = setting.flag();
       setting.checkSyntax();
       if (flag.name().equals("config")) {
-        String meant = "config-file";
+        String suggestion = "config-file";
         reportUnknown(
             new UnknownSetting(
-                setting.origin() + " is ignored, as in etcd" + Suggestions.suggest(meant), meant));
+                setting.origin() + " is ignored, as in etcd" + Suggestions.suggest(suggestion),
+                suggestion));
       } else if (flag.treatment() == Treatment.NOTED) {
         notes.add(flag.name() + " is accepted but has no effect: " + flag.help());
       } else {
-        String mistake = PastedText.inValue(flag, setting.value());
+        String mistake = PastedText.describeMistake(flag, setting.value());
         if (mistake != null) {
           setting.warn(mistake);
         }

@@ -35,16 +35,16 @@ public final class Suggestions {
    * Returns the known word with the smallest edit distance, or null if none is similar. Ignores
    * case and word separators.
    */
-  static @Nullable String of(String typed, Collection<String> known) {
+  static @Nullable String of(String typed, Collection<String> candidates) {
     String word = normalize(typed);
     String best = null;
     // Two edits can turn a short word into an unrelated one, such as "port" into "cors".
     int bestDistance = (word.length() <= 4 ? 1 : Math.max(2, word.length() / 3)) + 1;
-    for (String candidate : known) {
+    for (String candidate : candidates) {
       String other = normalize(candidate);
       // Skip the computation if the lengths differ too much, so that long input stays cheap.
-      boolean hopeless = Math.abs(word.length() - other.length()) >= bestDistance;
-      int distance = hopeless ? bestDistance : distance(word, other);
+      boolean lengthsDifferTooMuch = Math.abs(word.length() - other.length()) >= bestDistance;
+      int distance = lengthsDifferTooMuch ? bestDistance : distance(word, other);
       if (distance < bestDistance) {
         best = candidate;
         bestDistance = distance;
@@ -54,21 +54,21 @@ public final class Suggestions {
   }
 
   /** Returns the equivalent of another tool's flag, or else a similarly spelled flag, or null. */
-  static @Nullable String flag(String name, Collection<String> known) {
-    for (String meant : EQUIVALENT_FLAGS.getOrDefault(normalize(name), List.of())) {
-      if (known.contains(meant)) {
-        return meant;
+  static @Nullable String flag(String name, Collection<String> candidates) {
+    for (String suggestion : EQUIVALENT_FLAGS.getOrDefault(normalize(name), List.of())) {
+      if (candidates.contains(suggestion)) {
+        return suggestion;
       }
     }
-    return of(name, known);
+    return of(name, candidates);
   }
 
   /**
    * Returns a "did you mean" suffix for an error message, or an empty string if there is no
    * suggestion.
    */
-  public static String hint(String word, Collection<String> known, String prefix) {
-    String nearest = of(word, known);
+  public static String hint(String word, Collection<String> candidates, String prefix) {
+    String nearest = of(word, candidates);
     return nearest == null ? "" : suggest(prefix + nearest);
   }
 
@@ -76,14 +76,14 @@ public final class Suggestions {
    * Like {@link #hint}, but finds the suggestion with {@link #flag}. All names are without leading
    * dashes.
    */
-  public static String flagHint(String name, Collection<String> known, String prefix) {
-    String meant = flag(name, known);
-    return meant == null ? "" : suggest(prefix + meant);
+  public static String flagHint(String name, Collection<String> candidates, String prefix) {
+    String suggestion = flag(name, candidates);
+    return suggestion == null ? "" : suggest(prefix + suggestion);
   }
 
   /** Returns a "did you mean" suffix for an error message. */
-  public static String suggest(String meant) {
-    return "; did you mean " + meant + "?";
+  public static String suggest(String suggestion) {
+    return "; did you mean " + suggestion + "?";
   }
 
   /** Returns {@code datadir} for {@code data-dir}, {@code DATA_DIR} and {@code dataDir}. */

@@ -96,7 +96,8 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     clients.checkUrls("listen-client-urls", urls.listenClient(), tls.clients);
     clients.checkUrls("listen-client-http-urls", urls.listenHttp(), tls.clients);
     clients.checkUrls("listen-metrics-urls", urls.listenMetrics(), tls.clients);
-    dialects.forEach(one -> clients.checkUrls(one.flag(), List.of(one.listen()), tls.clients));
+    dialects.forEach(
+        dialect -> clients.checkUrls(dialect.flag(), List.of(dialect.listen()), tls.clients));
     peers.checkUrls("listen-peer-urls", urls.listenPeer(), tls.peers);
     return tls;
   }
@@ -168,18 +169,18 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
   private static Protocols protocols(Settings settings) {
     Setting min = settings.get("tls-min-version");
     Setting max = settings.get("tls-max-version");
-    boolean without12 = version(min).equals("1.3");
-    boolean without13 = version(max).equals("1.2");
-    if (without12 && without13) {
+    boolean tls12Disabled = version(min).equals("1.3");
+    boolean tls13Disabled = version(max).equals("1.2");
+    if (tls12Disabled && tls13Disabled) {
       throw min.invalid("must not be greater than tls-max-version (" + max.value() + ")");
     }
     Setting suites = settings.get("cipher-suites");
-    if (without12 && !suites.list().isEmpty()) {
+    if (tls12Disabled && !suites.list().isEmpty()) {
       throw suites.invalid("cannot be set when TLS1.3 is the only version: its suites are fixed");
     }
     List<String> versions =
         Protocols.VERSIONS.stream()
-            .filter(version -> !(version.equals("TLSv1.2") ? without12 : without13))
+            .filter(version -> !(version.equals("TLSv1.2") ? tls12Disabled : tls13Disabled))
             .toList();
     String provider = settings.get(TlsProvider.FLAG).oneOf(List.of("auto", "jdk", "boringssl"));
     return new Protocols(
@@ -201,7 +202,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       return Protocols.TLS12_SUITES;
     }
     List<String> strong = new ArrayList<>();
-    List<String> older = new ArrayList<>();
+    List<String> weak = new ArrayList<>();
     for (String part : setting.list()) {
       String name = part.toUpperCase(Locale.ROOT);
       String suite = SUITE_ALIASES.getOrDefault(name, name);
@@ -210,7 +211,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       } else if (WEAK_SUITES.contains(suite)) {
         setting.warn(
             suite + " is weak; it is used only as a last resort, and only if the JVM allows it");
-        older.add(suite);
+        weak.add(suite);
       } else if (BROKEN_SUITES.contains(suite)) {
         setting.warn(suite + " is insecure and is ignored");
       } else if (!Protocols.TLS13_SUITES.contains(suite)) {
@@ -220,20 +221,20 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
                 + String.join(", ", Protocols.TLS12_SUITES));
       }
     }
-    return Protocols.join(strong, older);
+    return Protocols.join(strong, weak);
   }
 
   /**
    * The TLS flags of either the client side or the peer side.
    *
    * @param prefix the prefix of flags such as {@code cert-file}
-   * @param party the prefix of flags that concern the remote party's certificate, such as {@code
-   *     crl-file}
+   * @param remotePrefix the prefix of flags that concern the remote party's certificate, such as
+   *     {@code crl-file}
    */
-  private record Side(Settings settings, String prefix, String party) {
+  private record Side(Settings settings, String prefix, String remotePrefix) {
 
     TlsConfig read(Protocols protocols, Path fixtures, List<String> hosts) {
-      KeyFiles listener = pair(prefix + "cert-file", prefix + "key-file");
+      KeyFiles listener = keyFiles(prefix + "cert-file", prefix + "key-file");
       boolean selfSigned = listener == null && settings.get(prefix + "auto-tls").isTrue();
       return new TlsConfig(
           listener,
@@ -259,22 +260,23 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
         warnIgnored(key, "it requires " + certificate.flag().name());
         return null;
       }
-      return pair(certificate.flag().name(), key.flag().name());
+      return keyFiles(certificate.flag().name(), key.flag().name());
     }
 
     private Trust trust(boolean hasKeyFiles, boolean selfSigned) {
       Setting clientAuth = settings.get(prefix + "client-cert-auth");
-      Setting names = settings.get(party + "cert-allowed-cn");
-      Setting hosts = settings.get(party + "cert-allowed-hostname");
-      Setting revoked = settings.get(party + "crl-file");
+      Setting names = settings.get(remotePrefix + "cert-allowed-cn");
+      Setting hosts = settings.get(remotePrefix + "cert-allowed-hostname");
+      Setting revoked = settings.get(remotePrefix + "crl-file");
       Setting caFile = settings.get(prefix + "trusted-ca-file");
       PemFile authorities = file(caFile);
       if (authorities == null && hasKeyFiles && clientAuth.isTrue()) {
         authorities = systemCas(clientAuth);
       }
       if (authorities == null) {
-        for (Setting idle : List.of(clientAuth, names, hosts, revoked)) {
-          warnIgnored(idle, "without " + caFile.flag().name() + ", certificates are not required");
+        for (Setting ignored : List.of(clientAuth, names, hosts, revoked)) {
+          warnIgnored(
+              ignored, "without " + caFile.flag().name() + ", certificates are not required");
         }
         return TlsConfig.NONE.trust();
       }
@@ -292,7 +294,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
           file(revoked),
           names.list(),
           hosts.list(),
-          clientAuth.isTrue() && party.equals("client-"));
+          clientAuth.isTrue() && remotePrefix.equals("client-"));
     }
 
     /**
@@ -311,7 +313,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       return new PemFile(flag, bundle);
     }
 
-    private @Nullable KeyFiles pair(String certificateFlag, String keyFlag) {
+    private @Nullable KeyFiles keyFiles(String certificateFlag, String keyFlag) {
       Setting certificate = settings.get(certificateFlag);
       Setting key = settings.get(keyFlag);
       PemFile certificateFile = file(certificate);

@@ -14,12 +14,12 @@ public record UnknownSetting(String warning, @Nullable String suggestion) {
   /**
    * Creates an instance with the standard warning.
    *
-   * @param subject the beginning of the warning, such as {@code unknown key}
+   * @param warningPrefix the beginning of the warning, such as {@code unknown key}
    */
-  static UnknownSetting of(String subject, String written, @Nullable String suggestion) {
+  static UnknownSetting of(String warningPrefix, String written, @Nullable String suggestion) {
     String hint = suggestion == null ? "" : Suggestions.suggest(suggestion);
     return new UnknownSetting(
-        subject
+        warningPrefix
             + " "
             + ConfigException.quote(written)
             + PastedText.hint(written)

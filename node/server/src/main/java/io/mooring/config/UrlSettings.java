@@ -35,7 +35,7 @@ final class UrlSettings {
         listenUrls(settings.get("listen-metrics-urls")));
   }
 
-  private static List<URI> advertiseClient(Settings settings, List<URI> listening) {
+  private static List<URI> advertiseClient(Settings settings, List<URI> listenClientUrls) {
     Setting advertise = settings.get("advertise-client-urls");
     Source listenSource = settings.get("listen-client-urls").source();
     if (advertise.source() == Source.DEFAULT && listenSource != Source.DEFAULT) {
@@ -45,7 +45,7 @@ final class UrlSettings {
         throw ConfigException.of(
             "--advertise-client-urls is required when --listen-client-urls is set explicitly");
       }
-      List<URI> guessed = reachable(listening);
+      List<URI> guessed = reachableUrls(listenClientUrls);
       settings.warn("advertise-client-urls is not set; advertising " + guessed);
       return guessed;
     }
@@ -62,11 +62,11 @@ final class UrlSettings {
         advertise.warn("a URL that clients cannot connect to is not advertised");
       }
     }
-    return urls.isEmpty() ? reachable(listening) : List.copyOf(urls);
+    return urls.isEmpty() ? reachableUrls(listenClientUrls) : List.copyOf(urls);
   }
 
-  private static List<URI> reachable(List<URI> listening) {
-    return listening.stream().map(DefaultHost::replaceWildcard).distinct().toList();
+  private static List<URI> reachableUrls(List<URI> listenClientUrls) {
+    return listenClientUrls.stream().map(DefaultHost::replaceWildcard).distinct().toList();
   }
 
   /** Reads listen URLs. As in etcd, the host must be an IP address or localhost. */
@@ -101,9 +101,9 @@ final class UrlSettings {
     } catch (URISyntaxException e) {
       throw setting.invalid("must be a list of URLs like http://127.0.0.1:2379");
     }
-    String fault = MemberUrl.validationError(url);
-    if (fault != null) {
-      throw setting.invalid(fault);
+    String problem = MemberUrl.validationError(url);
+    if (problem != null) {
+      throw setting.invalid(problem);
     }
     return url;
   }

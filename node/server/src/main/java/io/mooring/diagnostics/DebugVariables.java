@@ -41,15 +41,15 @@ public final class DebugVariables {
 
   private JsonObject raftStatus() {
     RaftStatus status = consensus.status();
-    boolean leads = status.leaderId() == memberId;
+    boolean isLeader = status.leaderId() == memberId;
     return new JsonObject()
         .put("id", Long.toHexString(memberId))
         .put("term", status.term())
         .put("commit", status.commitIndex())
         .put("lead", Long.toHexString(status.leaderId()))
-        .put("raftState", leads ? "StateLeader" : "StateFollower")
+        .put("raftState", isLeader ? "StateLeader" : "StateFollower")
         .put("applied", status.appliedIndex())
-        .put("progress", leads ? progress() : new JsonObject());
+        .put("progress", isLeader ? progress() : new JsonObject());
   }
 
   private JsonObject progress() {

@@ -153,9 +153,9 @@ public final class HealthProbes {
     }
     return testRead(serializable)
         .map(
-            fault -> {
-              if (!fault.isEmpty()) {
-                return "RANGE ERROR:" + fault;
+            error -> {
+              if (!error.isEmpty()) {
+                return "RANGE ERROR:" + error;
               }
               return serializable || listening() ? "" : NOT_LISTENING;
             });

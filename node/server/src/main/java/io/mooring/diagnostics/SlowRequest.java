@@ -6,20 +6,20 @@ import io.mooring.raft.WriteTimes;
  * A slow request, as shown in the server log and the console.
  *
  * @param kind the request type, such as {@code PUT} or {@code RANGE}
- * @param subject the request's keys, escaped and truncated; may be empty
+ * @param keys the request's keys, escaped and truncated; may be empty
  * @param bytes the size of a write, or of the response to a read
  * @param stages a description of how long each stage took
- * @param ending {@code succeeded}, or why the request was rejected or failed
+ * @param result {@code succeeded}, or why the request was rejected or failed
  * @param client the user and address, on one line
  */
 public record SlowRequest(
     String kind,
-    String subject,
+    String keys,
     long bytes,
     long tookNs,
     Cause cause,
     String stages,
-    String ending,
+    String result,
     String client) {
 
   /** The stage that took the most time. */
@@ -40,15 +40,15 @@ public record SlowRequest(
     /** Returns the cause of a slow write. */
     public static Cause ofWrite(long tookNs, WriteTimes times) {
       long waitedNs = times.waitedNs() < 0 ? tookNs : times.waitedNs();
-      long agreedNs = times.consensusNs() < 0 ? tookNs - waitedNs : times.consensusNs();
-      long appliedNs = tookNs - waitedNs - agreedNs;
-      if (waitedNs >= agreedNs && waitedNs >= appliedNs) {
+      long commitNs = times.consensusNs() < 0 ? tookNs - waitedNs : times.consensusNs();
+      long appliedNs = tookNs - waitedNs - commitNs;
+      if (waitedNs >= commitNs && waitedNs >= appliedNs) {
         return QUEUE;
       }
-      if (appliedNs > agreedNs) {
+      if (appliedNs > commitNs) {
         return APPLY;
       }
-      return 2 * times.loggedNs() > agreedNs ? DISK : QUORUM;
+      return 2 * times.localLogWriteNs() > commitNs ? DISK : QUORUM;
     }
   }
 }

@@ -30,18 +30,18 @@ public final class SlowRequestLog {
 
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
-  private final long requestNs;
-  private final long readNs;
+  private final long requestThresholdNs;
+  private final long readThresholdNs;
   private final Consumer<SlowRequest> listener;
 
   /**
    * Creates a slow request log.
    *
-   * @param requestNs the threshold for a request's total duration
-   * @param readNs the threshold for executing a read, once it is allowed to begin
+   * @param requestThresholdNs the threshold for a request's total duration
+   * @param readThresholdNs the threshold for executing a read, once it is allowed to begin
    */
-  public SlowRequestLog(long requestNs, long readNs) {
-    this(requestNs, readNs, request -> {});
+  public SlowRequestLog(long requestThresholdNs, long readThresholdNs) {
+    this(requestThresholdNs, readThresholdNs, request -> {});
   }
 
   /**
@@ -49,10 +49,11 @@ public final class SlowRequestLog {
    *
    * @param listener receives each slow request, on that request's event loop
    */
-  public SlowRequestLog(long requestNs, long readNs, Consumer<SlowRequest> listener) {
+  public SlowRequestLog(
+      long requestThresholdNs, long readThresholdNs, Consumer<SlowRequest> listener) {
     this.listener = listener;
-    this.requestNs = requestNs;
-    this.readNs = readNs;
+    this.requestThresholdNs = requestThresholdNs;
+    this.readThresholdNs = readThresholdNs;
   }
 
   /** Logs a write if it was slow. */
@@ -62,7 +63,7 @@ public final class SlowRequestLog {
       long tookNs,
       WriteTimes times,
       AsyncResult<Outcome> result) {
-    if (tookNs > requestNs) {
+    if (tookNs > requestThresholdNs) {
       WireError rejection = result.succeeded() ? result.result().rejection() : null;
       SlowRequest slow =
           new SlowRequest(
@@ -109,13 +110,13 @@ public final class SlowRequestLog {
   }
 
   private boolean isSlow(long tookNs, long readingNs) {
-    return tookNs > requestNs || readingNs > readNs;
+    return tookNs > requestThresholdNs || readingNs > readThresholdNs;
   }
 
   private void read(
       ClientIdentity client,
       String kind,
-      String what,
+      String keyDescription,
       long tookNs,
       long readingNs,
       AsyncResult<ReplyBuffer> reply) {
@@ -123,7 +124,7 @@ public final class SlowRequestLog {
     report(
         new SlowRequest(
             kind,
-            what,
+            keyDescription,
             reply.succeeded() ? reply.result().size() : 0,
             tookNs,
             waitingNs > readingNs ? SlowRequest.Cause.READ_INDEX : SlowRequest.Cause.READING,
@@ -139,8 +140,8 @@ public final class SlowRequestLog {
         ms(slow.tookNs()),
         slow.stages(),
         slow.bytes(),
-        slow.subject().isEmpty() ? "" : ", " + slow.subject(),
-        slow.ending(),
+        slow.keys().isEmpty() ? "" : ", " + slow.keys(),
+        slow.result(),
         slow.client());
     listener.accept(slow);
   }

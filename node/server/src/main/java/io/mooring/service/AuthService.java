@@ -47,25 +47,25 @@ public final class AuthService {
   private final AccessControl access;
   private final Proposer proposer;
   private final PasswordHasher passwords;
-  private final CredentialCache logins;
+  private final CredentialCache credentialCache;
   private final Tokens tokens;
 
   /**
-   * Creates the service for one event loop. All loops share {@code passwords}, {@code logins} and
-   * {@code tokens}.
+   * Creates the service for one event loop. All loops share {@code passwords}, {@code
+   * credentialCache} and {@code tokens}.
    */
   public AuthService(
       Consensus consensus,
       AccessControl access,
       Proposer proposer,
       PasswordHasher passwords,
-      CredentialCache logins,
+      CredentialCache credentialCache,
       Tokens tokens) {
     this.consensus = consensus;
     this.access = access;
     this.proposer = proposer;
     this.passwords = passwords;
-    this.logins = logins;
+    this.credentialCache = credentialCache;
     this.tokens = tokens;
   }
 
@@ -105,9 +105,9 @@ public final class AuthService {
       return Future.failedFuture(EtcdError.NO_PASSWORD_USER.exception());
     }
     String name = request.getName();
-    return logins
+    return credentialCache
         .verify(context.loop(), context.deadlineNs(), view.auth(), name, request.getPassword())
-        .compose(right -> tokens.issue(context.loop(), context.deadlineNs(), name, view))
+        .compose(unused -> tokens.issue(context.loop(), context.deadlineNs(), name, view))
         .map(
             token ->
                 proposer.reply(
@@ -151,15 +151,15 @@ public final class AuthService {
   /** Hashes a new password. Checks the caller's permission first, because hashing is expensive. */
   private Future<String> hash(CallContext context, String user, String password) {
     return access
-        .local(context, () -> Access.need(Access.Privilege.ROOT))
+        .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(allowed -> passwords.hash(context.loop(), context.deadlineNs(), user, password));
   }
 
   /** Serves all other RPCs, whose response is produced when their command is applied. */
   public Future<ReplyBuffer> propose(CallContext context, AuthCommand.Builder command) {
-    String added =
+    String newName =
         command.hasUserAdd() ? command.getUserAdd().getName() : command.getRoleAdd().getName();
-    if (added.getBytes(StandardCharsets.UTF_8).length > Limits.USER_NAME_BYTES) {
+    if (newName.getBytes(StandardCharsets.UTF_8).length > Limits.USER_NAME_BYTES) {
       return Future.failedFuture(NAME_TOO_LONG.exception());
     }
     return proposer.propose(context, Command.newBuilder().setAuth(command));

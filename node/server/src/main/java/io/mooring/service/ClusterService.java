@@ -73,10 +73,10 @@ public final class ClusterService {
 
   /** Serves Cluster.MemberList. Members are sorted by unsigned ID. */
   public Future<ReplyBuffer> memberList(CallContext context, MemberListRequest request) {
-    Supplier<Access> any = () -> Access.need(Access.Privilege.USER);
+    Supplier<Access> anyUser = () -> Access.need(Access.Privilege.USER);
     return (request.getLinearizable()
-            ? access.linearizable(context, any)
-            : access.local(context, any))
+            ? access.authorizeLinearizable(context, anyUser)
+            : access.authorizeLocal(context, anyUser))
         .map(
             view ->
                 // etcd leaves the revision unset in membership responses.
@@ -91,7 +91,7 @@ public final class ClusterService {
     if (peerUrls.isEmpty()) {
       return Future.failedFuture(EtcdError.BAD_MEMBER_URLS.exception());
     }
-    return viewForRoot(context)
+    return authorizeRoot(context)
         .compose(
             view -> {
               WireError rejection = reconfigCheck.checkAdd(view.members(), request.getIsLearner());
@@ -162,7 +162,7 @@ public final class ClusterService {
 
   /** Serves Cluster.MemberRemove. */
   public Future<ReplyBuffer> memberRemove(CallContext context, MemberRemoveRequest request) {
-    return viewForRoot(context)
+    return authorizeRoot(context)
         .compose(
             view -> {
               WireError rejection = reconfigCheck.checkRemove(view.members(), request.getID());
@@ -212,7 +212,7 @@ public final class ClusterService {
   /** Promotes a learner on the leader, for a local or forwarded request. */
   public Future<MemberPromoteResponse> promoteLocally(
       CallContext context, MemberPromoteRequest request) {
-    return viewForRoot(context)
+    return authorizeRoot(context)
         .compose(view -> promoteAsLeader(context, view, request.getID()))
         .onComplete(done -> stats.recordPromotion(done.succeeded() ? null : done.cause()));
   }
@@ -232,8 +232,8 @@ public final class ClusterService {
         .map(outcome -> (MemberPromoteResponse) Check.present(outcome.response(), "no response"));
   }
 
-  private Future<View> viewForRoot(CallContext context) {
-    return access.local(context, () -> Access.need(Access.Privilege.ROOT));
+  private Future<View> authorizeRoot(CallContext context) {
+    return access.authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT));
   }
 
   private Future<ReplyBuffer> propose(CallContext context, Command.Builder command) {

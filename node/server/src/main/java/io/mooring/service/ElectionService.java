@@ -207,7 +207,7 @@ public final class ElectionService {
     private LocalClient.@Nullable Watch watch;
 
     /** Whether {@link #watch} covers the whole queue, because there is no leader. */
-    private boolean vacant;
+    private boolean leaderless;
 
     /** The last key sent, and its revision. */
     private ByteString sentKey = ByteString.EMPTY;
@@ -252,11 +252,11 @@ public final class ElectionService {
 
     private void follow(RangeResponse found) {
       long revision = found.getHeader().getRevision();
-      vacant = found.getKvsCount() == 0;
-      if (!vacant) {
+      leaderless = found.getKvsCount() == 0;
+      if (!leaderless) {
         send(found.getKvs(0), revision);
       }
-      watch(vacant ? KeyQueue.keysUnder(name) : keyOf(found.getKvs(0)), revision + 1);
+      watch(leaderless ? KeyQueue.keysUnder(name) : keyOf(found.getKvs(0)), revision + 1);
     }
 
     private void watch(KeyRange keys, long fromRevision) {
@@ -292,8 +292,8 @@ public final class ElectionService {
           call.loop().execute(this::findLeader);
           return;
         }
-        if (vacant) {
-          vacant = false;
+        if (leaderless) {
+          leaderless = false;
           stopWatching();
           send(kv, kv.getModRevision());
           call.loop().execute(() -> watch(keyOf(kv), kv.getModRevision() + 1));

@@ -84,9 +84,11 @@ public final class KvService {
 
   /** Serves KV.Txn. A read-only transaction is served like a range, without a proposal. */
   public Future<ReplyBuffer> txn(CallContext call, TxnRequest request) {
-    Claim ofMove = InstanceTransactions.claimOf(request);
+    Claim statusChangeClaim = InstanceTransactions.claimOf(request);
     return txn(
-        ofMove == Claim.NONE ? call : call.withReserveClaim(ofMove), request, limits.maxTxnOps());
+        statusChangeClaim == Claim.NONE ? call : call.withReserveClaim(statusChangeClaim),
+        request,
+        limits.maxTxnOps());
   }
 
   /**
@@ -122,26 +124,33 @@ public final class KvService {
   }
 
   private Future<ReplyBuffer> readOnlyTxn(CallContext context, TxnRequest request) {
-    long beganNs = context.loop().nowNs();
+    long startNs = context.loop().nowNs();
     return view(context, TxnShape.serializable(request), () -> Access.of(request))
         .compose(
-            view -> readOnlyTxn(context, request, view, beganNs),
-            noView -> {
-              stats.readOnlyTxns.record(false, context.loop().nowNs() - beganNs);
-              return Future.failedFuture(noView);
+            view -> readOnlyTxn(context, request, view, startNs),
+            cause -> {
+              stats.readOnlyTxns.record(false, context.loop().nowNs() - startNs);
+              return Future.failedFuture(cause);
             });
   }
 
   private Future<ReplyBuffer> readOnlyTxn(
-      CallContext context, TxnRequest request, View view, long beganNs) {
-    long readNs = context.loop().nowNs();
+      CallContext context, TxnRequest request, View view, long startNs) {
+    long readStartNs = context.loop().nowNs();
     return reader
-        .read(request, view, context.deadlineNs(), context.holder())
+        .read(request, view, context.deadlineNs(), context.clientIdentity())
         .onComplete(
             reply -> {
               long nowNs = context.loop().nowNs();
-              stats.readOnlyTxns.record(reply.succeeded(), nowNs - beganNs);
-              stats.slow().txn(context.holder(), request, nowNs - beganNs, nowNs - readNs, reply);
+              stats.readOnlyTxns.record(reply.succeeded(), nowNs - startNs);
+              stats
+                  .slow()
+                  .txn(
+                      context.clientIdentity(),
+                      request,
+                      nowNs - startNs,
+                      nowNs - readStartNs,
+                      reply);
             });
   }
 
@@ -163,32 +172,39 @@ public final class KvService {
       return Future.failedFuture(rejection.exception());
     }
     stats.ranges.increment();
-    long beganNs = context.loop().nowNs();
+    long startNs = context.loop().nowNs();
     return view(context, request.getSerializable(), () -> Access.of(request))
         .compose(
-            view -> range(context, request, view, beganNs),
-            noView -> {
-              stats.rangeRequests.record(false, context.loop().nowNs() - beganNs);
-              return Future.failedFuture(noView);
+            view -> range(context, request, view, startNs),
+            cause -> {
+              stats.rangeRequests.record(false, context.loop().nowNs() - startNs);
+              return Future.failedFuture(cause);
             });
   }
 
   private Future<ReplyBuffer> range(
-      CallContext context, RangeRequest request, View view, long beganNs) {
-    long readNs = context.loop().nowNs();
+      CallContext context, RangeRequest request, View view, long startNs) {
+    long readStartNs = context.loop().nowNs();
     return reader
         .read(
             RangeQuery.of(request),
             request.getRevision(),
             view,
             context.deadlineNs(),
-            context.holder())
+            context.clientIdentity())
         .onComplete(
             reply -> {
               long nowNs = context.loop().nowNs();
-              stats.scans.record(reply.succeeded(), nowNs - readNs);
-              stats.rangeRequests.record(reply.succeeded(), nowNs - beganNs);
-              stats.slow().range(context.holder(), request, nowNs - beganNs, nowNs - readNs, reply);
+              stats.scans.record(reply.succeeded(), nowNs - readStartNs);
+              stats.rangeRequests.record(reply.succeeded(), nowNs - startNs);
+              stats
+                  .slow()
+                  .range(
+                      context.clientIdentity(),
+                      request,
+                      nowNs - startNs,
+                      nowNs - readStartNs,
+                      reply);
             });
   }
 
@@ -208,7 +224,7 @@ public final class KvService {
                     request.getRevision(),
                     view,
                     limits.maxRequestBytes(),
-                    context.holder()))
+                    context.clientIdentity()))
         .onSuccess(
             range -> {
               replies.onClose(range::close);
@@ -244,6 +260,8 @@ public final class KvService {
    * serializable one.
    */
   private Future<View> view(CallContext context, boolean serializable, Supplier<Access> accessed) {
-    return serializable ? access.local(context, accessed) : access.linearizable(context, accessed);
+    return serializable
+        ? access.authorizeLocal(context, accessed)
+        : access.authorizeLinearizable(context, accessed);
   }
 }

@@ -52,7 +52,7 @@ public final class LeaseService {
   private final AccessControl access;
   private final Proposer proposer;
   private final Admission admission;
-  private final RenewalForwarder client;
+  private final RenewalForwarder forwarder;
   private final LeaseReader reader;
   private final GrantPolicy grants;
 
@@ -70,14 +70,14 @@ public final class LeaseService {
       AccessControl access,
       Proposer proposer,
       Admission admission,
-      RenewalForwarder client,
+      RenewalForwarder forwarder,
       LeaseReader reader,
       GrantPolicy grants) {
     this.consensus = consensus;
     this.access = access;
     this.proposer = proposer;
     this.admission = admission;
-    this.client = client;
+    this.forwarder = forwarder;
     this.reader = reader;
     this.grants = grants;
   }
@@ -147,8 +147,8 @@ public final class LeaseService {
   /** Serves Lease.LeaseTimeToLive. */
   public Future<ReplyBuffer> timeToLive(CallContext context, LeaseTimeToLiveRequest request) {
     return access
-        .local(context, () -> Access.need(Access.Privilege.USER))
-        .compose(view -> client.remainingNs(context.deadlineNs(), request.getID()))
+        .authorizeLocal(context, () -> Access.need(Access.Privilege.USER))
+        .compose(view -> forwarder.remainingNs(context.deadlineNs(), request.getID()))
         .compose(
             remainingNs ->
                 viewWithLease(context)
@@ -160,7 +160,7 @@ public final class LeaseService {
    * about.
    */
   private Future<View> viewWithLease(CallContext context) {
-    return client.isLeader()
+    return forwarder.isLeader()
         ? Future.succeededFuture(consensus.view())
         : consensus.linearizable(context.loop(), context.deadlineNs());
   }
@@ -203,7 +203,7 @@ public final class LeaseService {
     }
     return access
         .authorize(context, view, () -> Access.readingKeysOf(view.leases().ids()))
-        .compose(allowed -> client.localRemaining())
+        .compose(allowed -> forwarder.localRemaining())
         .compose(remaining -> reader.appendIds(view, remaining, reply))
         .onFailure(cause -> reply.close());
   }
@@ -226,7 +226,7 @@ public final class LeaseService {
       this.context = context;
       this.replies = replies;
       replies.onDrain(this::pauseOrResume);
-      LeaderWatchdog.beginForRenewals(context, replies, consensus, client.electionTimeoutNs());
+      LeaderWatchdog.beginForRenewals(context, replies, consensus, forwarder.electionTimeoutNs());
     }
 
     @Override
@@ -235,7 +235,7 @@ public final class LeaseService {
       waiting.add(renewal);
       access
           .authorizeRenewal(context, request.getID())
-          .compose(view -> client.renew(request.getID()))
+          .compose(view -> forwarder.renew(request.getID()))
           .onSuccess(
               ttlSeconds -> {
                 renewal.ttlSeconds = ttlSeconds;

@@ -61,7 +61,7 @@ public final class MaintenanceService {
   private static final Pattern VERSION = Pattern.compile("\\d+\\.\\d+(\\.\\d+([-+].*)?)?");
 
   /** How long a backup waits for ReadIndex before it proceeds with this member's own state. */
-  private static final long SNAPSHOT_CONFIRMATION_NS = TimeUnit.SECONDS.toNanos(3);
+  private static final long BACKUP_READ_INDEX_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
 
   private final Consensus consensus;
   private final AccessControl access;
@@ -75,7 +75,7 @@ public final class MaintenanceService {
   private final @Nullable Auditor auditor;
 
   /** Actions that interrupt the backups, hashes and defragmentations in progress. */
-  private final Set<Runnable> longCalls = new HashSet<>();
+  private final Set<Runnable> interruptActions = new HashSet<>();
 
   private boolean stopped;
 
@@ -105,7 +105,9 @@ public final class MaintenanceService {
 
   /** Serves Maintenance.Status from this member's own state. */
   public Future<ReplyBuffer> status(CallContext context, StatusRequest request) {
-    return access.local(context, () -> Access.need(Access.Privilege.USER)).map(this::status);
+    return access
+        .authorizeLocal(context, () -> Access.need(Access.Privilege.USER))
+        .map(this::status);
   }
 
   private ReplyBuffer status(View view) {
@@ -148,23 +150,24 @@ public final class MaintenanceService {
    */
   public Future<ReplyBuffer> defragment(CallContext context, DefragmentRequest request) {
     return access
-        .local(context, () -> Access.need(Access.Privilege.ROOT))
-        .compose(view -> untilStopped(() -> scans.defragment(context.loop(), view)))
+        .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
+        .compose(view -> runUntilShutdown(() -> scans.defragment(context.loop(), view)))
         .map(done -> ReplyBuffer.of(DefragmentResponse.getDefaultInstance()));
   }
 
   /**
    * Serves Maintenance.HashKV from this member's own state.
    *
-   * @param ended whether the call has ended, which cancels the work
+   * @param canceled whether the call has ended, which cancels the work
    */
   public Future<ReplyBuffer> hashKv(
-      CallContext context, HashKVRequest request, BooleanSupplier ended) {
+      CallContext context, HashKVRequest request, BooleanSupplier canceled) {
     return access
-        .local(context, () -> Access.need(Access.Privilege.ROOT))
+        .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(
             view ->
-                untilStopped(() -> scans.hashKv(context.loop(), view, request.getRevision(), ended))
+                runUntilShutdown(
+                        () -> scans.hashKv(context.loop(), view, request.getRevision(), canceled))
                     .map(hash -> proposer.reply(response(hash), view.revision())));
   }
 
@@ -172,15 +175,16 @@ public final class MaintenanceService {
    * Serves Maintenance.Hash from this member's own state. The parameters are as for {@link
    * #hashKv}.
    */
-  public Future<ReplyBuffer> hash(CallContext context, HashRequest request, BooleanSupplier ended) {
+  public Future<ReplyBuffer> hash(
+      CallContext context, HashRequest request, BooleanSupplier canceled) {
     return access
-        .local(context, () -> Access.need(Access.Privilege.ROOT))
+        .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(
             view ->
-                untilStopped(
+                runUntilShutdown(
                         () ->
                             scans.databaseHash(
-                                context.loop(), view, member.clusterVersion(), ended))
+                                context.loop(), view, member.clusterVersion(), canceled))
                     .map(
                         hash ->
                             proposer.reply(
@@ -190,18 +194,18 @@ public final class MaintenanceService {
   /** Fails the calls whose duration depends on the store's size, so they don't delay a shutdown. */
   public void stop() {
     stopped = true;
-    List.copyOf(longCalls).forEach(Runnable::run);
+    List.copyOf(interruptActions).forEach(Runnable::run);
   }
 
-  private <T> Future<T> untilStopped(Supplier<Future<T>> work) {
+  private <T> Future<T> runUntilShutdown(Supplier<Future<T>> work) {
     if (stopped) {
       return Future.failedFuture(EtcdError.STOPPED.exception());
     }
     Promise<T> result = Promise.promise();
     Runnable interrupt = () -> result.tryFail(EtcdError.STOPPED.exception());
     work.get().onComplete(result::tryComplete, result::tryFail);
-    longCalls.add(interrupt);
-    return result.future().andThen(done -> longCalls.remove(interrupt));
+    interruptActions.add(interrupt);
+    return result.future().andThen(done -> interruptActions.remove(interrupt));
   }
 
   private static HashKVResponse response(KvHash hash) {
@@ -219,9 +223,9 @@ public final class MaintenanceService {
    * backup is needed most when the cluster has lost its quorum.
    */
   public void snapshot(CallContext context, SnapshotRequest request, ReplyStream replies) {
-    long beganUnixSeconds = unixSeconds.getAsLong();
+    long startUnixSeconds = unixSeconds.getAsLong();
     authorizeBackup(context)
-        .compose(permitted -> untilStopped(() -> catchUp(context)))
+        .compose(permitted -> runUntilShutdown(() -> catchUp(context)))
         .onFailure(replies::fail)
         .onSuccess(
             upToDate ->
@@ -230,7 +234,7 @@ public final class MaintenanceService {
                     replies,
                     () -> {
                       if (upToDate) {
-                        scans.meter().recordBackup(beganUnixSeconds);
+                        scans.meter().recordBackup(startUnixSeconds);
                       }
                     }));
   }
@@ -241,7 +245,7 @@ public final class MaintenanceService {
    */
   private Future<View> authorizeBackup(CallContext context) {
     Supplier<Future<View>> check =
-        () -> access.local(context, () -> Access.need(Access.Privilege.ROOT));
+        () -> access.authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT));
     return auditor == null
         ? check.get()
         : auditor.administer(context, AuditChanges.ofBackup(), check);
@@ -256,7 +260,7 @@ public final class MaintenanceService {
       return Future.succeededFuture(false);
     }
     long nowNs = context.loop().nowNs();
-    long waitNs = SNAPSHOT_CONFIRMATION_NS;
+    long waitNs = BACKUP_READ_INDEX_TIMEOUT_NS;
     if (context.deadlineNs() != CallContext.NO_DEADLINE) {
       waitNs =
           Math.min(
@@ -275,25 +279,25 @@ public final class MaintenanceService {
             replies.fail(EtcdError.STOPPED);
           }
         };
-    longCalls.add(interrupt);
-    replies.onClose(() -> longCalls.remove(interrupt));
+    interruptActions.add(interrupt);
+    replies.onClose(() -> interruptActions.remove(interrupt));
     scans
         .startBackup(context.loop(), consensus.view(), member.clusterVersion(), replies::isClosed)
         .onFailure(replies::fail)
         .onSuccess(
-            database -> {
+            outgoingBackup -> {
               replies.onClose(
                   () -> {
-                    longCalls.remove(interrupt);
-                    database.close();
+                    interruptActions.remove(interrupt);
+                    outgoingBackup.close();
                   });
-              database.onTooSlow(() -> replies.fail(OutgoingBackup.TOO_SLOW));
-              sendNext(database, replies, onSent);
+              outgoingBackup.onTooSlow(() -> replies.fail(OutgoingBackup.TOO_SLOW));
+              sendNext(outgoingBackup, replies, onSent);
             });
   }
 
   /** Reads and sends one batch at a time, and pauses while the client is not keeping up. */
-  private void sendNext(OutgoingBackup database, ReplyStream replies, Runnable onSent) {
+  private void sendNext(OutgoingBackup outgoingBackup, ReplyStream replies, Runnable onSent) {
     if (replies.isClosed()) {
       return;
     }
@@ -301,17 +305,18 @@ public final class MaintenanceService {
       replies.onDrain(
           () -> {
             replies.onDrain(() -> {});
-            sendNext(database, replies, onSent);
+            sendNext(outgoingBackup, replies, onSent);
           });
       return;
     }
-    database
+    outgoingBackup
         .next()
         .onFailure(replies::fail)
         .onSuccess(
             batch -> {
               if (!batch.last()) {
-                sendNext(database, replies, onSent); // Read ahead while this batch is being sent.
+                sendNext(
+                    outgoingBackup, replies, onSent); // Read ahead while this batch is being sent.
               }
               batch.messages().forEach(message -> replies.send(ReplyBuffer.of(message)));
               if (batch.last()) {
@@ -328,7 +333,7 @@ public final class MaintenanceService {
    */
   public Future<ReplyBuffer> downgrade(CallContext context, DowngradeRequest request) {
     return access
-        .local(context, () -> Access.need(Access.Privilege.ROOT))
+        .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(
             view -> {
               WireError rejection =
@@ -356,7 +361,7 @@ public final class MaintenanceService {
    */
   public Future<ReplyBuffer> moveLeader(CallContext context, MoveLeaderRequest request) {
     return access
-        .local(context, () -> Access.need(Access.Privilege.ROOT))
+        .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(view -> moveLeader(context, view, request.getTargetID()));
   }
 

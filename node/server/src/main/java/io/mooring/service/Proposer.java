@@ -57,12 +57,12 @@ public final class Proposer {
   private final HeaderWriter headers;
   private final ServiceLimits limits;
   private final ServiceStats stats;
-  private final MemoryAccount budget;
+  private final MemoryAccount replyMemory;
   private final Admission admission;
   private final @Nullable Auditor auditor;
 
   /**
-   * Creates the proposer for one client event loop. All loops share {@code budget} and {@code
+   * Creates the proposer for one client event loop. All loops share {@code replyMemory} and {@code
    * stats}.
    *
    * @param auditor null if there is no audit log
@@ -73,7 +73,7 @@ public final class Proposer {
       HeaderWriter headers,
       ServiceLimits limits,
       ServiceStats stats,
-      MemoryAccount budget,
+      MemoryAccount replyMemory,
       Admission admission,
       @Nullable Auditor auditor) {
     this.auditor = auditor;
@@ -83,7 +83,7 @@ public final class Proposer {
     this.headers = headers;
     this.limits = limits;
     this.stats = stats;
-    this.budget = budget;
+    this.replyMemory = replyMemory;
   }
 
   /**
@@ -122,8 +122,8 @@ public final class Proposer {
     return access
         .authenticate(context)
         .compose(
-            now ->
-                now.equals(before)
+            current ->
+                current.equals(before)
                     ? Future.failedFuture(cause)
                     : submit(context, command.clearUser().clearAuthRevision()));
   }
@@ -155,8 +155,8 @@ public final class Proposer {
           ? rejectForBacklog(context)
           : Future.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
     }
-    if (returnsManyValues(built) && isReplyMemoryScarce(context.holder())) {
-      context.holder().recordRejection(BackPressure.Reason.REPLIES);
+    if (returnsManyValues(built) && isReplyMemoryScarce(context.clientIdentity())) {
+      context.clientIdentity().recordRejection(BackPressure.Reason.REPLIES);
       return Future.failedFuture(ReplyBuffer.REJECTION.exception());
     }
     if (context.isAbandoned()) { // The call ended while its token was being verified.
@@ -182,12 +182,12 @@ public final class Proposer {
 
     private final CallContext call;
     private final Command command;
-    private final long beganNs;
+    private final long startNs;
 
     Write(CallContext call, Command command) {
       this.call = call;
       this.command = command;
-      this.beganNs = call.loop().nowNs();
+      this.startNs = call.loop().nowNs();
     }
 
     @Override
@@ -198,21 +198,21 @@ public final class Proposer {
     @Override
     public Future<Outcome> apply(AsyncResult<Outcome> result) {
       boolean success = result.succeeded() && result.result().rejection() == null;
-      long tookNs = call.loop().nowNs() - beganNs;
+      long tookNs = call.loop().nowNs() - startNs;
       stats.writes(command.getBodyCase()).record(success, tookNs);
-      stats.slow().write(call.holder(), command, tookNs, this, result);
+      stats.slow().write(call.clientIdentity(), command, tookNs, this, result);
       return outcomeOf(call, result);
     }
   }
 
   private static Future<Outcome> rejectForBacklog(CallContext context) {
-    context.holder().recordRejection(BackPressure.Reason.APPLY_LAG);
+    context.clientIdentity().recordRejection(BackPressure.Reason.APPLY_LAG);
     return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
   }
 
   private boolean isReplyMemoryScarce(ClientIdentity client) {
-    return budget.exceeds(SCARCE_FRACTION)
-        && (client.holdsAny(budget) || budget.exceeds(FULL_FRACTION));
+    return replyMemory.exceeds(SCARCE_FRACTION)
+        && (client.holdsAny(replyMemory) || replyMemory.exceeds(FULL_FRACTION));
   }
 
   /**
@@ -232,7 +232,7 @@ public final class Proposer {
       stats.proposalsFailed.increment();
       // Record the rejection here, because callers may retry or translate the error. It is passed
       // on without its specific reason.
-      boolean rejected = call.holder().recordIfRejected(result.cause());
+      boolean rejected = call.clientIdentity().recordIfRejected(result.cause());
       return Future.failedFuture(
           rejected ? EtcdError.TOO_MANY_REQUESTS.exception() : result.cause());
     }
@@ -250,7 +250,8 @@ public final class Proposer {
    */
   public ReplyBuffer reply(Outcome outcome) {
     MessageLite response = Check.present(outcome.response(), "outcome with neither form");
-    ReplyBuffer reply = ReplyBuffer.forWrite(headers.encode(response, outcome.revision()), budget);
+    ReplyBuffer reply =
+        ReplyBuffer.forWrite(headers.encode(response, outcome.revision()), replyMemory);
     if (!reply.reserve()) {
       throw ReplyBuffer.WRITE_APPLIED.exception();
     }
@@ -259,7 +260,8 @@ public final class Proposer {
 
   /** Encodes the first fields of a read's response, without reserving memory yet. */
   ReplyBuffer beginReply(CallContext context, MessageLite response, long revision) {
-    return ReplyBuffer.forRead(headers.encode(response, revision), budget, context.holder());
+    return ReplyBuffer.forRead(
+        headers.encode(response, revision), replyMemory, context.clientIdentity());
   }
 
   /**
@@ -268,7 +270,7 @@ public final class Proposer {
    * @param revision the header's revision; 0 omits it
    */
   public ReplyBuffer reply(MessageLite response, long revision) {
-    ReplyBuffer reply = ReplyBuffer.forWrite(headers.encode(response, revision), budget);
+    ReplyBuffer reply = ReplyBuffer.forWrite(headers.encode(response, revision), replyMemory);
     reply.reserveAlways();
     return reply;
   }

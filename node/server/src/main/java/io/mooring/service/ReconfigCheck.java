@@ -111,12 +111,12 @@ public final class ReconfigCheck {
     Member learner = members.get(learnerId);
     boolean running =
         learner != null && !learner.getName().isEmpty() && links.connectedNs(learnerId) >= 0;
-    boolean keepsUp = running && lastIndex - matchIndex <= IN_FLIGHT_ENTRIES;
-    if (!keepsUp && matchIndex < lastIndex * READY_RATIO) {
+    boolean caughtUp = running && lastIndex - matchIndex <= IN_FLIGHT_ENTRIES;
+    if (!caughtUp && matchIndex < lastIndex * READY_RATIO) {
       return EtcdError.LEARNER_NOT_READY;
     }
-    boolean enough = countStarted(members, 0) + 1 >= quorum(members.voters().size() + 1);
-    return !rules.strict() || enough ? null : EtcdError.NOT_ENOUGH_STARTED;
+    boolean enoughStarted = countStarted(members, 0) + 1 >= quorum(members.voters().size() + 1);
+    return !rules.strict() || enoughStarted ? null : EtcdError.NOT_ENOUGH_STARTED;
   }
 
   private static int quorum(int voters) {
@@ -126,8 +126,8 @@ public final class ReconfigCheck {
   private static int countStarted(MemberTable members, long exceptId) {
     int count = 0;
     for (Member member : members.list()) {
-      boolean counts = !member.getIsLearner() && member.getID() != exceptId;
-      count += counts && !member.getName().isEmpty() ? 1 : 0;
+      boolean isCountedVoter = !member.getIsLearner() && member.getID() != exceptId;
+      count += isCountedVoter && !member.getName().isEmpty() ? 1 : 0;
     }
     return count;
   }

@@ -106,7 +106,7 @@ public final class ServiceFactory {
       MemberLinks links,
       ReconfigCheck.Rules reconfigRules,
       PasswordHasher passwords,
-      CredentialCache logins,
+      CredentialCache credentialCache,
       LongSupplier unixSeconds,
       BooleanSupplier diverged) {}
 
@@ -189,7 +189,7 @@ public final class ServiceFactory {
             access,
             proposer,
             administration.passwords(),
-            administration.logins(),
+            administration.credentialCache(),
             tokens),
         new HealthService(),
         core.auditor());

@@ -50,7 +50,7 @@ final class WatchQueues {
   private final SlowReaders slowReaders;
 
   /** Streams waiting for memory, in arrival order. */
-  private final ArrayDeque<Queue> starved = new ArrayDeque<>();
+  private final ArrayDeque<Queue> waitingForMemory = new ArrayDeque<>();
 
   private final CoalescingTask nextPoll;
 
@@ -83,23 +83,23 @@ final class WatchQueues {
    */
   private void poll() {
 
-    long promisedBytes = 0;
+    long pendingBytes = 0;
     List<Queue> resumed = new ArrayList<>();
-    while (!starved.isEmpty()) {
-      Queue queue = starved.remove();
+    while (!waitingForMemory.isEmpty()) {
+      Queue queue = waitingForMemory.remove();
       if (!queue.replies.isClosed()) {
-        if (!fits(queue.awaitedBytes, promisedBytes)) {
-          starved.add(
+        if (!fits(queue.awaitedBytes, pendingBytes)) {
+          waitingForMemory.add(
               queue); // The next poll starts with another stream, whose response may be smaller.
           break;
         }
-        promisedBytes += queue.awaitedBytes;
+        pendingBytes += queue.awaitedBytes;
       }
       queue.awaitedBytes = 0;
       resumed.add(queue);
     }
     resumed.forEach(queue -> queue.onDrain.run());
-    if (!starved.isEmpty()) {
+    if (!waitingForMemory.isEmpty()) {
       nextPoll.schedule();
     }
   }
@@ -108,12 +108,12 @@ final class WatchQueues {
    * Returns whether a response fits now. One of ordinary size always fits if nothing else is
    * queued. Each event loop may exceed the capacity by the one response that it has just checked.
    *
-   * @param promisedBytes the size of other responses that are about to be written
+   * @param pendingBytes the size of other responses that are about to be written
    */
-  private boolean fits(long responseBytes, long promisedBytes) {
-    boolean alone = promisedBytes == 0 && memory.usedBytes() == 0;
-    return (alone && responseBytes <= Limits.WATCH_RESPONSE_BYTES)
-        || loopMemory.requestCapacity(promisedBytes + responseBytes);
+  private boolean fits(long responseBytes, long pendingBytes) {
+    boolean nothingElseQueued = pendingBytes == 0 && memory.usedBytes() == 0;
+    return (nothingElseQueued && responseBytes <= Limits.WATCH_RESPONSE_BYTES)
+        || loopMemory.requestCapacity(pendingBytes + responseBytes);
   }
 
   /** The responses queued for one client. */
@@ -126,8 +126,8 @@ final class WatchQueues {
 
     private volatile boolean wasFull;
 
-    /** Non-null while the client has more than {@link ReplyBuffer#FREE_BYTES} left to read. */
-    private SlowReaders.@Nullable Reader reader;
+    /** Non-null while the client has more than {@link ReplyBuffer#UNCHARGED_BYTES} left to read. */
+    private SlowReaders.@Nullable Reader slowReaderMonitor;
 
     // Total bytes ever queued: now, and when the client last made progress.
     private long writtenBytes;
@@ -136,7 +136,9 @@ final class WatchQueues {
     /** Total bytes that the client had read when it last made progress. */
     private long readAtProgressBytes;
 
-    /** The size of the response for which the stream is waiting in {@link #starved}, or 0. */
+    /**
+     * The size of the response for which the stream is waiting in {@link #waitingForMemory}, or 0.
+     */
     private long awaitedBytes;
 
     private Queue(ReplyStream replies, Runnable onDrain) {
@@ -174,12 +176,12 @@ final class WatchQueues {
     }
 
     @Override
-    public boolean admits(long responseBytes) {
-      if (bytes.get() + responseBytes <= ReplyBuffer.FREE_BYTES || fits(responseBytes, 0)) {
+    public boolean hasMemoryFor(long responseBytes) {
+      if (bytes.get() + responseBytes <= ReplyBuffer.UNCHARGED_BYTES || fits(responseBytes, 0)) {
         return true;
       }
       if (awaitedBytes == 0) {
-        starved.add(this);
+        waitingForMemory.add(this);
 
         nextPoll.schedule();
       }
@@ -197,7 +199,7 @@ final class WatchQueues {
       responses.incrementAndGet();
       loopMemory.acquire(size);
       writtenBytes += size;
-      if (bytes.addAndGet(size) > ReplyBuffer.FREE_BYTES && reader == null) {
+      if (bytes.addAndGet(size) > ReplyBuffer.UNCHARGED_BYTES && slowReaderMonitor == null) {
         monitorSlowReader();
       }
       return ReplyBuffer.of(response, () -> sent(size));
@@ -215,21 +217,21 @@ final class WatchQueues {
     }
 
     private void monitorSlowReader() {
-      SlowReaders.Reader watched = slowReaders.watch(memory, SlowReaders.NO_TIMEOUT, this::reset);
-      watched.beforeCheck(() -> reportProgress(watched));
-      reader = watched;
+      SlowReaders.Reader monitor = slowReaders.watch(memory, SlowReaders.NO_TIMEOUT, this::reset);
+      monitor.beforeCheck(() -> reportProgress(monitor));
+      slowReaderMonitor = monitor;
       markProgress();
     }
 
-    private void reportProgress(SlowReaders.Reader watched) {
+    private void reportProgress(SlowReaders.Reader monitor) {
       long queued = bytes.get();
-      long takenBytes = writtenBytes - queued;
-      if (queued <= ReplyBuffer.FREE_BYTES) {
-        watched.end();
-        reader = null;
-      } else if (takenBytes >= writtenAtProgressBytes
-          || takenBytes - readAtProgressBytes >= SlowReaders.PROGRESS_BYTES) {
-        watched.progress();
+      long readBytes = writtenBytes - queued;
+      if (queued <= ReplyBuffer.UNCHARGED_BYTES) {
+        monitor.end();
+        slowReaderMonitor = null;
+      } else if (readBytes >= writtenAtProgressBytes
+          || readBytes - readAtProgressBytes >= SlowReaders.PROGRESS_BYTES) {
+        monitor.progress();
         markProgress();
       }
     }
@@ -270,7 +272,7 @@ final class WatchQueues {
 
       @Override
       public boolean tryWrite(WireBuffer part) {
-        if (!admits(part.size())) {
+        if (!hasMemoryFor(part.size())) {
           return false;
         }
         replies.sendPart(queued(part), announcedBytes);
@@ -299,7 +301,7 @@ final class WatchQueues {
       @Override
       public boolean tryWrite(WireBuffer part) {
         if (joinedBytes == 0) {
-          if (!admits(responseBytes)) {
+          if (!hasMemoryFor(responseBytes)) {
             return false;
           }
           loopMemory.acquire(responseBytes);

@@ -49,7 +49,7 @@ public final class WatchService {
   private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[1]);
 
   /** Interval between permission checks of the open streams. */
-  private static final long CHECK_NS = TimeUnit.SECONDS.toNanos(5);
+  private static final long PERMISSION_CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Consensus consensus;
   private final AccessControl access;
@@ -89,7 +89,8 @@ public final class WatchService {
     this.consensus = consensus;
     this.access = access;
     this.hub = hub;
-    this.nextCheck = CoalescingTask.after(hub.loop(), CHECK_NS, this::checkStreams);
+    this.nextCheck =
+        CoalescingTask.after(hub.loop(), PERMISSION_CHECK_INTERVAL_NS, this::checkStreams);
     this.bounds = bounds;
     this.queues = new WatchQueues(hub.loop(), bounds, memory);
   }
@@ -204,8 +205,8 @@ public final class WatchService {
       }
       Future<Caller> allowed =
           access.authenticateAndAuthorize(context, consensus.view(), Access.reading(range));
-      boolean waits = !allowed.isComplete();
-      if (waits) {
+      boolean authorizationPending = !allowed.isComplete();
+      if (authorizationPending) {
         // The token is newer than this member's state. Pause, so that requests are handled in
         // order.
         replies.pauseRequests();
@@ -221,7 +222,7 @@ public final class WatchService {
             } else {
               rejectOrRetry(done.cause());
             }
-            if (waits && !paused && !replies.isClosed()) {
+            if (authorizationPending && !paused && !replies.isClosed()) {
               replies.resumeRequests();
             }
           });
@@ -256,7 +257,7 @@ public final class WatchService {
      */
     private void createOrReject(WatchSpec spec) {
       everAuthorized = true;
-      if (session.tryCreate(spec, context.holder())) {
+      if (session.tryCreate(spec, context.clientIdentity())) {
         return;
       }
       if (session.watcherCount() == 0) {

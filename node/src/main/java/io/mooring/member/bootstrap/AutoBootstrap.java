@@ -106,11 +106,12 @@ public final class AutoBootstrap {
             search(
                 new Identity(0, ownId),
                 directory.seenCluster(),
-                known -> remember(directory, known));
-        if (step instanceof StartAsMember place) {
+                knownCluster -> remember(directory, knownCluster));
+        if (step instanceof StartAsMember membership) {
           directory.setJoining(
-              place.members().stream().anyMatch(it -> it.getID() == ownId && it.getIsLearner()));
-          return bootstrap(place);
+              membership.members().stream()
+                  .anyMatch(it -> it.getID() == ownId && it.getIsLearner()));
+          return bootstrap(membership);
         }
         directory.assignNewId();
       }
@@ -124,9 +125,9 @@ public final class AutoBootstrap {
    * @throws RemovedException if the cluster has since removed the member
    */
   public Bootstrap resume(Identity identity) {
-    KnownCluster known = KnownClusterFile.MET.read(config.dataDir());
-    if (search(identity, known, more -> {}) instanceof StartAsMember place) {
-      return bootstrap(place);
+    KnownCluster knownCluster = KnownClusterFile.MET.read(config.dataDir());
+    if (search(identity, knownCluster, more -> {}) instanceof StartAsMember membership) {
+      return bootstrap(membership);
     }
     throw new RemovedException();
   }
@@ -141,24 +142,24 @@ public final class AutoBootstrap {
     return initialMembers;
   }
 
-  private Bootstrap bootstrap(StartAsMember place) {
+  private Bootstrap bootstrap(StartAsMember membership) {
     LOG.info(
         "{} cluster {} as member {}",
-        place.bootstrapping() ? "bootstrapping" : "joining",
-        Long.toHexString(place.clusterId()),
-        Long.toHexString(place.memberId()));
-    return Bootstrap.at(config, place);
+        membership.bootstrapping() ? "bootstrapping" : "joining",
+        Long.toHexString(membership.clusterId()),
+        Long.toHexString(membership.memberId()));
+    return Bootstrap.ofAutomatic(config, membership);
   }
 
   /**
    * Persists the discovered cluster. If the disk is full, the member still remembers it until it
    * stops.
    */
-  private void remember(EmptyDirectory directory, KnownCluster known) {
+  private void remember(EmptyDirectory directory, KnownCluster knownCluster) {
     files.execute(
         () -> {
           try {
-            directory.storeSeenCluster(known);
+            directory.storeSeenCluster(knownCluster);
           } catch (IOException e) {
             LOG.warn(
                 "data-dir: {}: failed to record the discovered cluster: {}",
@@ -168,12 +169,18 @@ public final class AutoBootstrap {
         });
   }
 
-  private Step search(Identity identity, KnownCluster known, Consumer<KnownCluster> remember) {
+  private Step search(
+      Identity identity, KnownCluster knownCluster, Consumer<KnownCluster> remember) {
     long electionTimeoutNs = config.timing().electionTimeoutNs();
     JoiningMemberNetwork network = new JoiningMemberNetwork(loop, peerTls, electionTimeoutNs);
     ClusterSearch search =
         new ClusterSearch(
-            loop, joiningMember(identity), callsOver(network), known, remember, electionTimeoutNs);
+            loop,
+            joiningMember(identity),
+            callsOver(network),
+            knownCluster,
+            remember,
+            electionTimeoutNs);
     Handler<HttpServerRequest> endpoint = network.endpoint(search);
     List<InternalListeners> listeners = new ArrayList<>();
     try {

@@ -9,7 +9,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.backup.DatabaseLoader;
 import io.mooring.backup.DatabaseLoader.Loaded;
-import io.mooring.backup.DatabaseLoader.Revisions;
+import io.mooring.backup.DatabaseLoader.RevisionOptions;
 import io.mooring.backup.bolt.BoltReader;
 import io.mooring.base.Check;
 import io.mooring.base.StartupException;
@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 public final class BackupRestore {
 
   private final NodeConfig config;
-  private final Revisions revisions;
+  private final RevisionOptions revisions;
   private final LongConsumer progress;
 
   /**
@@ -68,7 +68,7 @@ public final class BackupRestore {
    * @param config the member's name, data directory, engine and cluster
    * @param progress called with the number of revisions loaded so far
    */
-  public BackupRestore(NodeConfig config, Revisions revisions, LongConsumer progress) {
+  public BackupRestore(NodeConfig config, RevisionOptions revisions, LongConsumer progress) {
     this.config = config;
     this.revisions = revisions;
     this.progress = progress;
@@ -114,12 +114,12 @@ public final class BackupRestore {
     Path target = config.dataDir().toAbsolutePath().normalize();
     try {
       checkUnused(target);
-      Bootstrap bootstrap = Bootstrap.ofBackup(config, content(digest));
+      Bootstrap bootstrap = Bootstrap.ofBackup(config, restoredStateId(digest));
       ConfiguredEngine engine = Engines.find().configure(config.engine(), config);
       FormatFile format = engine.format(bootstrap.identity());
       boolean exists = Files.exists(target);
-      Path beside = target.resolveSibling("." + target.getFileName() + DataFile.RESTORING.path());
-      Path staging = exists ? DataFile.RESTORING.in(target) : beside;
+      Path sibling = target.resolveSibling("." + target.getFileName() + DataFile.RESTORING.path());
+      Path staging = exists ? DataFile.RESTORING.in(target) : sibling;
       Path parent = Check.present(staging.getParent(), "a staging directory without a parent");
       if (!Files.isDirectory(parent)) {
         Files.createDirectories(parent);
@@ -146,7 +146,7 @@ public final class BackupRestore {
    * Identifies the restored state by the backup's digest and the options that affect what is
    * loaded.
    */
-  private String content(byte[] digest) {
+  private String restoredStateId(byte[] digest) {
     return "/%s/%s/%b"
         .formatted(HexFormat.of().formatHex(digest), revisions.bump(), revisions.markCompacted());
   }
@@ -189,10 +189,10 @@ public final class BackupRestore {
     boolean complete = false;
     try (DataDirectory directory = DataDirectory.open(staging, format)) {
       Loaded loaded = load(engine, directory, bootstrap, database);
-      beginLog(directory);
+      createLog(directory);
       // The settings may still include force-new-cluster, which must not remove the other members.
       directory.store(
-          directory.directories().startedAt(CopyCheck.location(config), PreviousStart.UNKNOWN));
+          directory.directoryFile().startedAt(CopyCheck.location(config), PreviousStart.UNKNOWN));
       directory.completeStartup();
       complete = true;
       return loaded;
@@ -231,14 +231,14 @@ public final class BackupRestore {
   }
 
   /** Creates a Raft log that starts after the restored state. */
-  private static void beginLog(DataDirectory directory) throws IOException {
+  private static void createLog(DataDirectory directory) throws IOException {
     Identity identity = directory.format().identity();
     SecureRandom random = new SecureRandom();
     LogConfig config = LogConfig.of(identity.clusterId(), identity.memberId(), random::nextLong);
     AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     try (ThreadLoop files = new ThreadLoop("log-files", (where, cause) -> failure.set(cause))) {
       SegmentLog log = SegmentLog.create(new RealFileStore(directory.log()), config, files);
-      long applied = DatabaseLoader.APPLIED;
+      long applied = DatabaseLoader.RESTORED_INDEX_AND_TERM;
       log.restart(new EntryId(applied, applied), new HardState(applied, 0));
       log.close(false);
     }

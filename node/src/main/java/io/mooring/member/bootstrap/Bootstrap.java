@@ -71,7 +71,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     }
     List<URI> others = otherPeerUrls(config, own);
     if (cluster.existing()) {
-      return join(config, askToJoin(probe, others));
+      return join(config, queryWithRetries(probe, others));
     }
     return newCluster(config, cluster.token(), others.isEmpty() ? null : probe.query(others));
   }
@@ -106,12 +106,12 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   }
 
   /** Returns the bootstrap for a member that found its cluster automatically. */
-  static Bootstrap at(NodeConfig config, StartAsMember place) {
-    validateDescription(config, new RunningCluster(place.clusterId(), place.members()));
+  static Bootstrap ofAutomatic(NodeConfig config, StartAsMember membership) {
+    validateDescription(config, new RunningCluster(membership.clusterId(), membership.members()));
     return new Bootstrap(
-        new Identity(place.clusterId(), place.memberId()),
-        place.members(),
-        place.bootstrapping() ? newBootstrapEntry(place.members()) : null);
+        new Identity(membership.clusterId(), membership.memberId()),
+        membership.members(),
+        membership.bootstrapping() ? newBootstrapEntry(membership.members()) : null);
   }
 
   private static void checkNotForced(NodeConfig config) {
@@ -129,7 +129,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         .build();
   }
 
-  private static @Nullable RunningCluster askToJoin(ClusterProbe probe, List<URI> others) {
+  private static @Nullable RunningCluster queryWithRetries(ClusterProbe probe, List<URI> others) {
     RunningCluster found = null;
     for (int i = 0; found == null && !others.isEmpty() && i < ATTEMPTS_TO_JOIN; i++) {
       found = probe.query(others);
@@ -144,12 +144,12 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
    * would have the old cluster's IDs, and a member that was not restored could become its leader
    * and overwrite the restored state with the old one.
    *
-   * @param content uniquely identifies the restored state, and is the same on all members that
-   *     restore it
+   * @param restoredStateId uniquely identifies the restored state, and is the same on all members
+   *     that restore it
    */
-  static Bootstrap ofBackup(NodeConfig config, String content) {
+  static Bootstrap ofBackup(NodeConfig config, String restoredStateId) {
     checkAdvertised(config, ownPeerUrls(config));
-    return newCluster(config, config.cluster().token() + content, null);
+    return newCluster(config, config.cluster().token() + restoredStateId, null);
   }
 
   /**
@@ -157,7 +157,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
    * any entry from the leader. It has an identity but still needs its peers' addresses.
    */
   public static Bootstrap rejoin(NodeConfig config, ClusterProbe probe, Identity identity) {
-    RunningCluster found = askToJoin(probe, otherPeerUrls(config, ownPeerUrls(config)));
+    RunningCluster found = queryWithRetries(probe, otherPeerUrls(config, ownPeerUrls(config)));
     if (found == null) {
       throw configError(config, NO_MEMBER_RESPONDS);
     }
@@ -227,21 +227,23 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
           config,
           "--initial-cluster has %s but missing from --initial-advertise-peer-urls=%s (%s)"
               .formatted(
-                  named(name, unadvertised),
+                  formatMemberUrls(name, unadvertised),
                   String.join(",", advertisedTexts),
                   PeerUrls.difference(advertised, own)));
     }
     throw configError(
         config,
         "--initial-advertise-peer-urls has %s but missing from --initial-cluster=%s"
-            .formatted(String.join(",", missing(advertised, own)), named(name, advertisedTexts)));
+            .formatted(
+                String.join(",", missing(advertised, own)),
+                formatMemberUrls(name, advertisedTexts)));
   }
 
   private static List<String> missing(List<URI> of, List<URI> in) {
     return PeerUrls.texts(of.stream().filter(url -> !in.contains(url)).distinct().toList());
   }
 
-  private static String named(String name, List<String> urls) {
+  private static String formatMemberUrls(String name, List<String> urls) {
     return String.join(",", urls.stream().map(url -> name + "=" + url).toList());
   }
 
@@ -302,22 +304,22 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       throw configError(config, NO_MEMBER_RESPONDS);
     }
     validateDescription(config, found);
-    Map<String, List<URI>> wanted = config.cluster().members();
-    if (wanted.size() != found.members().size()) {
+    Map<String, List<URI>> configured = config.cluster().members();
+    if (configured.size() != found.members().size()) {
       throw configError(
           config,
           "%s: member count is unequal; add this member first (member add)"
               .formatted(validationErrorPrefix(found)));
     }
     long ownId = 0;
-    Map<String, List<URI>> left = new HashMap<>(wanted);
+    Map<String, List<URI>> unmatched = new HashMap<>(configured);
     for (Member member : found.members()) {
       List<URI> urls = urls(config, member);
-      String match = PeerUrls.find(urls, left);
+      String match = PeerUrls.find(urls, unmatched);
       if (match == null) {
-        throw configError(config, noMatch(found, member));
+        throw configError(config, noMatchMessage(found, member));
       }
-      left.remove(match);
+      unmatched.remove(match);
       if (match.equals(config.name())) {
         ownId = member.getID();
       }
@@ -326,7 +328,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     return new Bootstrap(new Identity(found.clusterId(), ownId), found.members(), null);
   }
 
-  private static String noMatch(RunningCluster found, Member member) {
+  private static String noMatchMessage(RunningCluster found, Member member) {
     return String.format(
         Locale.ROOT,
         "%s: PeerURLs: no match found for existing member (%x, %s)",
@@ -365,15 +367,15 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   private static void validateDescription(NodeConfig config, RunningCluster found) {
     Set<Long> ids = new HashSet<>();
     Set<String> urls = new HashSet<>();
-    boolean sane =
+    boolean valid =
         found.clusterId() != 0 && !found.members().stream().allMatch(Member::getIsLearner);
     for (Member member : found.members()) {
-      sane &= member.getID() != 0 && ids.add(member.getID()) && member.getPeerURLsCount() > 0;
+      valid &= member.getID() != 0 && ids.add(member.getID()) && member.getPeerURLsCount() > 0;
       for (String url : member.getPeerURLsList()) {
-        sane &= urls.add(url);
+        valid &= urls.add(url);
       }
     }
-    if (!sane) {
+    if (!valid) {
       throw configError(config, "another member returned an invalid cluster description");
     }
   }
@@ -408,13 +410,13 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     return urls;
   }
 
-  private static StartupException configError(NodeConfig config, String rule) {
+  private static StartupException configError(NodeConfig config, String reason) {
     List<String> parts = new ArrayList<>();
     config
         .cluster()
         .members()
         .forEach((name, urls) -> urls.forEach(url -> parts.add(name + "=" + url)));
     String value = String.join(",", parts.stream().sorted().toList());
-    return new StartupException("initial-cluster: \"" + value + "\": " + rule);
+    return new StartupException("initial-cluster: \"" + value + "\": " + reason);
   }
 }

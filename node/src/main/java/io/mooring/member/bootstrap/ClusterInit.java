@@ -145,7 +145,8 @@ public final class ClusterInit {
     describeAll(new TreeMap<>())
         .onSuccess(
             responses -> {
-              if (responses.values().stream().anyMatch(response -> serves(response, clusterId))) {
+              if (responses.values().stream()
+                  .anyMatch(response -> allMembersStarted(response, clusterId))) {
                 result.complete(clusterId);
               } else {
                 retry(
@@ -161,7 +162,7 @@ public final class ClusterInit {
   /**
    * Whether all of the cluster's members have started. A member has a name only once it has served.
    */
-  private static boolean serves(ClusterDescription cluster, long clusterId) {
+  private static boolean allMembersStarted(ClusterDescription cluster, long clusterId) {
     return cluster.getClusterId() == clusterId
         && cluster.getMembersCount() > 0
         && cluster.getMembersList().stream().noneMatch(member -> member.getName().isEmpty());

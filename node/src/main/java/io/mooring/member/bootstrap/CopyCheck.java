@@ -30,25 +30,30 @@ public final class CopyCheck {
    */
   public static void check(
       NodeConfig config, long memberId, DirectoryFile file, SegmentLog log, MvccEngine engine) {
-    Location now = location(config);
+    Location current = location(config);
     String movedFrom = config.rules().movedFrom();
     // The engine's member table may be stale, but it lets most startups avoid reading the Raft log.
-    Location previous = file.location() != null ? file.location() : stored(engine, memberId);
-    if (previous != null && !CopyDecision.isCopy(previous, file.rejectedAsCopy(), now, movedFrom)) {
+    Location previous =
+        file.location() != null ? file.location() : locationInStore(engine, memberId);
+    if (previous != null
+        && !CopyDecision.isCopy(previous, file.rejectedAsCopy(), current, movedFrom)) {
       return;
     }
     LogPreview state = LogPreview.of(log, engine, log.commitIndex());
-    previous = file.location() != null ? file.location() : listed(state.members(), memberId);
+    previous =
+        file.location() != null
+            ? file.location()
+            : locationInMemberTable(state.members(), memberId);
     if (previous == null
         || state.isOnlyMember(memberId)
-        || !CopyDecision.isCopy(previous, file.rejectedAsCopy(), now, movedFrom)) {
+        || !CopyDecision.isCopy(previous, file.rejectedAsCopy(), current, movedFrom)) {
       return;
     }
     String finding =
         file.rejectedAsCopy()
             ? "another member rejected it as a copy of member " + previous.name()
             : "belongs to member %s, but was started as %s"
-                .formatted(describe(previous), describe(now));
+                .formatted(describe(previous), describe(current));
     throw DataDirectory.error(config.dataDir(), finding + "; " + remedy(previous.name()));
   }
 
@@ -62,14 +67,14 @@ public final class CopyCheck {
         .formatted(name);
   }
 
-  private static @Nullable Location stored(MvccEngine engine, long memberId) {
+  private static @Nullable Location locationInStore(MvccEngine engine, long memberId) {
     try (Snapshot snapshot = engine.snapshot()) {
-      return listed(MemberTable.restore(snapshot), memberId);
+      return locationInMemberTable(MemberTable.restore(snapshot), memberId);
     }
   }
 
   /** The fallback for a directory from an earlier release, which didn't record its location. */
-  private static @Nullable Location listed(MemberTable members, long memberId) {
+  private static @Nullable Location locationInMemberTable(MemberTable members, long memberId) {
     Member member = members.get(memberId);
     return member == null || member.getName().isEmpty()
         ? null

@@ -36,11 +36,13 @@ public final class EtcdDirectory {
     if (firstStart) {
       rejectEtcdData(config);
     }
-    if (holdsData(root)) {
+    if (containsEtcdData(root)) {
       LOG.warn("data-dir: {}: ignoring member/snap and member/wal, which contain etcd data", root);
     }
     Path etcdDefault = root.resolveSibling(config.name() + ".etcd");
-    if (firstStart && root.endsWith(config.name() + DEFAULT_SUFFIX) && holdsData(etcdDefault)) {
+    if (firstStart
+        && root.endsWith(config.name() + DEFAULT_SUFFIX)
+        && containsEtcdData(etcdDefault)) {
       LOG.warn(
           "data-dir: {} is empty, but {} contains etcd data; to see the command that converts it,"
               + " start with that directory as --data-dir",
@@ -52,7 +54,7 @@ public final class EtcdDirectory {
   /** Throws if the data directory contains etcd data, as {@link #check} does on first startup. */
   public static void rejectEtcdData(NodeConfig config) {
     Path root = config.dataDir().toAbsolutePath().normalize();
-    if (holdsData(root)) {
+    if (containsEtcdData(root)) {
       throw DataDirectory.error(
           root,
           "contains etcd data. Stop etcd cleanly, then convert the data (using a copy of the same"
@@ -62,7 +64,7 @@ public final class EtcdDirectory {
   }
 
   /** Installers create {@code snap} and {@code wal} in advance, so only files inside them count. */
-  private static boolean holdsData(Path root) {
+  private static boolean containsEtcdData(Path root) {
     File[] log = root.resolve("member/wal").toFile().listFiles((in, name) -> name.endsWith(".wal"));
     return Files.exists(root.resolve("member/snap/db")) || (log != null && log.length > 0);
   }

@@ -45,7 +45,7 @@ public final class ForcedCluster {
    * @param stored what the data directory recorded about the previous startup
    * @return whether the flag took effect
    */
-  public static boolean atStart(
+  public static boolean applyAtStartup(
       NodeConfig config,
       DataDirectory directory,
       PreviousStart stored,
@@ -100,8 +100,8 @@ public final class ForcedCluster {
     directory.record(file, List.copyOf(formerUrls));
     directory.record(
         KnownClusterFile.PEERS, List.of()); // a repair must not restore the removed members' state
-    Member alone = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
-    FoundCluster forced = FoundCluster.newBuilder().addMembers(alone).setForce(true).build();
+    Member self = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
+    FoundCluster forced = FoundCluster.newBuilder().addMembers(self).setForce(true).build();
     InitialEntries.forceNewCluster(
         log, memberId, Command.newBuilder().setFoundCluster(forced).build());
   }
@@ -113,21 +113,21 @@ public final class ForcedCluster {
    * the flag was absent, if it is complete or reaches back to a startup.
    */
   private static PreviousStart inferPreviousStart(SegmentLog log, long memberId) {
-    boolean reachesStart = log.previous().index() == 0;
+    boolean coversPreviousStartup = log.previous().index() == 0;
     try (LogReader reader = log.reader(log.previous().index() + 1)) {
-      for (List<Entry> piece = reader.next(BATCH_BYTES);
-          !piece.isEmpty();
-          piece = reader.next(BATCH_BYTES)) {
-        for (Entry entry : piece) {
+      for (List<Entry> batch = reader.next(BATCH_BYTES);
+          !batch.isEmpty();
+          batch = reader.next(BATCH_BYTES)) {
+        for (Entry entry : batch) {
           byte[] data = CommandEntry.command(entry);
           Command command = data == null ? Command.getDefaultInstance() : CommandCodec.decode(data);
           if (command.getFoundCluster().getForce()) {
             return PreviousStart.UNKNOWN;
           }
-          reachesStart |= command.getPublishMember().getId() == memberId;
+          coversPreviousStartup |= command.getPublishMember().getId() == memberId;
         }
       }
     }
-    return reachesStart ? PreviousStart.WITHOUT_FLAG : PreviousStart.UNKNOWN;
+    return coversPreviousStartup ? PreviousStart.WITHOUT_FLAG : PreviousStart.UNKNOWN;
   }
 }

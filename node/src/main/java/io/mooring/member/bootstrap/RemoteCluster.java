@@ -125,7 +125,7 @@ public final class RemoteCluster implements AutoCloseable {
     try {
       return ClientTls.read(options, Instant::now);
     } catch (TlsException e) {
-      throw ConfigException.file(e.setting(), e.value(), e.rule());
+      throw ConfigException.invalidFile(e.setting(), e.value(), e.problem());
     }
   }
 
@@ -214,9 +214,9 @@ public final class RemoteCluster implements AutoCloseable {
 
   /** Sleeps for the given number of milliseconds. */
   public void pause(long ms) {
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    transport().schedule(TimeUnit.MILLISECONDS.toNanos(ms), () -> over.complete(true));
-    await(over);
+    CompletableFuture<Boolean> elapsed = new CompletableFuture<>();
+    transport().schedule(TimeUnit.MILLISECONDS.toNanos(ms), () -> elapsed.complete(true));
+    await(elapsed);
   }
 
   /** Returns the exception that {@link #await} throws. May open a connection to diagnose TLS. */
@@ -239,12 +239,13 @@ public final class RemoteCluster implements AutoCloseable {
       case INVALID_REQUEST, COMPACTED, UNAUTHENTICATED, PERMISSION_DENIED, INTERRUPTED ->
           new StartupException(text);
       case UNAVAILABLE ->
-          new UnavailableException(rejection == null ? unreachable(failure, text, called) : text);
+          new UnavailableException(
+              rejection == null ? unreachableMessage(failure, text, called) : text);
       default -> new UnavailableException(text);
     };
   }
 
-  private String unreachable(MooringException failure, String text, List<Endpoint> called) {
+  private String unreachableMessage(MooringException failure, String text, List<Endpoint> called) {
     if (failedAfterConnect(failure)) {
       return diagnose(called, text);
     }

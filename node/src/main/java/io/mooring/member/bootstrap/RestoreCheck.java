@@ -25,14 +25,14 @@ public final class RestoreCheck {
    */
   public static void check(NodeConfig config, SegmentLog log, MvccEngine engine) {
     NodeConfig.Cluster cluster = config.cluster();
-    boolean namesOthers =
+    boolean listsOtherMembers =
         cluster.members().size() > 1 || cluster.srv() != null || cluster.discovery() != null;
     // A restore leaves the log empty after the restored state, and a single-member cluster appends
     // to it on startup.
     boolean justRestored =
-        log.previous().index() == DatabaseLoader.APPLIED
-            && log.last().index() == DatabaseLoader.APPLIED;
-    if (!namesOthers || !justRestored || config.rules().forceNewCluster()) {
+        log.previous().index() == DatabaseLoader.RESTORED_INDEX_AND_TERM
+            && log.last().index() == DatabaseLoader.RESTORED_INDEX_AND_TERM;
+    if (!listsOtherMembers || !justRestored || config.rules().forceNewCluster()) {
       return;
     }
     try (Snapshot snapshot = engine.snapshot()) {

@@ -65,7 +65,7 @@ public final class SrvDiscovery {
           srv, "no DNS SRV records found for _etcd-server-ssl" + suffix + "._tcp or _etcd-server");
     }
     Map<String, List<URI>> members = new LinkedHashMap<>();
-    int others = 0;
+    int nextPeerNumber = 0;
     List<URI> own = found.stream().filter(url -> isAdvertised(url, config)).toList();
     if (own.isEmpty()) {
       throw configError(
@@ -77,10 +77,11 @@ public final class SrvDiscovery {
       if (!own.contains(url) && isDuplicate(url, found, own)) {
         continue;
       }
-      if (config.name().equals(String.valueOf(others))) {
-        others++; // peers are numbered until they publish their names; skip this member's name
+      if (config.name().equals(String.valueOf(nextPeerNumber))) {
+        nextPeerNumber++; // peers are numbered until they publish their names; skip this member's
+                          // name
       }
-      String name = own.contains(url) ? config.name() : String.valueOf(others++);
+      String name = own.contains(url) ? config.name() : String.valueOf(nextPeerNumber++);
       members.computeIfAbsent(name, n -> new ArrayList<>()).add(url);
     }
     members.replaceAll((name, urls) -> List.copyOf(urls));
@@ -113,7 +114,7 @@ public final class SrvDiscovery {
     return urls;
   }
 
-  private static StartupException configError(NodeConfig.Srv srv, String rule) {
-    return new StartupException("discovery-srv: \"" + srv.domain() + "\": " + rule);
+  private static StartupException configError(NodeConfig.Srv srv, String reason) {
+    return new StartupException("discovery-srv: \"" + srv.domain() + "\": " + reason);
   }
 }

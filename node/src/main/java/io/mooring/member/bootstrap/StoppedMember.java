@@ -219,13 +219,12 @@ public final class StoppedMember implements AutoCloseable {
   private void force(SegmentLog log) throws IOException {
     if (!log.last()
         .equals(
-            survivor
-                .last)) { // the member ran between releasing the read lock and taking the write
-                          // lock
+            survivor.last)) { // the member ran between releasing the read lock and taking the write
+      // lock
       throw DataDirectory.error(
           directory.root(), "the member was running a moment ago; retry the command");
     }
-    DirectoryFile file = directory.directories();
+    DirectoryFile file = directory.directoryFile();
     if (file.joining()) { // do this first, because a joining member may discard its data
       directory.store(file.joined());
     }
@@ -234,7 +233,7 @@ public final class StoppedMember implements AutoCloseable {
     checkNoFailure();
     directory
         .clearCorruptionMarker(); // must be last: until the new cluster is forced, votes that the
-                                  // member has forgotten still matter
+    // member has forgotten still matter
   }
 
   @Override

@@ -94,24 +94,26 @@ public final class TokenDiscovery {
     List<KeyValue> members = members();
     if (!containsSelf(members)) {
       if (members.size() >= size) {
-        throw full(size);
+        throw clusterFullError(size);
       }
       register();
       members = members();
     }
-    int known = 0;
+    int loggedCount = 0;
     while (members.size() < size) {
-      if (members.size() != known) {
-        known = members.size();
+      if (members.size() != loggedCount) {
+        loggedCount = members.size();
         LOG.info(
-            "discovery: {} of {} members have registered, waiting for the others", known, size);
+            "discovery: {} of {} members have registered, waiting for the others",
+            loggedCount,
+            size);
       }
       pause(POLL_MS);
       members = members();
     }
     List<KeyValue> first = members.subList(0, size);
     if (!containsSelf(first)) {
-      throw full(size);
+      throw clusterFullError(size);
     }
     return parse(first);
   }
@@ -186,7 +188,7 @@ public final class TokenDiscovery {
     }
   }
 
-  private static StartupException full(int size) {
+  private static StartupException clusterFullError(int size) {
     return new StartupException(
         "discovery: cluster is full: " + size + " other members have registered before this one");
   }

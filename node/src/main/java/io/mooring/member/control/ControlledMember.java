@@ -220,7 +220,7 @@ public final class ControlledMember implements AutoCloseable {
    * this call on both sides. A snapshot transfer that is in progress continues.
    */
   public void partitionFrom(Set<Long> memberIds) {
-    conditions.cut(memberIds);
+    conditions.partitionedFrom(memberIds);
     awaitEventLoops();
   }
 
@@ -295,7 +295,9 @@ public final class ControlledMember implements AutoCloseable {
     conditions.advance(time);
     return whileRunning(
         running ->
-            running.settled().map(led -> led ? running.core().apply().view().appliedIndex() : 0),
+            running
+                .settled()
+                .map(isLeader -> isLeader ? running.core().apply().view().appliedIndex() : 0),
         0L);
   }
 

@@ -27,18 +27,18 @@ final class SimulatedConditions implements Hooks {
   private static final DiskSpaceMonitor.Disk FULL = new DiskSpaceMonitor.Disk(24L << 20, 1L << 30);
 
   /** Limits the clock offset, so that nanosecond differences cannot overflow. */
-  private static final Duration MAX_AHEAD = Duration.ofDays(100 * 365);
+  private static final Duration MAX_CLOCK_OFFSET = Duration.ofDays(100 * 365);
 
   /** An fsync delay. When it is replaced, its latch releases the fsyncs that are still waiting. */
   private record Delay(long ns, CountDownLatch replaced) {}
 
   private final Object tag;
-  private final AtomicLong aheadNs = new AtomicLong();
+  private final AtomicLong clockOffsetNs = new AtomicLong();
   private final AtomicReference<Delay> delay =
       new AtomicReference<>(new Delay(0, new CountDownLatch(1)));
   private volatile boolean diskFull;
   private volatile LongUnaryOperator standbySpace = LongUnaryOperator.identity();
-  private volatile Set<Long> cut = Set.of();
+  private volatile Set<Long> partitionedFrom = Set.of();
   private volatile @Nullable ClusterNetwork network;
 
   SimulatedConditions(Object tag) {
@@ -50,14 +50,14 @@ final class SimulatedConditions implements Hooks {
   }
 
   @Override
-  public void threadBegins() {
+  public void onThreadStart() {
     TAG.set(tag);
   }
 
   void advance(Duration time) {
-    aheadNs.updateAndGet(
+    clockOffsetNs.updateAndGet(
         ns -> {
-          if (time.isNegative() || time.compareTo(MAX_AHEAD.minusNanos(ns)) > 0) {
+          if (time.isNegative() || time.compareTo(MAX_CLOCK_OFFSET.minusNanos(ns)) > 0) {
             throw new IllegalArgumentException(
                 "cannot advance by "
                     + time
@@ -69,7 +69,7 @@ final class SimulatedConditions implements Hooks {
 
   @Override
   public Clock clock() {
-    return new Clock(System::nanoTime, aheadNs::get);
+    return new Clock(System::nanoTime, clockOffsetNs::get);
   }
 
   void delaySyncs(Duration each) {
@@ -114,8 +114,8 @@ final class SimulatedConditions implements Hooks {
     return standbySpace.applyAsLong(real);
   }
 
-  void cut(Set<Long> memberIds) {
-    cut = Set.copyOf(memberIds);
+  void partitionedFrom(Set<Long> memberIds) {
+    partitionedFrom = Set.copyOf(memberIds);
     ClusterNetwork built = network;
     if (built != null) {
       built.peers().partitionFrom(this::isPartitioned);
@@ -129,7 +129,7 @@ final class SimulatedConditions implements Hooks {
   }
 
   private boolean isPartitioned(long memberId) {
-    return cut.contains(memberId);
+    return partitionedFrom.contains(memberId);
   }
 
   /** Drops the network reference and the fsync delay when the member stops. */

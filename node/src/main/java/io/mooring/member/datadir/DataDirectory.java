@@ -51,14 +51,14 @@ public final class DataDirectory implements AutoCloseable {
   private final LogDirectory logDirectory;
   private final Syncs syncs;
   private final EngineGenerations engines;
-  private final boolean fresh;
+  private final boolean isFirstStartup;
   private final boolean readOnly;
   private final Path log;
   private volatile FormatFile format;
   private volatile boolean closed;
 
   private DataDirectory(
-      Path root, DirectoryLock lock, LogDirectory logDirectory, FormatFile wanted, Syncs syncs)
+      Path root, DirectoryLock lock, LogDirectory logDirectory, FormatFile expected, Syncs syncs)
       throws IOException {
     this.root = root;
     this.lock = lock;
@@ -66,13 +66,13 @@ public final class DataDirectory implements AutoCloseable {
     this.syncs = syncs;
     this.engines = new EngineGenerations(root, syncs);
     FormatFile stored = MemberFolder.format(root);
-    this.fresh = stored == null;
+    this.isFirstStartup = stored == null;
     this.readOnly = false;
     if (stored == null) {
-      this.format = wanted;
+      this.format = expected;
       this.log = createMember();
     } else {
-      stored.checkReadableBy(wanted, root);
+      stored.checkReadableBy(expected, root);
       checkEngine();
       this.format = stored;
       this.log = logDirectory.open(stored.identity());
@@ -80,20 +80,20 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private DataDirectory(
-      Path root, @Nullable DirectoryLock shared, LogDirectory logDirectory, FormatFile wanted)
+      Path root, @Nullable DirectoryLock shared, LogDirectory logDirectory, FormatFile expected)
       throws IOException {
     this.root = root;
     this.lock = shared;
     this.logDirectory = logDirectory;
     this.syncs = Syncs.ON;
     this.engines = new EngineGenerations(root, syncs);
-    this.fresh = false;
+    this.isFirstStartup = false;
     this.readOnly = true;
     FormatFile stored = MemberFolder.format(root);
     if (stored == null) {
       throw error(root, "contains no member data");
     }
-    stored.checkReadableBy(wanted, root);
+    stored.checkReadableBy(expected, root);
     checkEngine();
     this.format = stored;
     this.log = logDirectory.openReadOnly(stored.identity());
@@ -106,14 +106,14 @@ public final class DataDirectory implements AutoCloseable {
    * @param walDir where to look for the Raft log if {@code member/log} doesn't lead to one
    * @throws StartupException names the path and the remedy
    */
-  public static DataDirectory openReadOnly(Path path, FormatFile wanted, @Nullable Path walDir) {
+  public static DataDirectory openReadOnly(Path path, FormatFile expected, @Nullable Path walDir) {
     Path root = path.toAbsolutePath().normalize();
     try {
       DirectoryLock shared =
-          DirectoryLock.acquireShared(root, DataFile.LOCK.path(), rule -> error(root, rule));
+          DirectoryLock.acquireShared(root, DataFile.LOCK.path(), message -> error(root, message));
       LogDirectory log = new LogDirectory(root, walDir);
       try {
-        return new DataDirectory(root, shared, log, wanted);
+        return new DataDirectory(root, shared, log, expected);
       } catch (IOException | RuntimeException e) {
         try (shared;
             log) {
@@ -128,37 +128,37 @@ public final class DataDirectory implements AutoCloseable {
   /**
    * Locks and opens a directory, creating it if necessary.
    *
-   * @param wanted the format to write on first startup; on a restart, its engine must match the
+   * @param expected the format to write on first startup; on a restart, its engine must match the
    *     stored one
    * @throws StartupException names the path and the remedy
    */
-  public static DataDirectory open(Path path, FormatFile wanted) {
-    return open(path, wanted, null);
+  public static DataDirectory open(Path path, FormatFile expected) {
+    return open(path, expected, null);
   }
 
   /**
    * Locks and opens a directory, creating it if necessary.
    *
-   * @param wanted the format to write on first startup; on a restart, its engine must match the
+   * @param expected the format to write on first startup; on a restart, its engine must match the
    *     stored one
    * @param walDir the Raft log's location; see {@link LogDirectory}. Null leaves the log where it
    *     is, which on first startup is inside the data directory
    * @throws StartupException names the path and the remedy
    */
-  public static DataDirectory open(Path path, FormatFile wanted, @Nullable Path walDir) {
-    return open(path, wanted, walDir, Syncs.ON);
+  public static DataDirectory open(Path path, FormatFile expected, @Nullable Path walDir) {
+    return open(path, expected, walDir, Syncs.ON);
   }
 
   /** Like {@link #open(Path, FormatFile, Path)}, but allows fsync to be disabled. */
   public static DataDirectory open(
-      Path path, FormatFile wanted, @Nullable Path walDir, Syncs syncs) {
+      Path path, FormatFile expected, @Nullable Path walDir, Syncs syncs) {
     Path root = path.toAbsolutePath().normalize();
     try {
       createOrCheck(root);
       DirectoryLock lock = DirectoryLock.acquire(root);
       LogDirectory log = new LogDirectory(root, walDir);
       try {
-        return new DataDirectory(root, lock, log, wanted, syncs);
+        return new DataDirectory(root, lock, log, expected, syncs);
       } catch (IOException | RuntimeException e) {
         try (lock;
             log) {
@@ -176,8 +176,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Whether this is the first startup. */
-  public boolean fresh() {
-    return fresh;
+  public boolean isFirstStartup() {
+    return isFirstStartup;
   }
 
   /** Returns the stored format or, on first startup, the one that will be written. */
@@ -205,18 +205,18 @@ public final class DataDirectory implements AutoCloseable {
    * release, it is assigned one. If that cannot be saved, for example on a full disk, the member
    * runs without one.
    */
-  public DirectoryFile directories() throws IOException {
+  public DirectoryFile directoryFile() throws IOException {
     DirectoryFile stored = DirectoryFile.read(root);
-    if (stored != null && fresh && stored.ids().getServedCount() > 0) {
+    if (stored != null && isFirstStartup && stored.ids().getServedCount() > 0) {
       stored = null; // left over from data that has been deleted
     }
     if (stored != null && stored.ids().getOwn() != 0) {
       return stored;
     }
-    DirectoryFile known =
+    DirectoryFile existing =
         stored == null ? new DirectoryFile(DirectoryIds.getDefaultInstance(), false) : stored;
     long own = DirectoryFile.random().ids().getOwn();
-    DirectoryFile created = known.withIds(known.ids().toBuilder().setOwn(own).build());
+    DirectoryFile created = existing.withIds(existing.ids().toBuilder().setOwn(own).build());
     try {
       store(created);
       return created;
@@ -225,7 +225,7 @@ public final class DataDirectory implements AutoCloseable {
           "data-dir: {}: failed to save the directory ID; will retry at the next startup: {}",
           root,
           reason(e));
-      return known;
+      return existing;
     }
   }
 
@@ -261,7 +261,7 @@ public final class DataDirectory implements AutoCloseable {
   public void switchEngine(ConfiguredEngine engine) throws IOException {
     FormatFile converted =
         engine.format(format.identity()).withCorruptionMarker(format.corruptionMarker());
-    engines.announceConversion(converted.engine());
+    engines.markConversionComplete(converted.engine());
     converted.write(DataFile.FORMAT.in(root), syncs);
     format = converted;
     engines.switchToNext();
@@ -274,11 +274,11 @@ public final class DataDirectory implements AutoCloseable {
   public void completeStartup() {
     try {
       logDirectory.recordOwner(syncs);
-      if (fresh) {
+      if (isFirstStartup) {
         engines.syncLive();
         format.write(DataFile.FORMAT.in(root), syncs);
       }
-      completeFormatFiles();
+      updateFormatFiles();
       Files.deleteIfExists(DataFile.FIRST_START.in(root));
     } catch (IOException e) {
       throw error(root, e);
@@ -305,7 +305,7 @@ public final class DataDirectory implements AutoCloseable {
    */
   public boolean markCorrupt(Corruption corruption, long nowUnixMs) throws IOException {
     Path file = DataFile.FORMAT.in(root);
-    if (closed || (fresh && !Files.exists(file))) {
+    if (closed || (isFirstStartup && !Files.exists(file))) {
       return false;
     }
     CorruptionMarker before = format.corruptionMarker();
@@ -321,17 +321,17 @@ public final class DataDirectory implements AutoCloseable {
       syncs.overwrite(file, marked.bytes()); // a torn FORMAT also keeps the member from voting
     }
     format = marked;
-    completeFormatFiles();
+    updateFormatFiles();
     return true;
   }
 
   /** Removes the corruption marker, if there is one. Blocks. */
   public void clearCorruptionMarker() throws IOException {
     if (format.corruptionMarker() != null) {
-      FormatFile sound = format.withCorruptionMarker(null);
-      sound.write(DataFile.FORMAT.in(root), syncs);
-      format = sound;
-      completeFormatFiles();
+      FormatFile unmarked = format.withCorruptionMarker(null);
+      unmarked.write(DataFile.FORMAT.in(root), syncs);
+      format = unmarked;
+      updateFormatFiles();
     }
   }
 
@@ -356,7 +356,7 @@ public final class DataDirectory implements AutoCloseable {
    * Writes whichever FORMAT file is missing, and updates the copy. Failures are only logged,
    * because one file is enough and startup must succeed on a full disk.
    */
-  private void completeFormatFiles() {
+  private void updateFormatFiles() {
     try {
       if (!Files.exists(DataFile.FORMAT.in(root))) {
         format.write(DataFile.FORMAT.in(root), syncs);
@@ -447,7 +447,7 @@ public final class DataDirectory implements AutoCloseable {
 
   private void checkEngine() throws IOException {
     if (!Files.exists(DataFile.CURRENT.in(root))) {
-      throw incomplete(root, "member/CURRENT");
+      throw missingFileError(root, "member/CURRENT");
     }
   }
 
@@ -534,8 +534,8 @@ public final class DataDirectory implements AutoCloseable {
         : fault.getClass().getSimpleName();
   }
 
-  public static StartupException error(Path root, String rule) {
-    return new StartupException("data-dir: " + root + ": " + rule);
+  public static StartupException error(Path root, String message) {
+    return new StartupException("data-dir: " + root + ": " + message);
   }
 
   public static StartupException error(Path root, IOException cause) {
@@ -543,7 +543,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Returns the error for a member that has lost some of its files. */
-  static StartupException incomplete(Path root, String missing) {
+  static StartupException missingFileError(Path root, String missing) {
     return error(
         root,
         missing

@@ -69,8 +69,8 @@ public record DirectoryFile(
   }
 
   /** Returns a copy that records a restore, or a startup that has passed its checks. */
-  public DirectoryFile startedAt(Location now, PreviousStart start) {
-    return new DirectoryFile(ids, joining, now, start, false);
+  public DirectoryFile startedAt(Location newLocation, PreviousStart start) {
+    return new DirectoryFile(ids, joining, newLocation, start, false);
   }
 
   /** Returns this file updated to record that a peer rejected the directory as a copy. */

@@ -22,7 +22,7 @@ final class DirectoryLock implements Closeable {
    * The files that this process has locked. It must not even try to lock one again, because POSIX
    * releases a process's lock when it closes any descriptor for the file.
    */
-  private static final Map<Path, Object> HELD = new ConcurrentHashMap<>();
+  private static final Map<Path, Object> LOCKED_FILES = new ConcurrentHashMap<>();
 
   private final Path file;
   private final Object claim;
@@ -40,7 +40,7 @@ final class DirectoryLock implements Closeable {
    * @throws StartupException if it is in use
    */
   static DirectoryLock acquire(Path root) throws IOException {
-    return acquire(root, DataFile.LOCK.path(), rule -> DataDirectory.error(root, rule));
+    return acquire(root, DataFile.LOCK.path(), reason -> DataDirectory.error(root, reason));
   }
 
   /**
@@ -70,7 +70,7 @@ final class DirectoryLock implements Closeable {
       throws IOException {
     Path file = directory.toRealPath().resolve(name);
     Object claim = new Object();
-    if (HELD.putIfAbsent(file, claim) != null) {
+    if (LOCKED_FILES.putIfAbsent(file, claim) != null) {
       throw rejection.apply(
           "in use by another member in this process, which has locked its " + name);
     }
@@ -81,7 +81,7 @@ final class DirectoryLock implements Closeable {
       }
       return new DirectoryLock(file, claim, channel);
     } catch (IOException | RuntimeException e) {
-      HELD.remove(file);
+      LOCKED_FILES.remove(file);
       throw e;
     }
   }
@@ -111,7 +111,7 @@ final class DirectoryLock implements Closeable {
     try {
       channel.close();
     } finally {
-      HELD.remove(file, claim);
+      LOCKED_FILES.remove(file, claim);
     }
   }
 }

@@ -93,8 +93,8 @@ public final class EmptyDirectory implements AutoCloseable {
   }
 
   /** Records the cluster that the member has seen, replacing any other. Calls must not overlap. */
-  public void storeSeenCluster(KnownCluster met) throws IOException {
-    KnownClusterFile.MET.write(root, met, syncs);
+  public void storeSeenCluster(KnownCluster cluster) throws IOException {
+    KnownClusterFile.MET.write(root, cluster, syncs);
   }
 
   private void store(DirectoryFile changed) {

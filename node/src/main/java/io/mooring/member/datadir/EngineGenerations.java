@@ -44,7 +44,7 @@ public final class EngineGenerations implements EngineDirectories {
   private static final Logger LOG = LoggerFactory.getLogger(EngineGenerations.class);
 
   private static final Pattern NAME = Pattern.compile("engine-([0-9]{1,18})");
-  private static final Pattern ANNOUNCED =
+  private static final Pattern INSTALL_LINE =
       Pattern.compile("(engine-[0-9]{1,18}) (index=[0-9]{1,19} term=[0-9]{1,19}|engine=\\S+)\\s*");
 
   private final Path root;
@@ -128,17 +128,17 @@ public final class EngineGenerations implements EngineDirectories {
    */
   public void recover(EntryId logBeginning) throws IOException {
     inheritedIndex = readInherited();
-    PendingInstall announced = pendingInstall();
-    if (announced != null) {
-      if (isCommitted(announced, logBeginning)) {
-        if (!Files.isDirectory(member.resolve(announced.name))) {
+    PendingInstall pending = pendingInstall();
+    if (pending != null) {
+      if (isCommitted(pending, logBeginning)) {
+        if (!Files.isDirectory(member.resolve(pending.name))) {
           throw DataDirectory.error(
               root,
               "member/"
-                  + announced.name
+                  + pending.name
                   + " is missing, but it has already replaced the previous store");
         }
-        LOG.info("completing the installation of {} ({})", announced.name, announced.condition);
+        LOG.info("completing the installation of {} ({})", pending.name, pending.condition);
         switchToNext();
       } else {
         Files.delete(DataFile.INSTALL.in(root));
@@ -158,23 +158,23 @@ public final class EngineGenerations implements EngineDirectories {
    * Returns the generation that would be live after {@link #recover}, without modifying anything.
    */
   public Path liveAfterRecovery(EntryId logBeginning) throws IOException {
-    PendingInstall announced = pendingInstall();
-    return announced != null && isCommitted(announced, logBeginning)
-        ? member.resolve(announced.name)
+    PendingInstall pending = pendingInstall();
+    return pending != null && isCommitted(pending, logBeginning)
+        ? member.resolve(pending.name)
         : live();
   }
 
-  private boolean isCommitted(PendingInstall announced, EntryId logBeginning) {
+  private boolean isCommitted(PendingInstall pending, EntryId logBeginning) {
     FormatFile format = FormatFile.readIfValid(root, DataFile.FORMAT.path());
-    return announced.condition.equals(logBeginsAfter(logBeginning))
-        || (format != null && announced.condition.equals(formatNames(format.engine())));
+    return pending.condition.equals(snapshotCondition(logBeginning))
+        || (format != null && pending.condition.equals(conversionCondition(format.engine())));
   }
 
-  private static String logBeginsAfter(EntryId last) {
+  private static String snapshotCondition(EntryId last) {
     return "index=" + last.index() + " term=" + last.term();
   }
 
-  private static String formatNames(String engine) {
+  private static String conversionCondition(String engine) {
     return "engine=" + engine;
   }
 
@@ -203,7 +203,7 @@ public final class EngineGenerations implements EngineDirectories {
   public void markComplete(EntryId last) throws IOException {
     inheritedIndex = last.index();
     write(DataFile.INHERITED, last.index() + "\n");
-    announceNext(logBeginsAfter(last));
+    writeInstallFile(snapshotCondition(last));
   }
 
   /** Whether the store came from another member and has not yet been confirmed. Never blocks. */
@@ -230,8 +230,8 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   /** Durably records that the next generation is a complete conversion to the given engine. */
-  void announceConversion(String engine) throws IOException {
-    announceNext(formatNames(engine));
+  void markConversionComplete(String engine) throws IOException {
+    writeInstallFile(conversionCondition(engine));
   }
 
   /** A copy is a conversion to the engine that FORMAT already names. */
@@ -241,10 +241,10 @@ public final class EngineGenerations implements EngineDirectories {
     if (format == null) {
       throw new IOException(DataFile.FORMAT.in(root) + " is missing or corrupted");
     }
-    announceConversion(format.engine());
+    markConversionComplete(format.engine());
   }
 
-  private void announceNext(String condition) throws IOException {
+  private void writeInstallFile(String condition) throws IOException {
     String live = current();
     String next =
         names().stream()
@@ -257,11 +257,11 @@ public final class EngineGenerations implements EngineDirectories {
 
   @Override
   public void switchToNext() throws IOException {
-    PendingInstall announced = pendingInstall();
-    if (announced == null) {
+    PendingInstall pending = pendingInstall();
+    if (pending == null) {
       throw new IOException("no engine was announced");
     }
-    write(DataFile.CURRENT, announced.name + "\n");
+    write(DataFile.CURRENT, pending.name + "\n");
     Files.delete(DataFile.INSTALL.in(root));
     sync.run(member);
   }
@@ -288,7 +288,7 @@ public final class EngineGenerations implements EngineDirectories {
     if (!Files.exists(file)) {
       return null;
     }
-    Matcher line = ANNOUNCED.matcher(Files.readString(file));
+    Matcher line = INSTALL_LINE.matcher(Files.readString(file));
     if (!line.matches()) {
       throw DataDirectory.error(root, "member/INSTALL is corrupted");
     }

@@ -114,7 +114,8 @@ public final class Engines {
                   + " the conversion is done")
               .formatted(config.engine(), name));
     }
-    Map<String, String> options = config.disk().engineOptions().named().valuesFor(provider, byName);
+    Map<String, String> options =
+        config.disk().engineOptions().engineSpecificOnly().valuesFor(provider, byName);
     return new ConfiguredEngine(provider, options, config.disk().syncs());
   }
 

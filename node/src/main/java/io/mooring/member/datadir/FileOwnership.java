@@ -59,9 +59,9 @@ public final class FileOwnership {
    */
   public static void restore(Path root, @Nullable Path walDir) {
     try {
-      giveToOwner(root, DataDirectory.OWN_ENTRIES::contains);
+      chownToDirectoryOwner(root, DataDirectory.OWN_ENTRIES::contains);
       if (walDir != null) {
-        giveToOwner(walDir, LogDirectory::isOwnFile);
+        chownToDirectoryOwner(walDir, LogDirectory::isOwnFile);
       }
     } catch (IOException e) {
       LOG.warn("data-dir: {}: some files are still owned by root: {}", root, IoReason.of(e));
@@ -83,7 +83,8 @@ public final class FileOwnership {
    * Recursively assigns the matching entries to their directory's owner. Has no effect unless this
    * process runs as root and the directory belongs to another user.
    */
-  private static void giveToOwner(Path directory, Predicate<String> names) throws IOException {
+  private static void chownToDirectoryOwner(Path directory, Predicate<String> names)
+      throws IOException {
     if (CurrentProcess.userId() != FileModes.ROOT
         || FileModes.ownerId(directory) == FileModes.ROOT) {
       return;
@@ -92,7 +93,7 @@ public final class FileOwnership {
       // Use only descriptors, because the owner could concurrently replace any path component with
       // a link.
       if (entries instanceof SecureDirectoryStream<Path> opened) {
-        give(
+        chownEntries(
             opened,
             names,
             opened.getFileAttributeView(PosixFileAttributeView.class).readAttributes());
@@ -100,25 +101,25 @@ public final class FileOwnership {
     }
   }
 
-  private static void give(
+  private static void chownEntries(
       SecureDirectoryStream<Path> directory, Predicate<String> names, PosixFileAttributes to)
       throws IOException {
     for (Path entry : directory) {
       Path name = entry.getFileName();
       if (names.test(name.toString())) {
-        giveEntry(directory, name, to);
+        chownEntry(directory, name, to);
       }
     }
   }
 
-  private static void giveEntry(
+  private static void chownEntry(
       SecureDirectoryStream<Path> directory, Path name, PosixFileAttributes to) throws IOException {
     PosixFileAttributeView view =
         directory.getFileAttributeView(name, PosixFileAttributeView.class, NOFOLLOW_LINKS);
     PosixFileAttributes found = view.readAttributes();
     if (found.isDirectory()) {
       try (SecureDirectoryStream<Path> inner = directory.newDirectoryStream(name, NOFOLLOW_LINKS)) {
-        give(inner, any -> true, to);
+        chownEntries(inner, any -> true, to);
       }
     }
     if ((found.isDirectory() || found.isRegularFile()) && !found.owner().equals(to.owner())) {

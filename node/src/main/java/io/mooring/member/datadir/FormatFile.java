@@ -110,26 +110,27 @@ public record FormatFile(
   }
 
   /** Rejects a directory that has a different engine or a newer format. */
-  public void checkReadableBy(FormatFile wanted, Path root) {
+  public void checkReadableBy(FormatFile expected, Path root) {
     if (isNewer()) {
       throw DataDirectory.error(
           root,
           ("format %s was written by Mooring %s; this is Mooring %s, which supports up to format"
                   + " %s")
-              .formatted(format, writtenBy, wanted.writtenBy, wanted.format));
+              .formatted(format, writtenBy, expected.writtenBy, expected.format));
     }
-    if (!engine.equals(wanted.engine)) { // another process converted it after FORMAT was read
+    if (!engine.equals(expected.engine)) { // another process converted it after FORMAT was read
       throw DataDirectory.error(
           root,
           "written by engine %s, but this process is configured for %s; try again"
-              .formatted(engine, wanted.engine));
+              .formatted(engine, expected.engine));
     }
-    if (engineFormat > wanted.engineFormat) {
+    if (engineFormat > expected.engineFormat) {
       throw DataDirectory.error(
           root,
           ("%s format %s was written by Mooring %s; this is Mooring %s, which supports up to format"
                   + " %s")
-              .formatted(engine, engineFormat, writtenBy, wanted.writtenBy, wanted.engineFormat));
+              .formatted(
+                  engine, engineFormat, writtenBy, expected.writtenBy, expected.engineFormat));
     }
   }
 

@@ -50,7 +50,7 @@ public final class LogDirectory implements Closeable {
   private static final String COPYING = "first.tmp";
 
   private final Path root;
-  private final Path entry;
+  private final Path memberLog;
   private final @Nullable Path walDir;
   private @Nullable DirectoryLock lock;
 
@@ -61,9 +61,9 @@ public final class LogDirectory implements Closeable {
    */
   LogDirectory(Path root, @Nullable Path walDir) {
     this.root = root;
-    this.entry = DataFile.LOG.in(root);
+    this.memberLog = DataFile.LOG.in(root);
     Path absolute = walDir == null ? null : walDir.toAbsolutePath().normalize();
-    this.walDir = entry.equals(absolute) ? null : absolute;
+    this.walDir = memberLog.equals(absolute) ? null : absolute;
   }
 
   /** Rejects a {@code wal-dir} that a new member cannot use. */
@@ -71,7 +71,7 @@ public final class LogDirectory implements Closeable {
     if (Files.exists(walDir) && !Files.isDirectory(walDir)) {
       throw walDirError(walDir, "is not a directory");
     }
-    if (holdsLog(walDir)) {
+    if (containsLog(walDir)) {
       throw walDirError(
           walDir,
           "contains the Raft log of a different or earlier member; restore that member's data"
@@ -89,18 +89,19 @@ public final class LogDirectory implements Closeable {
   /** Prepares the log directory for a first startup, or for a retry of one that was killed. */
   Path create() throws IOException {
     if (walDir == null) {
-      createPrivate(entry);
+      createPrivate(memberLog);
     } else if (!isLinked(walDir)) {
       moveOrLink(walDir);
     }
     claimIfOutside();
-    return entry.toRealPath();
+    return memberLog.toRealPath();
   }
 
   /** Locates an existing member's log, and moves or links it to {@code wal-dir}. */
   Path open(Identity owner) throws IOException {
-    rejectIfCopy(entry); // check this first, because the other errors advise moving the log files
-    if (walDir != null && !isLinked(walDir) && (holdsLog(walDir) || holdsLog(entry))) {
+    rejectIfCopy(
+        memberLog); // check this first, because the other errors advise moving the log files
+    if (walDir != null && !isLinked(walDir) && (containsLog(walDir) || containsLog(memberLog))) {
       checkOwner(walDir, owner);
       moveOrLink(walDir);
     }
@@ -112,9 +113,11 @@ public final class LogDirectory implements Closeable {
 
   /** Locates an existing member's log and locks out writers, without modifying anything. */
   Path openReadOnly(Identity owner) throws IOException {
-    rejectIfCopy(entry);
+    rejectIfCopy(memberLog);
     Path logDir;
-    if (walDir != null && !holdsLog(entry) && holdsLog(walDir)) { // moved since the last startup
+    if (walDir != null
+        && !containsLog(memberLog)
+        && containsLog(walDir)) { // moved since the last startup
       checkOwner(walDir, owner);
       rejectIfCopy(walDir);
       logDir = walDir.toRealPath();
@@ -125,24 +128,24 @@ public final class LogDirectory implements Closeable {
     if (isOutside(logDir)) {
       lock =
           DirectoryLock.acquireShared(
-              logDir, SegmentLog.LOCK_FILE, rule -> walDirError(logDir, rule));
+              logDir, SegmentLog.LOCK_FILE, reason -> walDirError(logDir, reason));
     }
     return logDir;
   }
 
   private Path location() throws IOException {
-    return Files.isSymbolicLink(entry) ? entry.toRealPath() : entry;
+    return Files.isSymbolicLink(memberLog) ? memberLog.toRealPath() : memberLog;
   }
 
   private void checkPresent() throws IOException {
-    if (!Files.exists(entry)) {
-      throw missing("member/log");
+    if (!Files.exists(memberLog)) {
+      throw missingLogError("member/log");
     }
     // An empty directory may be an unmounted disk. If the log's other files are present, missing
     // segments are corruption, which opening the log reports.
-    if (names(entry).stream()
+    if (names(memberLog).stream()
         .noneMatch(name -> SegmentLog.isFile(name) || SegmentLog.isTemporary(name))) {
-      throw missing("every segment of member/log");
+      throw missingLogError("every segment of member/log");
     }
   }
 
@@ -150,9 +153,9 @@ public final class LogDirectory implements Closeable {
    * Rejects a recovery, which is irreversible, unless the log certainly belongs to this directory.
    */
   void checkRecoverable() throws IOException {
-    LogOwner recorded = isOutside(entry) ? LogOwner.read(entry) : null;
-    if (recorded != null && recorded.mayConflictWith(LogOwner.of(root, entry))) {
-      throw copyError(recorded, entry);
+    LogOwner recorded = isOutside(memberLog) ? LogOwner.read(memberLog) : null;
+    if (recorded != null && recorded.mayConflictWith(LogOwner.of(root, memberLog))) {
+      throw copyError(recorded, memberLog);
     }
   }
 
@@ -161,11 +164,11 @@ public final class LogDirectory implements Closeable {
    * must succeed on a full disk.
    */
   void recordOwner(Syncs syncs) throws IOException {
-    if (!isOutside(entry)) {
+    if (!isOutside(memberLog)) {
       return;
     }
-    LogOwner owner = LogOwner.of(root, entry);
-    if (!owner.equals(LogOwner.read(entry))) {
+    LogOwner owner = LogOwner.of(root, memberLog);
+    if (!owner.equals(LogOwner.read(memberLog))) {
       try {
         owner.write(syncs);
       } catch (IOException e) {
@@ -185,20 +188,22 @@ public final class LogDirectory implements Closeable {
   }
 
   private void claimIfOutside() throws IOException {
-    if (isOutside(entry)) {
-      claim(entry.toRealPath());
+    if (isOutside(memberLog)) {
+      claim(memberLog.toRealPath());
     }
   }
 
   private void claim(Path logDir) throws IOException {
     if (lock == null) {
       rejectIfCopy(logDir);
-      lock = DirectoryLock.acquire(logDir, SegmentLog.LOCK_FILE, rule -> walDirError(logDir, rule));
+      lock =
+          DirectoryLock.acquire(
+              logDir, SegmentLog.LOCK_FILE, reason -> walDirError(logDir, reason));
     }
   }
 
   private void rejectIfCopy(Path logDir) throws IOException {
-    LogOwner recorded = isOutside(logDir) && holdsLog(logDir) ? LogOwner.read(logDir) : null;
+    LogOwner recorded = isOutside(logDir) && containsLog(logDir) ? LogOwner.read(logDir) : null;
     if (recorded != null && recorded.conflictsWith(LogOwner.of(root, logDir))) {
       throw copyError(recorded, logDir);
     }
@@ -226,34 +231,34 @@ public final class LogDirectory implements Closeable {
   /** Deletes the log, wherever it is, and leaves unrelated files. */
   void discard() throws IOException {
     claimIfOutside();
-    for (String name : names(entry)) {
+    for (String name : names(memberLog)) {
       if (isOwnFile(name)) {
-        Files.delete(entry.resolve(name));
+        Files.delete(memberLog.resolve(name));
       }
     }
-    if (Files.isSymbolicLink(entry)) {
-      Files.delete(entry);
+    if (Files.isSymbolicLink(memberLog)) {
+      Files.delete(memberLog);
     } else {
-      OfflineDirectory.removeIfEmpty(entry);
+      OfflineDirectory.removeIfEmpty(memberLog);
     }
   }
 
-  private StartupException missing(String part) throws IOException {
-    if (!Files.isSymbolicLink(entry)) {
-      return DataDirectory.incomplete(root, part);
+  private StartupException missingLogError(String part) throws IOException {
+    if (!Files.isSymbolicLink(memberLog)) {
+      return DataDirectory.missingFileError(root, part);
     }
-    String where = " (in " + Files.readSymbolicLink(entry) + ")";
+    String where = " (in " + Files.readSymbolicLink(memberLog) + ")";
     return new StartupException(
-        DataDirectory.incomplete(root, part + where).getMessage()
+        DataDirectory.missingFileError(root, part + where).getMessage()
             + ". If the Raft log was moved, set wal-dir (MOORING_WAL_DIR) to its new location");
   }
 
   private boolean isLinked(Path logDir) throws IOException {
-    return Files.exists(logDir) && Files.exists(entry) && Files.isSameFile(logDir, entry);
+    return Files.exists(logDir) && Files.exists(memberLog) && Files.isSameFile(logDir, memberLog);
   }
 
   private static void checkOwner(Path logDir, Identity owner) throws IOException {
-    if (holdsLog(logDir)) {
+    if (containsLog(logDir)) {
       try {
         SegmentLog.checkOwner(
             new RealFileStore(logDir), LogConfig.of(owner.clusterId(), owner.memberId(), () -> 0));
@@ -267,61 +272,61 @@ public final class LogDirectory implements Closeable {
    * Crash-safe: after a crash at any step, the next startup finds the complete log and continues.
    */
   private void moveOrLink(Path logDir) throws IOException {
-    if (logDir.startsWith(entry)) {
-      throw walDirError(logDir, "must not be inside " + entry);
+    if (logDir.startsWith(memberLog)) {
+      throw walDirError(logDir, "must not be inside " + memberLog);
     }
     Path member = DataFile.MEMBER.in(root);
     if (!FileOps.canCreateSymlinksIn(member)) {
       throw walDirError(
           logDir, "needs a symbolic link, which Windows allows only in Developer Mode");
     }
-    boolean moves = holdsLog(entry);
+    boolean mustMove = containsLog(memberLog);
     rejectIfCopy(logDir);
-    if (moves) {
+    if (mustMove) {
       checkMovable(logDir);
     }
     createPrivate(logDir);
     claim(logDir);
     DataDirectory.syncParents(logDir);
-    if (moves) {
-      LOG.info("wal-dir: moving the Raft log from {} to {}", entry, logDir);
+    if (mustMove) {
+      LOG.info("wal-dir: moving the Raft log from {} to {}", memberLog, logDir);
       copyTo(logDir);
     }
-    if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
-      FileOps.rename(entry, moved());
+    if (Files.isDirectory(memberLog, LinkOption.NOFOLLOW_LINKS)) {
+      FileOps.rename(memberLog, movedLogPath());
     } else {
-      Files.deleteIfExists(entry);
+      Files.deleteIfExists(memberLog);
     }
-    Files.createSymbolicLink(entry, logDir);
+    Files.createSymbolicLink(memberLog, logDir);
     FileOps.syncDirectory(member);
     removeMoved();
   }
 
   private void checkMovable(Path logDir) throws IOException {
-    Path present = entry.toRealPath();
-    boolean copy = true;
+    Path present = memberLog.toRealPath();
+    boolean isCopy = true;
     for (String name : files(logDir)) {
-      Path original = entry.resolve(name);
-      copy &= Files.exists(original) && Files.mismatch(original, logDir.resolve(name)) < 0;
+      Path original = memberLog.resolve(name);
+      isCopy &= Files.exists(original) && Files.mismatch(original, logDir.resolve(name)) < 0;
     }
-    if (!copy) {
+    if (!isCopy) {
       throw walDirError(
           logDir,
           "contains a Raft log, but this member's log is in %s; remove whichever is out of date"
               .formatted(present));
     }
-    if (Files.isSymbolicLink(entry)) {
+    if (Files.isSymbolicLink(memberLog)) {
       throw walDirError(
           logDir,
           "this member's Raft log is in %s; move its files here, or copy them and remove %s"
-              .formatted(present, entry));
+              .formatted(present, memberLog));
     }
   }
 
   private void copyTo(Path logDir) throws IOException {
     Path copying = logDir.resolve(COPYING);
-    for (String name : files(entry)) {
-      Files.copy(entry.resolve(name), copying, StandardCopyOption.REPLACE_EXISTING);
+    for (String name : files(memberLog)) {
+      Files.copy(memberLog.resolve(name), copying, StandardCopyOption.REPLACE_EXISTING);
       try (FileChannel file = FileChannel.open(copying, StandardOpenOption.WRITE)) {
         file.force(true);
       }
@@ -330,22 +335,22 @@ public final class LogDirectory implements Closeable {
     FileOps.syncDirectory(logDir);
   }
 
-  private Path moved() {
-    return entry.resolveSibling(DataFile.MOVED_LOG.fileName());
+  private Path movedLogPath() {
+    return memberLog.resolveSibling(DataFile.MOVED_LOG.fileName());
   }
 
   /** Removes a moved log's previous directory, unless it contains unrelated files. */
   private void removeMoved() throws IOException {
-    if (!Files.isDirectory(moved())) {
+    if (!Files.isDirectory(movedLogPath())) {
       return;
     }
-    List<String> names = names(moved());
+    List<String> names = names(movedLogPath());
     List<String> own = names.stream().filter(LogDirectory::isOwnFile).toList();
     for (String name : own) {
-      Files.delete(moved().resolve(name));
+      Files.delete(movedLogPath().resolve(name));
     }
     if (own.size() == names.size()) {
-      Files.delete(moved());
+      Files.delete(movedLogPath());
     }
   }
 
@@ -356,7 +361,7 @@ public final class LogDirectory implements Closeable {
         || name.equals(SegmentLog.OWNER_FILE);
   }
 
-  private static boolean holdsLog(Path directory) throws IOException {
+  private static boolean containsLog(Path directory) throws IOException {
     return Files.isDirectory(directory) && SegmentLog.exists(new RealFileStore(directory));
   }
 
@@ -377,7 +382,7 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  private static StartupException walDirError(Path walDir, String rule) {
-    return new StartupException("wal-dir: " + walDir + ": " + rule);
+  private static StartupException walDirError(Path walDir, String reason) {
+    return new StartupException("wal-dir: " + walDir + ": " + reason);
   }
 }

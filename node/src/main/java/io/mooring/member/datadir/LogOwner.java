@@ -62,8 +62,8 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
           .add(key + "-device", device);
     }
 
-    private boolean hasSameInode(Directory now) {
-      return inode == now.inode && (device == UNKNOWN || device == now.device);
+    private boolean hasSameInode(Directory other) {
+      return inode == other.inode && (device == UNKNOWN || device == other.device);
     }
   }
 

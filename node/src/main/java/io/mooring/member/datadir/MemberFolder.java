@@ -39,7 +39,7 @@ public final class MemberFolder {
 
   /** Returns the engine to start with: the configured one, or else the one that wrote the data. */
   public static String engine(NodeConfig config) {
-    FormatFile stored = config.disk().engineGiven() ? null : format(config.dataDir());
+    FormatFile stored = config.disk().engineExplicit() ? null : format(config.dataDir());
     return stored == null ? config.engine() : stored.engine();
   }
 
@@ -56,7 +56,7 @@ public final class MemberFolder {
     if (Files.exists(DataFile.FORMAT.in(root))) {
       return FormatFile.read(root, DataFile.FORMAT.path());
     }
-    if (!holdsData(member)) {
+    if (!containsData(member)) {
       return null;
     }
     if (copy != null || Files.exists(DataFile.FIRST_START.in(root))) {
@@ -72,7 +72,7 @@ public final class MemberFolder {
             + " original data directory, or remove the subdirectory to start as a new member");
   }
 
-  private static boolean holdsData(Path member) throws IOException {
+  private static boolean containsData(Path member) throws IOException {
     if (!Files.isDirectory(member)) {
       return false;
     }

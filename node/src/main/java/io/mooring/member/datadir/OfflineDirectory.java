@@ -33,12 +33,12 @@ public final class OfflineDirectory {
    * @param from must not be open, and must be on the same file system as {@code root}
    */
   public static void moveMember(Path from, Path root) throws IOException {
-    DirectoryLock held = DirectoryLock.acquire(root);
+    DirectoryLock lock = DirectoryLock.acquire(root);
     try {
       FileOps.rename(DataFile.MEMBER.in(from), DataFile.MEMBER.in(root));
       FileOps.syncDirectory(root);
     } finally {
-      held.close();
+      lock.close();
     }
   }
 
@@ -50,7 +50,7 @@ public final class OfflineDirectory {
    */
   public static void discardMember(Path root) {
     try {
-      DirectoryLock held = DirectoryLock.acquire(root);
+      DirectoryLock lock = DirectoryLock.acquire(root);
       try {
         // From here on, a crash leaves what looks like a first startup that was killed.
         Syncs.ON.replace(DataFile.FIRST_START.in(root), new byte[0]);
@@ -68,7 +68,7 @@ public final class OfflineDirectory {
         Files.delete(DataFile.FIRST_START.in(root));
         removeIfEmpty(DataFile.MEMBER.in(root));
       } finally {
-        held.close();
+        lock.close();
       }
     } catch (IOException e) {
       throw DataDirectory.error(root, e);

@@ -55,27 +55,27 @@ public final class RepairRecords {
   /**
    * Whether a different corruption was repaired recently. Retrying the same repair doesn't count.
    */
-  public boolean isRecurrence(CorruptionMarker mark) {
-    long sinceMs = Math.abs(mark.foundUnixMs() - lastCorruptionUnixMs());
+  public boolean isRecurrence(CorruptionMarker marker) {
+    long sinceMs = Math.abs(marker.foundUnixMs() - lastCorruptionUnixMs());
     return sinceMs != 0 && sinceMs < RepairDecision.RECURRENCE_WINDOW_MS;
   }
 
   /** Records a repair. Called before its marker is removed. */
-  public void recordRepair(CorruptionMarker mark) throws IOException {
+  public void recordRepair(CorruptionMarker marker) throws IOException {
     syncs.replace(
         DataFile.REPAIRED.in(directory.root()),
-        (mark.foundUnixMs() + "\n").getBytes(StandardCharsets.UTF_8));
+        (marker.foundUnixMs() + "\n").getBytes(StandardCharsets.UTF_8));
   }
 
   /**
    * Preserves the member's store and log, unless an earlier startup already has, and returns where.
    */
-  public Path preserve(CorruptionMarker mark) throws IOException {
-    Corruption corruption = mark.corruption();
+  public Path preserve(CorruptionMarker marker) throws IOException {
+    Corruption corruption = marker.corruption();
     Path kept =
         member.resolve(
             (corruption.kind() == Corruption.Kind.OUTVOTED ? OUTVOTED : CORRUPT)
-                + mark.foundUnixMs());
+                + marker.foundUnixMs());
     if (Files.exists(kept)) {
       return kept;
     }
@@ -94,10 +94,10 @@ public final class RepairRecords {
         List.of(engines.current(), DataFile.CURRENT.fileName(), DataFile.DIRECTORIES.fileName())) {
       link(member.resolve(name), copy.resolve(name));
     }
-    Corruption forGood = new Corruption(Corruption.Kind.CONTRADICTED, corruption.finding());
+    Corruption permanent = new Corruption(Corruption.Kind.CONTRADICTED, corruption.finding());
     directory
         .format()
-        .withCorruptionMarker(new CorruptionMarker(forGood, mark.foundUnixMs()))
+        .withCorruptionMarker(new CorruptionMarker(permanent, marker.foundUnixMs()))
         .write(DataFile.FORMAT.in(partial), syncs);
     syncs.directory(partial);
     FileOps.rename(partial, kept);
@@ -107,17 +107,17 @@ public final class RepairRecords {
 
   /** Returns the diverged stores that are waiting for an operator. */
   public List<Path> divergedStores() throws IOException {
-    return kept(OUTVOTED);
+    return preserved(OUTVOTED);
   }
 
   /** Deletes the preserved files of a member that has replaced itself. */
   public void deleteCorrupt() throws IOException {
-    for (Path kept : kept(CORRUPT)) {
+    for (Path kept : preserved(CORRUPT)) {
       FileOps.deleteTree(kept);
     }
   }
 
-  private List<Path> kept(String prefix) throws IOException {
+  private List<Path> preserved(String prefix) throws IOException {
     return LogDirectory.names(member).stream()
         .filter(name -> name.matches(prefix + "[0-9]+"))
         .map(member::resolve)

@@ -32,11 +32,11 @@ public enum Syncs {
 
   /** Replaces a file atomically: writes a new one, syncs it and renames it. */
   void replace(Path file, byte[] content) throws IOException {
-    Path fresh = file.resolveSibling(file.getFileName() + ".tmp");
-    Files.deleteIfExists(fresh);
+    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
+    Files.deleteIfExists(temporary);
     try (FileChannel channel =
         FileChannel.open(
-            fresh,
+            temporary,
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
             FileModes.privateFile())) {
       ByteBuffer bytes = ByteBuffer.wrap(content);
@@ -47,7 +47,7 @@ public enum Syncs {
         channel.force(true);
       }
     }
-    FileOps.rename(fresh, file);
+    FileOps.rename(temporary, file);
     Path parent = file.getParent();
     if (parent != null) {
       directory(parent);

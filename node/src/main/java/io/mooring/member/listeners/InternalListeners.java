@@ -79,7 +79,7 @@ public final class InternalListeners {
     HttpServer server =
         loop.context()
             .owner()
-            .createHttpServer(MemberUrl.isSecure(url) ? tls.secure(options) : options)
+            .createHttpServer(MemberUrl.isSecure(url) ? tls.enableTls(options) : options)
             .connectionHandler(
                 connection -> {
                   connection.exceptionHandler(

@@ -61,7 +61,7 @@ public final class ListenAddresses {
         .map(ListenAddresses::of)
         .filter(SocketAddress::isInetSocket)
         .forEach(address -> ports.add(address.port()));
-    config.dialects().forEach(one -> ports.add(MemberUrl.port(one.listen())));
+    config.dialects().forEach(dialect -> ports.add(MemberUrl.port(dialect.listen())));
     InetSocketAddress dns = config.dns().listen();
     if (dns != null) {
       ports.add(dns.getPort());
@@ -82,18 +82,20 @@ public final class ListenAddresses {
   public static void checkFree(NodeConfig config) {
     Urls urls = config.urls();
     InetSocketAddress dns = config.dns().listen();
-    List<ServerSocket> held = new ArrayList<>();
+    List<ServerSocket> boundSockets = new ArrayList<>();
     try {
-      check("listen-client-urls", onePerAddress(urls.listenClient()), held);
-      check("listen-client-http-urls", onePerAddress(urls.listenHttp()), held);
-      check("listen-peer-urls", urls.listenPeer(), held);
-      check("listen-metrics-urls", urls.listenMetrics(), held);
-      config.dialects().forEach(one -> check(one.flag(), List.of(one.listen()), held));
+      check("listen-client-urls", onePerAddress(urls.listenClient()), boundSockets);
+      check("listen-client-http-urls", onePerAddress(urls.listenHttp()), boundSockets);
+      check("listen-peer-urls", urls.listenPeer(), boundSockets);
+      check("listen-metrics-urls", urls.listenMetrics(), boundSockets);
+      config
+          .dialects()
+          .forEach(dialect -> check(dialect.flag(), List.of(dialect.listen()), boundSockets));
       if (dns != null) {
         checkDns(dns);
       }
     } finally {
-      held.forEach(ListenAddresses::close);
+      boundSockets.forEach(ListenAddresses::close);
     }
   }
 
@@ -109,7 +111,7 @@ public final class ListenAddresses {
     }
   }
 
-  private static void check(String flag, List<URI> urls, List<ServerSocket> held) {
+  private static void check(String flag, List<URI> urls, List<ServerSocket> boundSockets) {
     for (URI url : urls) {
       String path = MemberUrl.socketPath(url);
       try {
@@ -118,11 +120,11 @@ public final class ListenAddresses {
           continue;
         }
         ServerSocket socket = new ServerSocket();
-        held.add(socket);
+        boundSockets.add(socket);
         socket.setReuseAddress(true);
         InetSocketAddress address = new InetSocketAddress(MemberUrl.host(url), MemberUrl.port(url));
         if (address.getPort() != 0
-            && held.stream().anyMatch(own -> address.equals(own.getLocalSocketAddress()))) {
+            && boundSockets.stream().anyMatch(own -> address.equals(own.getLocalSocketAddress()))) {
           throw new IOException("another URL uses the same address");
         }
         socket.bind(address);

@@ -30,12 +30,12 @@ public record StartupProbes(String check, Supplier<String> reason, String metric
     } else if (path.equals("/metrics") && !metrics.isEmpty()) {
       respond(request, 200, metrics);
     } else if (path.equals("/health")) {
-      boolean ofLiveness = String.valueOf(request.query()).contains("serializable=true");
+      boolean isLivenessProbe = String.valueOf(request.query()).contains("serializable=true");
       JsonObject health =
           new JsonObject()
-              .put("health", String.valueOf(ofLiveness))
-              .put("reason", ofLiveness ? "" : reason.get());
-      respond(request, ofLiveness ? 200 : 503, health.encode());
+              .put("health", String.valueOf(isLivenessProbe))
+              .put("reason", isLivenessProbe ? "" : reason.get());
+      respond(request, isLivenessProbe ? 200 : 503, health.encode());
     } else {
       respond(request, 503, "[-]" + check + " failed: " + reason.get());
     }

@@ -74,9 +74,9 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
    * The member that this network belongs to.
    *
    * @param tls used for the peer URLs
-   * @param known the members from the settings or a cluster probe; empty if the member table is
-   *     already populated
-   * @param applied supplies the apply thread's latest view
+   * @param bootstrapMembers the members from the settings or a cluster probe; empty if the member
+   *     table is already populated
+   * @param appliedView supplies the apply thread's latest view
    * @param removed called when a peer reports that this member was removed from the cluster
    * @param rejectedAsCopy see {@link PeerEvents#rejectedAsDuplicate}
    */
@@ -84,8 +84,8 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
       NodeConfig config,
       MemberInfo info,
       TlsSupport tls,
-      List<Member> known,
-      Supplier<View> applied,
+      List<Member> bootstrapMembers,
+      Supplier<View> appliedView,
       MemberNames names,
       ClusterCapacity capacity,
       DirectoryGuard directories,
@@ -105,7 +105,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   private @Nullable RaftDriver raft;
 
   /** The member table that the links reflect. Confined to the apply thread once that is running. */
-  private @Nullable MemberTable followed;
+  private @Nullable MemberTable linkedMembers;
 
   /**
    * Whether the transport has been told that this member has served. Confined to the same thread.
@@ -121,7 +121,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     this.peerLoop = peerLoop;
     NodeConfig config = self.config();
     MemberInfo info = self.info();
-    this.leaderRequests = new LeaderRequestHandler(peerLoop, info, self.applied());
+    this.leaderRequests = new LeaderRequestHandler(peerLoop, info, self.appliedView());
     this.version = new VersionPage(info);
     this.network =
         new PeerNetwork(
@@ -144,11 +144,11 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   /** Uses the members from the settings or a cluster probe until the member table is populated. */
   @Override
   public Future<Void> start() {
-    List<Member> known = self.known();
-    if (known.isEmpty()) {
-      updateMembers(self.applied().get());
+    List<Member> bootstrapMembers = self.bootstrapMembers();
+    if (bootstrapMembers.isEmpty()) {
+      updateMembers(self.appliedView().get());
     } else {
-      network.update(new PeerAddresses(urls(known), Set.of()));
+      network.update(new PeerAddresses(urls(bootstrapMembers), Set.of()));
     }
     return InternalListeners.start(
             peerLoop, self.config().urls().listenPeer(), self.tls(), this::handle)
@@ -170,8 +170,8 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   @Override
   public void updateMembers(View view) {
     MemberTable table = view.members();
-    if (table != followed && !table.voters().isEmpty()) {
-      followed = table;
+    if (table != linkedMembers && !table.voters().isEmpty()) {
+      linkedMembers = table;
       snapshotRecipients.removeIf(table::wasRemoved);
       network.update(new PeerAddresses(urls(table.list()), table.removed()));
     }
@@ -263,13 +263,13 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   @Override
-  public void rejectedAsDuplicate(long witnessId) {
-    self.rejectedAsCopy().accept(witnessId);
+  public void rejectedAsDuplicate(long reporterId) {
+    self.rejectedAsCopy().accept(reporterId);
   }
 
   @Override
   public List<Long> voters() {
-    return self.applied().get().members().voters();
+    return self.appliedView().get().members().voters();
   }
 
   @Override
@@ -293,7 +293,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   /** Returns whether a member is receiving or loading a snapshot from this one. Thread-safe. */
-  public boolean receivesSnapshot(long memberId) {
+  public boolean isReceivingSnapshot(long memberId) {
     return snapshotRecipients.contains(memberId);
   }
 

@@ -81,7 +81,7 @@ public final class LeaderRequestHandler {
         .setClusterId(member.clusterId())
         .setAppliedIndex(current.appliedIndex())
         .addAllMembers(current.members().list())
-        .setLeads(asLeader() != null)
+        .setLeads(servicesIfLeader() != null)
         .build();
   }
 
@@ -90,16 +90,16 @@ public final class LeaderRequestHandler {
     if (urls.isEmpty() || urls.size() < request.getMember().getPeerURLsCount()) {
       return obstacle("no member can connect to these peer URLs");
     }
-    Services leader = asLeader();
+    Services leader = servicesIfLeader();
     if (leader == null) {
       return obstacle(EtcdError.NOT_LEADER.text());
     }
     SSLSession tls = call.tls();
-    boolean certified =
+    boolean hasPeerCertificate =
         tls != null
             && urls.stream()
                 .allMatch(url -> MemberUrl.isSecure(url) && Connector.hasCertificateFor(tls, url));
-    return leader.joiningMembers.join(request, certified, call.deadlineNs());
+    return leader.joiningMembers.join(request, hasPeerCertificate, call.deadlineNs());
   }
 
   private static Future<JoinAnswer> obstacle(String text) {
@@ -107,14 +107,14 @@ public final class LeaderRequestHandler {
   }
 
   /** Returns the services if this member is serving and is the leader, otherwise null. */
-  private @Nullable Services asLeader() {
+  private @Nullable Services servicesIfLeader() {
     Services present = services;
     boolean leads = present != null && present.consensus.status().leaderId() == member.memberId();
     return leads ? present : null;
   }
 
   private Future<LeaderAnswer> respond(LeaderAsk request, PeerMethod.Call call) {
-    Services present = asLeader();
+    Services present = servicesIfLeader();
     if (present == null) {
       return Future.succeededFuture(rejection(EtcdError.NOT_LEADER));
     }
@@ -131,7 +131,7 @@ public final class LeaderRequestHandler {
   }
 
   private Future<LeaderAnswer> renew(Loop caller, long memberId, LeaderAsk.RenewLeases leases) {
-    Services leader = asLeader();
+    Services leader = servicesIfLeader();
     if (leader == null) {
       return Future.succeededFuture(rejection(EtcdError.NOT_LEADER));
     }

@@ -101,16 +101,21 @@ final class RemoteLeaderClient implements LeaderClient {
   }
 
   private <T> Future<T> send(
-      Loop loop, long leaderId, LeaderAsk message, long timeoutNs, Function<LeaderAnswer, T> part) {
-    return unwrap(network.call(loop, leaderId, PeerMethods.ASK, message, timeoutNs), part);
+      Loop loop,
+      long leaderId,
+      LeaderAsk message,
+      long timeoutNs,
+      Function<LeaderAnswer, T> extractor) {
+    return unwrap(network.call(loop, leaderId, PeerMethods.ASK, message, timeoutNs), extractor);
   }
 
-  private static <T> Future<T> unwrap(Future<LeaderAnswer> sent, Function<LeaderAnswer, T> part) {
+  private static <T> Future<T> unwrap(
+      Future<LeaderAnswer> sent, Function<LeaderAnswer, T> extractor) {
     return sent.compose(
         answer ->
             answer.hasRefusal()
                 ? Future.failedFuture(rejection(answer.getRefusal()).exception())
-                : Future.succeededFuture(part.apply(answer)));
+                : Future.succeededFuture(extractor.apply(answer)));
   }
 
   /**

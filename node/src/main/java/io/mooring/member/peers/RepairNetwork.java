@@ -127,7 +127,7 @@ public final class RepairNetwork implements RepairSearch.RepairRpcs {
     public void removed() {}
 
     @Override
-    public void rejectedAsDuplicate(long witnessId) {}
+    public void rejectedAsDuplicate(long reporterId) {}
 
     @Override
     public List<Long> voters() {
@@ -138,7 +138,7 @@ public final class RepairNetwork implements RepairSearch.RepairRpcs {
     public void changed(DirectoryIds ids) {}
 
     @Override
-    public void dataLost(long witnessId) {}
+    public void dataLost(long reporterId) {}
 
     @Override
     public void historyMismatch(List<Long> voterIds) {}

@@ -44,7 +44,7 @@ class DataDirectoryTest {
 
   private static void firstStart(Path root, FormatFile format) throws IOException {
     try (DataDirectory directory = DataDirectory.open(root, format)) {
-      assertThat(directory.fresh()).isTrue();
+      assertThat(directory.isFirstStartup()).isTrue();
       Files.createFile(directory.log().resolve(SEGMENT));
       directory.completeStartup();
     }
@@ -83,7 +83,7 @@ class DataDirectoryTest {
     }
     FormatFile other = FormatFile.of("lmdb", 2, new Identity(1, 2));
     try (DataDirectory directory = DataDirectory.open(root(), other)) {
-      assertThat(directory.fresh()).isFalse();
+      assertThat(directory.isFirstStartup()).isFalse();
       assertThat(directory.format().identity()).isEqualTo(IDENTITY);
       assertThat(directory.engines().live()).isEqualTo(root().resolve("member/engine-1"));
     }
@@ -124,7 +124,7 @@ class DataDirectoryTest {
     }
     for (boolean first : new boolean[] {true, false}) {
       try (DataDirectory directory = DataDirectory.open(root(), lmdb, root().resolve("wal"))) {
-        assertThat(directory.fresh()).isEqualTo(first);
+        assertThat(directory.isFirstStartup()).isEqualTo(first);
         Files.writeString(directory.log().resolve(SEGMENT), "");
         directory.completeStartup();
       }
@@ -182,7 +182,7 @@ class DataDirectoryTest {
     Files.move(root().resolve("member"), root().resolve("member.bak"));
     Files.move(temp.resolve("restored/member"), root().resolve("member"));
     try (DataDirectory directory = DataDirectory.open(root(), other)) {
-      assertThat(directory.fresh()).isFalse();
+      assertThat(directory.isFirstStartup()).isFalse();
       directory.completeStartup();
     }
     assertThat(FormatFile.read(root(), DataFile.FORMAT_COPY.path())).isEqualTo(other);
@@ -193,7 +193,7 @@ class DataDirectoryTest {
     firstStart();
     Files.delete(root().resolve("member/FORMAT"));
     try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
-      assertThat(directory.fresh()).isFalse();
+      assertThat(directory.isFirstStartup()).isFalse();
       directory.completeStartup();
     }
     assertThat(FormatFile.read(root(), DataFile.FORMAT.path())).isEqualTo(lmdb);
@@ -277,7 +277,7 @@ class DataDirectoryTest {
     Files.move(away, root().resolve("member/CURRENT"));
     Files.delete(root().resolve("member/engine-1")); // opening the engine reports it, for a repair
     try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
-      assertThat(directory.fresh()).isFalse();
+      assertThat(directory.isFirstStartup()).isFalse();
     }
     Files.delete(segment);
     assertRefused(lmdb, "every segment of member/log is missing");
@@ -296,7 +296,7 @@ class DataDirectoryTest {
       Files.createFile(directory.log().resolve(SEGMENT));
     }
     try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
-      assertThat(directory.fresh()).isTrue();
+      assertThat(directory.isFirstStartup()).isTrue();
     }
   }
 
@@ -306,7 +306,7 @@ class DataDirectoryTest {
     Files.createDirectory(disk.resolve("lost+found"));
     for (int start = 1; start <= 2; start++) { // the first one is killed before its end
       try (DataDirectory directory = DataDirectory.open(root(), lmdb, disk)) {
-        assertThat(directory.fresh()).isTrue();
+        assertThat(directory.isFirstStartup()).isTrue();
         assertThat(directory.log()).isEqualTo(disk.toRealPath());
         Files.writeString(directory.log().resolve(SEGMENT), "");
         if (start == 2) {

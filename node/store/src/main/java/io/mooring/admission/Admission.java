@@ -88,7 +88,7 @@ public final class Admission implements Proposals {
 
   /** The admission state that all loops of a member share. */
   public static final class Shared {
-    private final long id;
+    private final long memberId;
     private final Consensus consensus;
     private final ReaderPool readers;
     private final ClusterCapacity capacity;
@@ -97,7 +97,7 @@ public final class Admission implements Proposals {
     private final LeaseSizeLimit leaseSizeLimit = new LeaseSizeLimit();
     private final LeaseWindow leaseWindow = new LeaseWindow();
     private final MemoryAccount transactionMemory;
-    private final NoSpaceBypass reserve;
+    private final NoSpaceBypass noSpaceBypass;
     private final TableLimits tables;
 
     /**
@@ -113,14 +113,14 @@ public final class Admission implements Proposals {
         SpaceQuota quota,
         MemoryAccount transactionMemory,
         BooleanSupplier diskFull) {
-      this.id = memberId;
+      this.memberId = memberId;
       this.consensus = consensus;
       this.readers = readers;
       this.capacity = capacity;
       this.quota = quota;
       this.diskFull = diskFull;
       this.transactionMemory = transactionMemory;
-      this.reserve = new NoSpaceBypass(consensus, capacity, quota);
+      this.noSpaceBypass = new NoSpaceBypass(consensus, capacity, quota);
       this.tables = new TableLimits(memberId);
     }
   }
@@ -133,7 +133,7 @@ public final class Admission implements Proposals {
     this.consensus = shared.consensus;
     this.capacity = shared.capacity;
     this.random = new Random(seed);
-    this.expiries = new ExpiryAdmission(shared.id, consensus, shared.readers, capacity);
+    this.expiries = new ExpiryAdmission(shared.memberId, consensus, shared.readers, capacity);
   }
 
   /**
@@ -152,13 +152,14 @@ public final class Admission implements Proposals {
       return null;
     }
     if (!overQuota && !shared.diskFull.getAsBoolean()) {
-      shared.reserve.refillUnlessFull();
+      shared.noSpaceBypass.refillUnlessFull();
       return null;
     }
-    if (!raisingAlarm && !consensus.view().alarms().contains(SpaceAlarms.alarmOf(shared.id))) {
+    if (!raisingAlarm
+        && !consensus.view().alarms().contains(SpaceAlarms.alarmOf(shared.memberId))) {
       raisingAlarm = true; // if the proposal is lost, a later write retries it
       consensus
-          .propose(loop, SpaceAlarms.command(shared.id, AlarmAction.ACTIVATE), Long.MAX_VALUE)
+          .propose(loop, SpaceAlarms.command(shared.memberId, AlarmAction.ACTIVATE), Long.MAX_VALUE)
           .onComplete(done -> raisingAlarm = false);
     }
     return claim == NoSpaceBypass.Claim.NONE ? quota.noSpaceError(consensus.view()) : null;
@@ -238,7 +239,7 @@ public final class Admission implements Proposals {
       ClusterLimits limits = capacity.limits();
       long maxBytes = limits.revisionBytes() / 100 * LARGE_WRITE_PERCENT;
       if (command.getSerializedSize() > maxBytes) {
-        return Future.failedFuture(new AdmissionErrors(shared.id, limits).tooLarge(maxBytes));
+        return Future.failedFuture(new AdmissionErrors(shared.memberId, limits).tooLarge(maxBytes));
       }
       if (!Machine.needsSpace(command)) {
         return reserveTransactionMemory();
@@ -288,7 +289,7 @@ public final class Admission implements Proposals {
           || ((limits.checksEveryDelete() || isVeryLarge()) && !footprint.deletes().isEmpty())) {
         return checkLinearizableView();
       }
-      return footprint.isUnbounded() ? checkLocalView() : send();
+      return footprint.hasUnboundedWrites() ? checkLocalView() : send();
     }
 
     private Future<Outcome> checkLinearizableView() {
@@ -354,7 +355,7 @@ public final class Admission implements Proposals {
         return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
       }
       return usesReserve()
-          ? shared.reserve.propose(loop, command, deadlineNs, write, claim)
+          ? shared.noSpaceBypass.propose(loop, command, deadlineNs, write, claim)
           : consensus.propose(loop, command, deadlineNs, write);
     }
 
@@ -392,7 +393,7 @@ public final class Admission implements Proposals {
      * reader thread.
      */
     private long measure(View view, ClusterLimits limits, long diskBytes, long nowNs) {
-      AdmissionErrors rejections = new AdmissionErrors(shared.id, limits);
+      AdmissionErrors errors = new AdmissionErrors(shared.memberId, limits);
       try (Snapshot snapshot = view.engine().snapshot()) {
         CostEstimate estimate =
             new CostEstimate(snapshot, limits, limits.deleteBytes(), diskBytes).add(footprint);
@@ -401,8 +402,8 @@ public final class Admission implements Proposals {
         }
         if (!estimate.fits()) {
           throw estimate.exceedsHeap()
-              ? rejections.tooManyKeys(command, estimate.keys())
-              : rejections.tooLittleDisk(command, estimate.keys(), diskBytes);
+              ? errors.tooManyKeys(command, estimate.keys())
+              : errors.tooLittleDisk(command, estimate.keys(), diskBytes);
         }
         long fullLease =
             measuresLeases
@@ -410,7 +411,7 @@ public final class Admission implements Proposals {
                     footprint.puts(), view, snapshot, limits, nowNs)
                 : 0;
         if (fullLease != 0) {
-          throw rejections.leaseFull(fullLease);
+          throw errors.leaseFull(fullLease);
         }
         return estimate.diskBytes();
       }
@@ -428,7 +429,7 @@ public final class Admission implements Proposals {
     }
 
     private EtcdException tooLittleDisk() {
-      return new AdmissionErrors(shared.id, capacity.limits())
+      return new AdmissionErrors(shared.memberId, capacity.limits())
           .tooLittleDisk(command, 0, capacity.availableDiskBytes());
     }
   }

@@ -42,7 +42,7 @@ public final class ClusterCapacity {
   public static final long UNLIMITED = Long.MAX_VALUE / 8;
 
   /** Number of local disk measurements after which an unresponsive member's report expires. */
-  static final long REPORT_LIFETIME =
+  static final long REPORT_LIFETIME_MEASUREMENTS =
       TimeUnit.SECONDS.toNanos(10) / DiskSpaceMonitor.CHECK_INTERVAL_NS;
 
   /**
@@ -202,10 +202,10 @@ public final class ClusterCapacity {
    * which the store must shrink to clear it.
    */
   private long quotaLimitBytes() {
-    View now = view.get();
-    long bytes = quota.limitBytes(now);
-    boolean raised = now.alarms().contains(SpaceAlarms.alarmOf(memberId));
-    return raised && bytes < UNLIMITED ? bytes - SpaceAlarms.freeBytesToClear(bytes) : bytes;
+    View currentView = view.get();
+    long bytes = quota.limitBytes(currentView);
+    boolean alarmRaised = currentView.alarms().contains(SpaceAlarms.alarmOf(memberId));
+    return alarmRaised && bytes < UNLIMITED ? bytes - SpaceAlarms.freeBytesToClear(bytes) : bytes;
   }
 
   private Report ownReport(long diskBytes, boolean full, long appliedIndex) {
@@ -244,8 +244,9 @@ public final class ClusterCapacity {
 
   /** Returns how many more bytes of keys and values fit in this member's own store. */
   public long ownHeadroomBytes() {
-    View now = view.get();
-    return Math.min(quota.limitBytes(now), diskLimitBytes) - StoreStats.liveBytes(now);
+    View currentView = view.get();
+    return Math.min(quota.limitBytes(currentView), diskLimitBytes)
+        - StoreStats.liveBytes(currentView);
   }
 
   /** Returns what this member reports to the others. */
@@ -277,18 +278,18 @@ public final class ClusterCapacity {
 
   /** Computes the lowest limits from all reports. Ties go to this member. */
   private ClusterLimits combine() {
-    View now = view.get();
-    reports.keySet().removeIf(id -> id != memberId && now.members().get(id) == null);
+    View currentView = view.get();
+    reports.keySet().removeIf(id -> id != memberId && currentView.members().get(id) == null);
     Map<Long, MemberCapacity> disks = new TreeMap<>();
-    for (AlarmMember alarm : now.alarms().list(AlarmType.NOSPACE)) {
+    for (AlarmMember alarm : currentView.alarms().list(AlarmType.NOSPACE)) {
       long id = alarm.getMemberID();
-      if (!reports.containsKey(id) && now.members().get(id) != null) {
+      if (!reports.containsKey(id) && currentView.members().get(id) != null) {
         disks.put(id, UNREPORTED);
       }
     }
     long heapBytes = revisionBytes;
     long heapId = memberId;
-    long diskEngineBytes = now.engine().base().heapResident() ? UNLIMITED : revisionBytes;
+    long diskEngineBytes = currentView.engine().base().heapResident() ? UNLIMITED : revisionBytes;
     long diskEngineId = memberId;
     long deleteBytes = revisionBytes;
     long deleteId = memberId;
@@ -365,7 +366,7 @@ public final class ClusterCapacity {
   }
 
   private boolean isRecent(Report report) {
-    return measurements.get() - report.atMeasurement < REPORT_LIFETIME;
+    return measurements.get() - report.atMeasurement < REPORT_LIFETIME_MEASUREMENTS;
   }
 
   /**
@@ -376,23 +377,23 @@ public final class ClusterCapacity {
    *     help
    */
   public StoreLimit storeLimit(long liveBytes) {
-    View now = view.get();
-    StoreLimit lowest = storeLimit(memberId, now, liveBytes);
-    for (Member member : now.members().list()) {
-      StoreLimit limit = storeLimit(member.getID(), now, liveBytes);
+    View currentView = view.get();
+    StoreLimit lowest = storeLimit(memberId, currentView, liveBytes);
+    for (Member member : currentView.members().list()) {
+      StoreLimit limit = storeLimit(member.getID(), currentView, liveBytes);
       lowest = limit.bytes() < lowest.bytes() ? limit : lowest;
     }
     return lowest;
   }
 
-  private StoreLimit storeLimit(long id, View now, long liveBytes) {
-    boolean raised = now.alarms().contains(SpaceAlarms.alarmOf(id));
+  private StoreLimit storeLimit(long id, View currentView, long liveBytes) {
+    boolean alarmRaised = currentView.alarms().contains(SpaceAlarms.alarmOf(id));
     Report report = reports.get(id);
     if (report == null) {
       return StoreLimit.NONE;
     }
     StoreLimit limit = reportedLimit(id, effectiveCapacity(report));
-    return raised || limit.bytes() > liveBytes ? limit : StoreLimit.NONE;
+    return alarmRaised || limit.bytes() > liveBytes ? limit : StoreLimit.NONE;
   }
 
   private static StoreLimit reportedLimit(long id, MemberCapacity capacity) {

@@ -246,8 +246,8 @@ public final class DiskSpaceMonitor extends Periodic {
     // Read both before measuring the disk. Otherwise the measurement could include a second engine
     // that has since been deleted, or miss an entry that the index includes.
     boolean replacing = storage.isReplacingState();
-    long index = askEngine(storage::engineIndex, 0L);
-    EngineStats stats = askEngine(storage::engineStats, NO_ENGINE);
+    long index = queryEngine(storage::engineIndex, 0L);
+    EngineStats stats = queryEngine(storage::engineStats, NO_ENGINE);
     Disk engine = storage.engineDisk();
     Disk log = storage.logDisk();
     Disk limit = sizeLimit(stats);
@@ -256,12 +256,12 @@ public final class DiskSpaceMonitor extends Periodic {
     spareBytes = Math.min(spareBytes(engine, growthBytes), spareBytes(limit, limitGrowthBytes));
     boolean exempt = replacing || storage.isReplacingState() || storage.isLearner();
     boolean wasNearlyFull = nearlyFull;
-    boolean belowFloor = isShort(engine, log, stats, /* withMargin= */ false);
+    boolean belowFloor = isShortOfSpace(engine, log, stats, /* withMargin= */ false);
     checksAboveFloor = belowFloor ? 0 : Math.min(RECOVERY_CHECKS, checksAboveFloor + 1);
     // A shortage that never raised the alarm needs no hysteresis once the second store is gone.
     boolean withMargin = (full || (nearlyFull && exempt)) && checksAboveFloor < RECOVERY_CHECKS;
     boolean atLimit = isShortForEngine(limit, stats, withMargin);
-    nearlyFull = belowFloor || isShort(engine, log, stats, withMargin);
+    nearlyFull = belowFloor || isShortOfSpace(engine, log, stats, withMargin);
     low = nearlyFull || isLow(engine, growthBytes) || isLow(log, 0);
     Disk fuller = engine.knownFreeBytes() <= log.knownFreeBytes() ? engine : log;
     totalBytes = fuller.totalBytes;
@@ -306,8 +306,8 @@ public final class DiskSpaceMonitor extends Periodic {
     long growthBytes = growthBytes(disk, stats);
     long floorBytes = floorBytes(disk, ENGINE_FLOOR_BYTES);
     long bytes = disk.freeBytes - growthBytes - thresholdBytes(floorBytes, nearlyFull);
-    boolean hopeless = bytes + stats.diskBytesInUse() + Math.max(0, growthBytes) < 0;
-    return disk.totalBytes == 0 || hopeless
+    boolean shortfallExceedsStore = bytes + stats.diskBytesInUse() + Math.max(0, growthBytes) < 0;
+    return disk.totalBytes == 0 || shortfallExceedsStore
         ? ClusterCapacity.UNLIMITED
         : bytes / DISK_BYTES_PER_BYTE;
   }
@@ -347,11 +347,11 @@ public final class DiskSpaceMonitor extends Periodic {
     return Math.max(0, Math.max(bytes - growthBytes - logBytes, bytes / MIN_DELETE_DIVISOR));
   }
 
-  private static <T> T askEngine(Supplier<T> figure, T withoutEngine) {
+  private static <T> T queryEngine(Supplier<T> query, T fallback) {
     try {
-      return figure.get();
+      return query.get();
     } catch (EngineException e) {
-      return withoutEngine; // the engine is being closed or replaced
+      return fallback; // the engine is being closed or replaced
     }
   }
 
@@ -386,7 +386,7 @@ public final class DiskSpaceMonitor extends Periodic {
     return engine.totalBytes == log.totalBytes ? 0 : Math.min(bytes, log.totalBytes / 2);
   }
 
-  private boolean isShort(Disk engine, Disk log, EngineStats stats, boolean withMargin) {
+  private boolean isShortOfSpace(Disk engine, Disk log, EngineStats stats, boolean withMargin) {
     long logBytes = thresholdBytes(logFloorBytes(engine, log), withMargin);
     return isShortForEngine(sizeLimit(stats), stats, withMargin)
         || isShortForEngine(engine, stats, withMargin)
@@ -417,8 +417,8 @@ public final class DiskSpaceMonitor extends Periodic {
         && disk.freeBytes - growthBytes < 2 * floorBytes(disk, ENGINE_FLOOR_BYTES);
   }
 
-  private static long floorBytes(Disk disk, long mostFloorBytes) {
-    return Math.min(mostFloorBytes, disk.totalBytes / FLOOR_DIVISOR);
+  private static long floorBytes(Disk disk, long maxFloorBytes) {
+    return Math.min(maxFloorBytes, disk.totalBytes / FLOOR_DIVISOR);
   }
 
   /** Returns the log's floor. Two disks of the same size are assumed to be the same disk. */

@@ -41,7 +41,7 @@ final class ExpiryAdmission implements Proposals {
   static final long POSTPONED_NS = TimeUnit.SECONDS.toNanos(5);
 
   /** The leases that fit, and the disk space needed to delete their keys. */
-  private record Fitting(List<Long> ids, long diskBytes) {}
+  private record AdmittedLeases(List<Long> ids, long diskBytes) {}
 
   private final long memberId;
   private final Consensus consensus;
@@ -49,7 +49,7 @@ final class ExpiryAdmission implements Proposals {
   private final ClusterCapacity capacity;
 
   private final Set<Long> postponed = new HashSet<>();
-  private long postponedNs;
+  private long postponedAtNs;
 
   ExpiryAdmission(
       long memberId, Consensus consensus, ReaderPool readers, ClusterCapacity capacity) {
@@ -69,7 +69,7 @@ final class ExpiryAdmission implements Proposals {
     if (!diskAtRisk && !heapAtRisk) {
       return consensus.propose(loop, command, deadlineNs);
     }
-    if (loop.nowNs() - postponedNs >= POSTPONED_NS) {
+    if (loop.nowNs() - postponedAtNs >= POSTPONED_NS) {
       postponed.clear();
     }
     List<Long> candidates = new ArrayList<>(command.getExpireLeases().getIdsList());
@@ -96,7 +96,8 @@ final class ExpiryAdmission implements Proposals {
   }
 
   /** Runs on a reader thread. */
-  private static Fitting measure(View view, ClusterLimits limits, List<Long> ids, long diskBytes) {
+  private static AdmittedLeases measure(
+      View view, ClusterLimits limits, List<Long> ids, long diskBytes) {
     List<Long> fitting = new ArrayList<>();
     long usedBytes = 0;
     try (Snapshot snapshot = view.engine().snapshot()) {
@@ -109,11 +110,11 @@ final class ExpiryAdmission implements Proposals {
         }
       }
     }
-    return new Fitting(fitting, usedBytes);
+    return new AdmittedLeases(fitting, usedBytes);
   }
 
   private Future<Outcome> proposeFitting(
-      Loop loop, Command command, Fitting fitting, long deadlineNs) {
+      Loop loop, Command command, AdmittedLeases fitting, long deadlineNs) {
     ExpireLeases expiry = command.getExpireLeases();
     if (fitting.ids.size() < expiry.getIdsCount()) {
       postpone(loop, expiry.getIdsList(), fitting.ids);
@@ -144,7 +145,7 @@ final class ExpiryAdmission implements Proposals {
     postponed.addAll(expired);
     fitting.forEach(postponed::remove);
     if (first) {
-      postponedNs = loop.nowNs();
+      postponedAtNs = loop.nowNs();
       LOG.warn(
           "cannot delete the keys of {} expired leases: not enough disk space or free heap; compact"
               + " to the latest revision, delete the keys in batches, or free disk space",

@@ -44,10 +44,10 @@ final class LeaseSizeLimit {
   private static final long RECHECK_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** When each full lease was last measured, by lease ID. */
-  private final Map<Long, Long> measuredNs = new ConcurrentHashMap<>();
+  private final Map<Long, Long> fullLeaseMeasuredAtNs = new ConcurrentHashMap<>();
 
   /** The leases that were large when they were last measured. */
-  private final Set<Long> large = ConcurrentHashMap.newKeySet();
+  private final Set<Long> largeLeaseIds = ConcurrentHashMap.newKeySet();
 
   /** Returns the heap cost at which a lease is full. */
   static long limitBytes(ClusterLimits limits) {
@@ -69,13 +69,13 @@ final class LeaseSizeLimit {
    * none, because they cannot fill a lease before a measurement finds that it is large.
    */
   long bytesInWindow(List<PutRequest> puts, ClusterLimits limits) {
-    boolean many = puts.size() > CommandFootprint.FREE_OPERATIONS;
-    if (!limits.limitsDeletes() || (!many && large.isEmpty())) {
+    boolean hasManyPuts = puts.size() > CommandFootprint.PRE_RESERVED_OPERATIONS;
+    if (!limits.limitsDeletes() || (!hasManyPuts && largeLeaseIds.isEmpty())) {
       return 0;
     }
     long bytes = 0;
     for (PutRequest put : puts) {
-      if (put.getLease() != 0 && (many || large.contains(put.getLease()))) {
+      if (put.getLease() != 0 && (hasManyPuts || largeLeaseIds.contains(put.getLease()))) {
         bytes += CostEstimate.deleteHeapBytes(put.getKey().size(), true);
       }
     }
@@ -93,7 +93,7 @@ final class LeaseSizeLimit {
     for (int i = 0; i < puts.size(); i++) {
       PutRequest put = puts.get(i);
       if (put.getLease() != 0) {
-        if (!measuredNs.isEmpty() && measuredNs.containsKey(put.getLease())) {
+        if (!fullLeaseMeasuredAtNs.isEmpty() && fullLeaseMeasuredAtNs.containsKey(put.getLease())) {
           return true;
         }
         bytes += CostEstimate.deleteHeapBytes(put.getKey().size(), true);
@@ -110,8 +110,8 @@ final class LeaseSizeLimit {
    */
   long findFullLease(
       List<PutRequest> puts, View view, Snapshot snapshot, ClusterLimits limits, long nowNs) {
-    measuredNs.keySet().removeIf(id -> !view.leases().contains(id));
-    large.removeIf(id -> !view.leases().contains(id));
+    fullLeaseMeasuredAtNs.keySet().removeIf(id -> !view.leases().contains(id));
+    largeLeaseIds.removeIf(id -> !view.leases().contains(id));
     Set<Long> checked = new HashSet<>();
     for (PutRequest put : puts) {
       long id = put.getLease();
@@ -131,21 +131,21 @@ final class LeaseSizeLimit {
   }
 
   private boolean isFull(Snapshot snapshot, long leaseId, ClusterLimits limits, long nowNs) {
-    Long lastNs = measuredNs.get(leaseId);
+    Long lastNs = fullLeaseMeasuredAtNs.get(leaseId);
     if (lastNs != null && nowNs - lastNs < RECHECK_NS) {
       return true;
     }
-    measuredNs.replace(leaseId, nowNs); // keeps concurrent puts from measuring it too
+    fullLeaseMeasuredAtNs.replace(leaseId, nowNs); // keeps concurrent puts from measuring it too
     CostEstimate lease =
         new CostEstimate(snapshot, limits, limitBytes(limits), ClusterCapacity.UNLIMITED)
             .addLease(leaseId);
     if (lease.heapBytes() >= largeBytes(limits)) {
-      large.add(leaseId);
+      largeLeaseIds.add(leaseId);
     } else {
-      large.remove(leaseId);
+      largeLeaseIds.remove(leaseId);
     }
     boolean full = lease.exceedsHeap();
-    measuredNs.compute(leaseId, (id, old) -> full ? Long.valueOf(nowNs) : null);
+    fullLeaseMeasuredAtNs.compute(leaseId, (id, old) -> full ? Long.valueOf(nowNs) : null);
     return full;
   }
 }

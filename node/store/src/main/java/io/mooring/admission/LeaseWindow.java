@@ -34,7 +34,7 @@ final class LeaseWindow {
     final long bytes;
     final long windowBytes;
     final Promise<Void> entered;
-    volatile boolean ended;
+    volatile boolean completed;
 
     Slot(long bytes, long windowBytes, Promise<Void> entered) {
       this.bytes = bytes;
@@ -53,8 +53,8 @@ final class LeaseWindow {
   private final AtomicInteger slidesDue = new AtomicInteger();
 
   // Confined to the thread that is sliding the window.
-  private final Deque<Slot> inside = new ArrayDeque<>();
-  private long insideBytes;
+  private final Deque<Slot> inFlight = new ArrayDeque<>();
+  private long inFlightBytes;
 
   /**
    * Starts a write on its loop once it fits in the window. A write that is larger than the window
@@ -79,7 +79,7 @@ final class LeaseWindow {
   }
 
   private void leave(Slot slot) {
-    slot.ended = true;
+    slot.completed = true;
     slide();
   }
 
@@ -88,19 +88,19 @@ final class LeaseWindow {
       return;
     }
     do {
-      while (!inside.isEmpty() && inside.getFirst().ended) {
-        insideBytes -= inside.removeFirst().bytes;
+      while (!inFlight.isEmpty() && inFlight.getFirst().completed) {
+        inFlightBytes -= inFlight.removeFirst().bytes;
       }
       while (!waiting.isEmpty() && fits(waiting.element())) {
         Slot next = waiting.remove();
-        inside.add(next);
-        insideBytes += next.bytes;
+        inFlight.add(next);
+        inFlightBytes += next.bytes;
         next.entered.complete();
       }
     } while (slidesDue.decrementAndGet() > 0);
   }
 
   private boolean fits(Slot slot) {
-    return inside.isEmpty() || insideBytes + slot.bytes <= slot.windowBytes;
+    return inFlight.isEmpty() || inFlightBytes + slot.bytes <= slot.windowBytes;
   }
 }

@@ -128,7 +128,8 @@ public final class NoSpaceBypass {
 
   private boolean fitsReserve(View view, long bytes, Claim claim) {
     long usedBytes = quota.usedBytes(view);
-    long baseBytes = fullAtBytes.updateAndGet(known -> known == NOT_FULL ? usedBytes : known);
+    long baseBytes =
+        fullAtBytes.updateAndGet(previous -> previous == NOT_FULL ? usedBytes : previous);
     // Half of the space left on the fullest disk is kept for deletes and the compaction that
     // follows.
     long reserveBytes =

@@ -74,7 +74,7 @@ public final class SpaceAlarms extends Periodic {
   private final Consensus consensus;
   private final MemberLinks links;
   private final long memberId;
-  private final AlarmMember own;
+  private final AlarmMember ownAlarm;
   private final long quotaBytes;
   private final LongSupplier usedBytes;
   private final BooleanSupplier diskFull;
@@ -98,7 +98,7 @@ public final class SpaceAlarms extends Periodic {
   private long checksAfterDefragmentation;
 
   /** Whether this member's alarm was raised at the last check. */
-  private boolean reported;
+  private boolean wasRaised;
 
   /**
    * Creates the task. Nothing runs until {@link #start}.
@@ -123,7 +123,7 @@ public final class SpaceAlarms extends Periodic {
     this.consensus = consensus;
     this.links = links;
     this.memberId = memberId;
-    this.own = alarmOf(memberId);
+    this.ownAlarm = alarmOf(memberId);
     this.quotaBytes = quotaBytes;
     this.usedBytes = usedBytes;
     this.diskFull = diskFull;
@@ -138,7 +138,7 @@ public final class SpaceAlarms extends Periodic {
             : Math.max(0, checksAfterDefragmentation - 1);
     View view = consensus.view();
     boolean quotaReached = quotaBytes > 0 && usedBytes.getAsLong() >= quotaBytes;
-    boolean raised = view.alarms().contains(own);
+    boolean raised = view.alarms().contains(ownAlarm);
     if (inFlight == 0 && !raised && (quotaReached || diskFull.getAsBoolean())) {
       propose(memberId, AlarmAction.ACTIVATE);
     }
@@ -163,7 +163,7 @@ public final class SpaceAlarms extends Periodic {
    * disk did.
    */
   private void logQuotaAlarm(boolean raised) {
-    if (raised && !reported && !diskFull.getAsBoolean() && !hasSpace()) {
+    if (raised && !wasRaised && !diskFull.getAsBoolean() && !hasSpace()) {
       LOG.warn(
           "storage quota exceeded ({} of {} bytes used); raising the NOSPACE alarm, so all members"
               + " reject writes that need space. Delete keys and compact, or increase"
@@ -171,25 +171,25 @@ public final class SpaceAlarms extends Periodic {
           usedBytes.getAsLong(),
           quotaBytes);
     }
-    reported = raised;
+    wasRaised = raised;
   }
 
   private boolean shouldClear(View view, long raisedBy) {
     if (raisedBy == memberId) {
       long periodNs =
           checksAfterDefragmentation > 0 ? DEFRAGMENTING_CLEAR_DELAY_NS : CLEAR_DELAY_NS;
-      return hasPersisted(raisedBy, hasSpace(), periodNs);
+      return hasSeemedObsoleteFor(raisedBy, hasSpace(), periodNs);
     }
-    boolean leads = consensus.status().leaderId() == memberId;
-    if (leads && view.members().wasRemoved(raisedBy)) {
+    boolean isLeader = consensus.status().leaderId() == memberId;
+    if (isLeader && view.members().wasRemoved(raisedBy)) {
       return true;
     }
     long raisedAt = raisedAtIndex.computeIfAbsent(raisedBy, first -> view.appliedIndex());
     long matchIndex = links.matchIndex(raisedBy);
     boolean lagging = matchIndex != MemberLinks.UNKNOWN && matchIndex < raisedAt;
     boolean absent = lagging || links.connectedNs(raisedBy) < 0;
-    return hasPersisted(
-        raisedBy, leads && view.members().get(raisedBy) != null && absent, UNREACHABLE_NS);
+    return hasSeemedObsoleteFor(
+        raisedBy, isLeader && view.members().get(raisedBy) != null && absent, UNREACHABLE_NS);
   }
 
   static AlarmMember alarmOf(long memberId) {
@@ -200,8 +200,8 @@ public final class SpaceAlarms extends Periodic {
    * Whether a member's alarm has appeared obsolete at every check for {@code periodNs}, including
    * this one.
    */
-  private boolean hasPersisted(long raisedBy, boolean sign, long periodNs) {
-    if (!sign) {
+  private boolean hasSeemedObsoleteFor(long raisedBy, boolean seemsObsolete, long periodNs) {
+    if (!seemsObsolete) {
       obsoleteSinceNs.remove(raisedBy);
       return false;
     }

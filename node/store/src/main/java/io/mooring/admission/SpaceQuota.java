@@ -42,10 +42,11 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
   /**
    * Returns the effective quota.
    *
-   * @param setBytes the user's setting; 0 or negative for none
+   * @param configuredBytes the user's setting; 0 or negative for none
    */
-  public static SpaceQuota of(long setBytes, EngineProvider engine, Resources resources) {
-    return new SpaceQuota(Math.max(0, setBytes), engine.defaultQuotaBytes(resources.heapBytes()));
+  public static SpaceQuota of(long configuredBytes, EngineProvider engine, Resources resources) {
+    return new SpaceQuota(
+        Math.max(0, configuredBytes), engine.defaultQuotaBytes(resources.heapBytes()));
   }
 
   public SpaceQuota lentTo(ClientShares borrowers) {

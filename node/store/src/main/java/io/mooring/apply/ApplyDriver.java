@@ -112,7 +112,7 @@ public final class ApplyDriver implements Applier {
       LargeDeleteDriver.Config largeDeletes) {}
 
   /** A membership change that the open batch has applied. */
-  private record ConfigurationChange(long index, boolean accepted, Membership now) {}
+  private record ConfigurationChange(long index, boolean accepted, Membership newView) {}
 
   private final Loop loop;
 
@@ -142,7 +142,7 @@ public final class ApplyDriver implements Applier {
   private @Nullable WriteBatch batch;
   private int batchEntries;
   private long batchBytes;
-  private boolean maintaining;
+  private boolean maintenanceScheduled;
   private Loop.Timer reclaimRetry = () -> {};
   private boolean stopped;
 
@@ -385,11 +385,11 @@ public final class ApplyDriver implements Applier {
     }
   }
 
-  private void receive(List<CommittedBatch> turn) {
+  private void receive(List<CommittedBatch> batches) {
     guarded(
         () -> {
-          prefetcher.beginTurn(turn, engine, anySinkWantsPrevious());
-          for (CommittedBatch committed : turn) {
+          prefetcher.beginTurn(batches, engine, anySinkWantsPrevKv());
+          for (CommittedBatch committed : batches) {
             applyAll(committed);
           }
           prefetcher.endTurn();
@@ -487,7 +487,7 @@ public final class ApplyDriver implements Applier {
     if (command.hasCompaction() && command.getCompaction().getPhysical()) {
       replyWhenReclaimed(command.getCompaction().getRevision(), reply, outcome);
     } else {
-      replies.succeed(reply, pinned(outcome, engine));
+      replies.succeed(reply, pinDeferredReads(outcome, engine));
     }
   }
 
@@ -495,14 +495,14 @@ public final class ApplyDriver implements Applier {
    * Pins the revisions that the outcome's deferred reads need, if it has any. The engine has not
    * committed any later command yet, so no compaction can have removed them.
    */
-  private Outcome pinned(Outcome outcome, MvccEngine in) {
+  private Outcome pinDeferredReads(Outcome outcome, MvccEngine in) {
     DeferredReads reads = outcome.deferred();
     if (reads == null) {
       return outcome;
     }
     PinRegistry.Pin pin =
         pins.tryPin(in, reads.lowestRevision(), "deferred reply", loop.nowNs() + DEFERRED_PIN_NS);
-    return outcome.pinned(Check.present(pin, "the revision of a deferred read is gone"));
+    return outcome.withPin(Check.present(pin, "the revision of a deferred read is gone"));
   }
 
   private void recordConfiguration(Entry entry, boolean accepted) {
@@ -532,7 +532,7 @@ public final class ApplyDriver implements Applier {
 
   private WriteBatch begin(WriteBatch open) {
     batch = open;
-    effects.begin(anySinkWantsPrevious());
+    effects.begin(anySinkWantsPrevKv());
     return open;
   }
 
@@ -565,38 +565,38 @@ public final class ApplyDriver implements Applier {
 
   private void publish(@Nullable KeyRange unlisted) {
     View before = view;
-    View now = machine.view(engine);
-    Check.that(now.revision() >= before.revision(), "revision fell (M7)");
-    Check.that(now.compactRevision() >= before.compactRevision(), "compact revision fell (M6)");
-    view = now;
-    if (now.compactRevision() > before.compactRevision()) {
-      meter.compactionBegan(now.compactRevision(), loop.nowNs());
+    View newView = machine.view(engine);
+    Check.that(newView.revision() >= before.revision(), "revision fell (M7)");
+    Check.that(newView.compactRevision() >= before.compactRevision(), "compact revision fell (M6)");
+    view = newView;
+    if (newView.compactRevision() > before.compactRevision()) {
+      meter.compactionBegan(newView.compactRevision(), loop.nowNs());
     }
     DeleteCause cause = unlisted == null ? DeleteCause.UNKNOWN : effects.deleteCause();
     EventBatch events =
-        new EventBatch(before.revision(), now, effects.takeRevisions(), unlisted, cause);
+        new EventBatch(before.revision(), newView, effects.takeRevisions(), unlisted, cause);
     for (EventSink sink : eventSinks) {
       // If a hub's queue is full, it marks its watchers as unsynced, and they catch up from the
       // engine.
       boolean ignored = sink.offer(events);
     }
     for (ConfigurationChange change : configurationChanges) {
-      listener.configured(change.index(), change.accepted(), change.now());
+      listener.configChangeApplied(change.index(), change.accepted(), change.newView());
     }
     configurationChanges.clear();
     // This must precede the lease changes. Lease expiry looks up each granted lease in the Raft
     // event loop's view, so a lease that was not there yet would be dropped and never expire.
-    listener.applied(now);
-    LeaseDelta delta = effects.takeLeaseDelta(now.appliedIndex());
+    listener.applied(newView);
+    LeaseDelta delta = effects.takeLeaseDelta(newView.appliedIndex());
     if (delta != null) {
       for (LeaseSink sink : leaseSinks) {
-        sink.offer(delta, now);
+        sink.offer(delta, newView);
       }
     }
     replies.flush();
   }
 
-  private boolean anySinkWantsPrevious() {
+  private boolean anySinkWantsPrevKv() {
     for (EventSink sink : eventSinks) {
       if (sink.wantsPrevKv()) {
         return true;
@@ -614,18 +614,18 @@ public final class ApplyDriver implements Applier {
   }
 
   private void scheduleMaintenance() {
-    if (!maintaining) {
-      maintaining = true;
+    if (!maintenanceScheduled) {
+      maintenanceScheduled = true;
       loop.timer(MAINTAIN_PAUSE_NS, () -> guarded(this::maintain));
     }
   }
 
   private void maintain() {
-    maintaining = false;
-    boolean more = engine.maintain();
+    maintenanceScheduled = false;
+    boolean hasMoreWork = engine.maintain();
     releaseCompactionWaiters(engine.reclaimedRevision());
     reclaimRetry.cancel();
-    if (more) {
+    if (hasMoreWork) {
       scheduleMaintenance();
     } else if (view.compactRevision() > Math.max(1, engine.reclaimedRevision())) {
       // Poll, because nothing signals that a pin or snapshot was released, and a full store gets no
@@ -642,7 +642,7 @@ public final class ApplyDriver implements Applier {
     try {
       long beganNs = loop.nowNs();
       step.run();
-      meter.turnNs.record(loop.nowNs() - beganNs);
+      meter.busyPeriodNs.record(loop.nowNs() - beganNs);
     } catch (Throwable e) {
       stopped = true;
       fatal.fatal("apply", e);
@@ -690,7 +690,7 @@ public final class ApplyDriver implements Applier {
             TimeUnit.NANOSECONDS.toMillis(tookNs));
       }
       if (reply != null) {
-        replies.succeed(reply, pinned(outcome, real));
+        replies.succeed(reply, pinDeferredReads(outcome, real));
         replies.flush();
       }
     }

@@ -33,7 +33,7 @@ public final class ApplyMeter {
    * The durations of the apply thread's busy periods, in nanoseconds. An entry that arrives during
    * one has to wait.
    */
-  public final Histogram turnNs = Histogram.doubling(100_000, 20);
+  public final Histogram busyPeriodNs = Histogram.doubling(100_000, 20);
 
   /**
    * The durations of compactions in milliseconds, from being applied until the engine had removed
@@ -65,8 +65,8 @@ public final class ApplyMeter {
     putBytes.add(batchPutBytes);
   }
 
-  void largeDeleteRunning(boolean now) {
-    largeDeleteRunning = now;
+  void largeDeleteRunning(boolean running) {
+    largeDeleteRunning = running;
   }
 
   /** Returns whether a large delete is running on its own thread. */
@@ -105,14 +105,14 @@ public final class ApplyMeter {
 
   /**
    * Returns when the last compaction finished, on the apply loop's clock. Valid only if {@link
-   * #compacted} is true.
+   * #hasFinishedCompaction} is true.
    */
   public long compactionEndedNs() {
     return compactionEndedNs;
   }
 
   /** Returns whether any compaction has finished since startup. */
-  public boolean compacted() {
+  public boolean hasFinishedCompaction() {
     return compactionEndedNs != NONE;
   }
 }

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class EffectsRecorder implements Effects {
 
-  private final MemoryAccount previousMemory;
+  private final MemoryAccount prevKvMemory;
 
   /** A batch stops collecting previous values once they reach this size. */
-  private long maxPreviousBytes;
+  private long maxPrevKvBytes;
 
   private List<RevisionEvents> revisions = new ArrayList<>();
-  private List<ChangeEvent> current = new ArrayList<>();
+  private List<ChangeEvent> currentEvents = new ArrayList<>();
   private long currentRevision;
   private DeleteCause currentCause = DeleteCause.UNKNOWN;
   private Command command = Command.getDefaultInstance();
@@ -31,8 +31,8 @@ final class EffectsRecorder implements Effects {
   private long putBytes;
   private volatile TokenSink tokens = (index, token, authRevision) -> {};
 
-  EffectsRecorder(MemoryAccount previousMemory) {
-    this.previousMemory = previousMemory;
+  EffectsRecorder(MemoryAccount prevKvMemory) {
+    this.prevKvMemory = prevKvMemory;
   }
 
   /**
@@ -41,7 +41,7 @@ final class EffectsRecorder implements Effects {
    * @param withPrevious whether any watcher wants previous values
    */
   void begin(boolean withPrevious) {
-    maxPreviousBytes = withPrevious ? previousMemory.capacityBytes() : 0;
+    maxPrevKvBytes = withPrevious ? prevKvMemory.capacityBytes() : 0;
     changeBytes = 0;
     putBytes = 0;
     currentRevision = 0;
@@ -69,7 +69,7 @@ final class EffectsRecorder implements Effects {
 
   /** Returns and clears the batch's events, grouped by revision. */
   List<RevisionEvents> takeRevisions() {
-    previousMemory.resize(0); // the event queues account for the previous values from now on
+    prevKvMemory.resize(0); // the event queues account for the previous values from now on
     command =
         Command.getDefaultInstance(); // drop the command, which would keep its log entry in memory
     endRevision();
@@ -93,7 +93,7 @@ final class EffectsRecorder implements Effects {
 
   @Override
   public boolean wantsPrevious() {
-    return previousMemory.usedBytes() < maxPreviousBytes;
+    return prevKvMemory.usedBytes() < maxPrevKvBytes;
   }
 
   @Override
@@ -121,7 +121,7 @@ final class EffectsRecorder implements Effects {
 
   private void countPrevious(byte @Nullable [] previous) {
     if (previous != null) {
-      previousMemory.acquire(previous.length);
+      prevKvMemory.acquire(previous.length);
     }
   }
 
@@ -159,14 +159,14 @@ final class EffectsRecorder implements Effects {
       endRevision();
       currentRevision = revision;
     }
-    return current;
+    return currentEvents;
   }
 
   private void endRevision() {
-    if (!current.isEmpty()) {
-      revisions.add(new RevisionEvents(currentRevision, current, currentCause));
+    if (!currentEvents.isEmpty()) {
+      revisions.add(new RevisionEvents(currentRevision, currentEvents, currentCause));
       currentCause = DeleteCause.UNKNOWN;
-      current = new ArrayList<>(1);
+      currentEvents = new ArrayList<>(1);
     }
   }
 }

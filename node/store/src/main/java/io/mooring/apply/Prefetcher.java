@@ -76,12 +76,12 @@ public final class Prefetcher {
    *
    * @param allValues whether watchers want the previous values
    */
-  void beginTurn(List<CommittedBatch> turn, MvccEngine engine, boolean allValues) {
+  void beginTurn(List<CommittedBatch> batches, MvccEngine engine, boolean allValues) {
     if (!engine.base().isCold()) {
       return;
     }
     Deque<Read> reads = new ConcurrentLinkedDeque<>();
-    for (CommittedBatch committed : turn) {
+    for (CommittedBatch committed : batches) {
       for (Entry entry : committed.entries()) {
         if (entry.kind() == Entry.Kind.COMMAND) {
           forEachKey(CommandCodec.decode(entry.data()), reads::add);
@@ -95,8 +95,8 @@ public final class Prefetcher {
     startTasks(reads.size(), reads, engine, allValues);
   }
 
-  private void startTasks(int wanted, Deque<Read> reads, MvccEngine engine, boolean allValues) {
-    for (int tasks = Math.min(THREADS, wanted); tasks > 0; tasks--) {
+  private void startTasks(int readCount, Deque<Read> reads, MvccEngine engine, boolean allValues) {
+    for (int tasks = Math.min(THREADS, readCount); tasks > 0; tasks--) {
       threads.execute(() -> readAll(reads, engine, allValues));
     }
   }
@@ -121,9 +121,10 @@ public final class Prefetcher {
             reads.addFirst(new Key(ByteString.copyFrom(keys.get(i)), group.withValues()));
           }
           startTasks(keys.size() - 1, reads, engine, allValues);
-        } else if (read instanceof Key one && !one.key().isEmpty()) {
+        } else if (read instanceof Key keyRead && !keyRead.key().isEmpty()) {
           // The state machine rejects an empty key, and an engine might treat one as a fault.
-          snapshot.get(one.key().toByteArray(), Long.MAX_VALUE, allValues || one.withValue());
+          snapshot.get(
+              keyRead.key().toByteArray(), Long.MAX_VALUE, allValues || keyRead.withValue());
         }
       }
     } catch (RuntimeException e) {

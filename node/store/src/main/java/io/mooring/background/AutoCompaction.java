@@ -84,16 +84,16 @@ public final class AutoCompaction {
   /** Minimum time between the last compaction and the next. */
   private long minIntervalNs;
 
-  private long lastRevision;
+  private long lastCompactedRevision;
 
   /** End of the last interval that was checked. */
-  private long checkedNs;
+  private long lastCheckedNs;
 
   /** The store's revision when the clock was last read. */
   private long seenRevision;
 
   /** Completes when the last check has finished compacting and saving its samples. */
-  private Future<?> checking = Future.succeededFuture();
+  private Future<?> lastCheck = Future.succeededFuture();
 
   private @Nullable HistoryAge historyAge;
   private @Nullable Periodic spaceTimer;
@@ -102,7 +102,7 @@ public final class AutoCompaction {
   private final LongAdder spaceCompactions = new LongAdder();
 
   /** The term of the space check in progress; 0 if there is none. */
-  private long checkingInTerm;
+  private long spaceCheckTerm;
 
   private boolean stopped;
 
@@ -196,9 +196,9 @@ public final class AutoCompaction {
           if (samples.isEmpty()) {
             sample();
           }
-          checkedNs = clock.nowNs();
+          lastCheckedNs = clock.nowNs();
           seenRevision = consensus.view().revision();
-          lastCompactionNs = checkedNs - Math.max(0, samples.size() - 1) * intervalNs();
+          lastCompactionNs = lastCheckedNs - Math.max(0, samples.size() - 1) * intervalNs();
           minIntervalNs = retention;
           loop.timer(intervalNs(), this::tick);
         });
@@ -229,7 +229,7 @@ public final class AutoCompaction {
     loop.execute(
         () -> {
           checkIfDue();
-          checking.onComplete(ended -> done.complete());
+          lastCheck.onComplete(ended -> done.complete());
         });
     return done.future();
   }
@@ -258,7 +258,7 @@ public final class AutoCompaction {
   private void tick() {
     if (!stopped) {
       checkIfDue();
-      loop.timer(Math.max(0, checkedNs + intervalNs() - clock.nowNs()), this::tick);
+      loop.timer(Math.max(0, lastCheckedNs + intervalNs() - clock.nowNs()), this::tick);
     }
   }
 
@@ -267,22 +267,22 @@ public final class AutoCompaction {
    * only the last is checked.
    */
   private void checkIfDue() {
-    long intervals = (clock.nowNs() - checkedNs) / intervalNs();
+    long intervals = (clock.nowNs() - lastCheckedNs) / intervalNs();
     if (retention > 0 && intervals > 0) {
-      checkedNs += intervals * intervalNs();
+      lastCheckedNs += intervals * intervalNs();
       for (long i = 1; periodic && i < intervals && i <= maxSamples(); i++) {
         addSample(seenRevision);
       }
       Future<?> compacted = compactIfDue();
       sample();
-      checking = Future.join(compacted, save());
+      lastCheck = Future.join(compacted, save());
     }
     seenRevision = consensus.view().revision();
   }
 
   private Future<?> compactIfDue() {
     if (consensus.status().leaderId() == memberId) {
-      long nowNs = checkedNs;
+      long nowNs = lastCheckedNs;
       if (!periodic) {
         return compact(consensus.view().revision() - retention, nowNs);
       }
@@ -295,14 +295,14 @@ public final class AutoCompaction {
   }
 
   private Future<?> compact(long revision, long nowNs) {
-    if (revision <= 0 || revision == lastRevision) {
+    if (revision <= 0 || revision == lastCompactedRevision) {
       return Future.succeededFuture();
     }
     return propose(revision, TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS)
         .onSuccess(
             outcome -> {
               if (outcome.rejection() == null || outcome.rejection() == EtcdError.COMPACTED) {
-                lastRevision = revision;
+                lastCompactedRevision = revision;
                 lastCompactionNs = nowNs;
                 if (outcome.rejection() == null) {
                   LOG.info("automatically compacted to revision {}", revision);
@@ -313,7 +313,10 @@ public final class AutoCompaction {
             })
         .onFailure(
             cause ->
-                LOG.warn("automatic compaction to revision {} failed: {}", revision, text(cause)));
+                LOG.warn(
+                    "automatic compaction to revision {} failed: {}",
+                    revision,
+                    describeFailure(cause)));
   }
 
   /**
@@ -324,23 +327,24 @@ public final class AutoCompaction {
     RaftStatus raft = consensus.status();
     if (stopped || raft.leaderId() != memberId) {
       budget.sampleAsFollower();
-    } else if (checkingInTerm != raft.term()) {
-      checkingInTerm = raft.term();
+    } else if (spaceCheckTerm != raft.term()) {
+      spaceCheckTerm = raft.term();
       budget
           .check()
-          .compose(drop -> drop.map(this::compactForSpace).orElseGet(Future::succeededFuture))
+          .compose(
+              required -> required.map(this::compactForSpace).orElseGet(Future::succeededFuture))
           .onComplete(done -> onSpaceCheckDone(budget, raft.term(), done));
     }
   }
 
   private void onSpaceCheckDone(HistoryBudget budget, long term, AsyncResult<Void> result) {
-    if (checkingInTerm == term) {
-      checkingInTerm = 0;
+    if (spaceCheckTerm == term) {
+      spaceCheckTerm = 0;
     }
     if (result.succeeded() && budget.hasUnreadChanges()) {
       loop.execute(() -> checkSpace(budget));
     } else if (result.failed() && !stopped && spaceWarningThrottle.tryAcquire(loop.nowNs())) {
-      LOG.warn("automatic compaction to free space failed: {}", text(result.cause()));
+      LOG.warn("automatic compaction to free space failed: {}", describeFailure(result.cause()));
     }
   }
 
@@ -349,24 +353,24 @@ public final class AutoCompaction {
    * after the target revision. If a disk has no room for the copies, this retries with a target
    * halfway to the current revision, and so on. Compacting to the current revision copies nothing.
    */
-  private Future<Void> compactForSpace(RequiredCompaction drop) {
-    long revision = drop.revision();
+  private Future<Void> compactForSpace(RequiredCompaction required) {
+    long revision = required.revision();
     if (stopped || revision <= Math.max(1, consensus.view().compactRevision())) {
       return Future.succeededFuture();
     }
     return propose(revision, SPACE_TIMEOUT_NS)
         .compose(
-            outcome -> onSpaceCompactionResult(drop, outcome),
+            outcome -> onSpaceCompactionResult(required, outcome),
             cause -> {
               long newest = consensus.view().revision();
               return isOutOfDiskSpace(cause) && revision < newest
                   ? compactForSpace(
-                      new RequiredCompaction(newest - (newest - revision) / 2, drop.limit()))
+                      new RequiredCompaction(newest - (newest - revision) / 2, required.limit()))
                   : Future.failedFuture(cause);
             });
   }
 
-  private Future<Void> onSpaceCompactionResult(RequiredCompaction drop, Outcome outcome) {
+  private Future<Void> onSpaceCompactionResult(RequiredCompaction required, Outcome outcome) {
     WireError rejection = outcome.rejection();
     if (rejection != null) {
       return rejection == EtcdError.COMPACTED
@@ -375,13 +379,13 @@ public final class AutoCompaction {
     }
     spaceCompactions.increment();
     if (historyAge != null) {
-      historyAge.recordSpaceCompaction(drop.revision());
+      historyAge.recordSpaceCompaction(required.revision());
     }
     if (spaceInfoThrottle.tryAcquire(loop.nowNs())) {
       LOG.info(
           "automatically compacted to revision {} to free space: {}",
-          drop.revision(),
-          drop.limit().describe());
+          required.revision(),
+          required.limit().describe());
     }
     return Future.succeededFuture();
   }
@@ -397,7 +401,7 @@ public final class AutoCompaction {
         && MooringError.of(rejected.error().text()).orElse(null) == MooringError.NO_DISK_SPACE;
   }
 
-  private static String text(Throwable cause) {
+  private static String describeFailure(Throwable cause) {
     return cause instanceof EtcdException ? String.valueOf(cause.getMessage()) : cause.toString();
   }
 }

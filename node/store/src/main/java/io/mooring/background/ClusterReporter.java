@@ -53,7 +53,7 @@ public final class ClusterReporter extends Periodic {
   private long term;
 
   /** When the last leader was lost, or this member started. */
-  private long lostNs;
+  private long leaderLostAtNs;
 
   private long failedCallsBefore;
   private long nextWarningNs;
@@ -88,7 +88,7 @@ public final class ClusterReporter extends Periodic {
   /** Starts reporting leader changes. Any thread. */
   @Override
   public void start() {
-    loop.execute(() -> leaderLost(loop.nowNs(), WARN_AFTER_START_NS));
+    loop.execute(() -> onLeaderLost(loop.nowNs(), WARN_AFTER_START_NS));
     super.start();
   }
 
@@ -99,13 +99,13 @@ public final class ClusterReporter extends Periodic {
   public void startReportingMembers() {
     loop.execute(
         () -> {
-          MemberTable now = consensus.view().members();
-          reportedMembers = now;
+          MemberTable current = consensus.view().members();
+          reportedMembers = current;
           LOG.info(
               "this is member {}; {}: {}",
               names.of(memberId),
-              votingMembers(now),
-              join(now.list()));
+              describeVoterCount(current),
+              join(current.list()));
         });
   }
 
@@ -115,7 +115,7 @@ public final class ClusterReporter extends Periodic {
     long nowNs = loop.nowNs();
     if (status.leaderId() == 0) {
       if (leaderId != 0) {
-        leaderLost(nowNs, WARN_AFTER_NS);
+        onLeaderLost(nowNs, WARN_AFTER_NS);
       }
       if (nowNs - nextWarningNs >= 0) {
         warnNoLeader(nowNs);
@@ -124,23 +124,23 @@ public final class ClusterReporter extends Periodic {
       logNewLeader(status, nowNs);
     }
     MemberTable before = reportedMembers;
-    MemberTable now = consensus.view().members();
-    if (before != null && now != before) {
-      reportedMembers = now;
-      logMembershipChanges(before, now);
+    MemberTable current = consensus.view().members();
+    if (before != null && current != before) {
+      reportedMembers = current;
+      logMembershipChanges(before, current);
     }
   }
 
-  private void leaderLost(long nowNs, long warnAfterNs) {
+  private void onLeaderLost(long nowNs, long warnAfterNs) {
     leaderId = 0;
-    lostNs = nowNs;
+    leaderLostAtNs = nowNs;
     failedCallsBefore = failedCalls.getAsLong();
     nextWarningNs = nowNs + warnAfterNs;
     warned = false;
   }
 
   private void warnNoLeader(long nowNs) {
-    long lastedNs = nowNs - lostNs;
+    long lastedNs = nowNs - leaderLostAtNs;
     nextWarningNs =
         nowNs + Math.min(MAX_REPEAT_WARNING_NS, Math.max(REPEAT_WARNING_NS, lastedNs / 6));
     String since = warned ? "still no leader after " + seconds(lastedNs) : "no leader";
@@ -182,7 +182,7 @@ public final class ClusterReporter extends Periodic {
           "leader is now {}, term {}, after {} without one{}",
           leader,
           status.term(),
-          seconds(nowNs - lostNs),
+          seconds(nowNs - leaderLostAtNs),
           describeFailedRequests());
     } else {
       LOG.info("leader is now {}, term {}", leader, status.term());
@@ -201,49 +201,51 @@ public final class ClusterReporter extends Periodic {
             : "; " + failed + " requests failed in that time";
   }
 
-  private void logMembershipChanges(MemberTable before, MemberTable now) {
+  private void logMembershipChanges(MemberTable before, MemberTable current) {
     for (Member member : before.list()) {
-      if (now.get(member.getID()) == null) {
-        LOG.info("member removed: {}; {}", names.of(member), votingMembers(now));
+      if (current.get(member.getID()) == null) {
+        LOG.info("member removed: {}; {}", names.of(member), describeVoterCount(current));
       }
     }
-    for (Member member : now.list()) {
-      Member known = before.get(member.getID());
-      if (known == null) {
+    for (Member member : current.list()) {
+      Member previous = before.get(member.getID());
+      if (previous == null) {
         LOG.info(
             "member added: {}{}; {}",
             names.of(member),
             member.getIsLearner() ? " as a non-voting learner" : "",
-            votingMembers(now));
-      } else if (!member.equals(known)) {
-        logMembershipChanges(known, member, now);
+            describeVoterCount(current));
+      } else if (!member.equals(previous)) {
+        logMembershipChanges(previous, member, current);
       }
     }
   }
 
-  private void logMembershipChanges(Member before, Member now, MemberTable table) {
-    if (before.getIsLearner() && !now.getIsLearner()) {
+  private void logMembershipChanges(Member before, Member current, MemberTable table) {
+    if (before.getIsLearner() && !current.getIsLearner()) {
       LOG.info(
-          "member promoted: {} is now a voting member; {}", names.of(now), votingMembers(table));
+          "member promoted: {} is now a voting member; {}",
+          names.of(current),
+          describeVoterCount(table));
     }
-    if (!before.getPeerURLsList().equals(now.getPeerURLsList())) {
+    if (!before.getPeerURLsList().equals(current.getPeerURLsList())) {
       LOG.info(
           "member updated: {} is now at {}, was at {}",
-          names.of(now),
-          String.join(",", now.getPeerURLsList()),
+          names.of(current),
+          String.join(",", current.getPeerURLsList()),
           String.join(",", before.getPeerURLsList()));
     }
-    if (before.getName().isEmpty() && !now.getName().isEmpty()) {
+    if (before.getName().isEmpty() && !current.getName().isEmpty()) {
       LOG.info(
           "member started for the first time: {}, clients at {}",
-          names.of(now),
-          String.join(",", now.getClientURLsList()));
-    } else if (!before.getName().equals(now.getName())
-        || !before.getClientURLsList().equals(now.getClientURLsList())) {
+          names.of(current),
+          String.join(",", current.getClientURLsList()));
+    } else if (!before.getName().equals(current.getName())
+        || !before.getClientURLsList().equals(current.getClientURLsList())) {
       LOG.info(
           "member updated: {}, clients at {}; was {}, clients at {}",
-          names.of(now),
-          String.join(",", now.getClientURLsList()),
+          names.of(current),
+          String.join(",", current.getClientURLsList()),
           before.getName(),
           String.join(",", before.getClientURLsList()));
     }
@@ -257,7 +259,7 @@ public final class ClusterReporter extends Periodic {
             .toList());
   }
 
-  private static String votingMembers(MemberTable table) {
+  private static String describeVoterCount(MemberTable table) {
     int voters = table.voters().size();
     return "the cluster has " + (voters == 1 ? "1 voting member" : voters + " voting members");
   }

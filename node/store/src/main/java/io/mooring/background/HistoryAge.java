@@ -89,10 +89,10 @@ public final class HistoryAge extends Periodic {
   @Override
   protected void tick() {
     long nowNs = clock.nowNs();
-    View now = view.get();
+    View currentView = view.get();
     List<Sample> all = new ArrayList<>(samples);
-    if (all.isEmpty() || all.get(all.size() - 1).revision != now.revision()) {
-      all.add(new Sample(now.revision(), nowNs));
+    if (all.isEmpty() || all.get(all.size() - 1).revision != currentView.revision()) {
+      all.add(new Sample(currentView.revision(), nowNs));
       samples = downsample(all, nowNs);
     }
     updateWarning();
@@ -120,11 +120,11 @@ public final class HistoryAge extends Periodic {
    */
   private void updateWarning() {
     long compactRevision = view.get().compactRevision();
-    boolean known = !samples.isEmpty() && samples.get(0).revision <= compactRevision;
+    boolean isAgeKnown = !samples.isEmpty() && samples.get(0).revision <= compactRevision;
     long ageNs = ageNs(compactRevision);
     if (ageNs >= 2 * RECONNECT_NS || clock.nowNs() - spaceCompactedNs >= 2 * RECONNECT_NS) {
       warning.clear();
-    } else if (known && compactRevision == spaceCompactedRevision && ageNs < RECONNECT_NS) {
+    } else if (isAgeKnown && compactRevision == spaceCompactedRevision && ageNs < RECONNECT_NS) {
       warning.raise(
           "There is space for less than 15 seconds of history, so a watcher that reconnects may"
               + " have to reload all its keys. Increase --quota-backend-bytes, or give the fullest"

@@ -72,7 +72,7 @@ public final class HistoryBudget {
   private final Supplier<View> view;
   private final LongFunction<StoreLimit> limit;
   private final LongSupplier putBytes;
-  private final RecentWrites recent = new RecentWrites();
+  private final RecentWrites recentWrites = new RecentWrites();
   private final HistorySizes sizes = new HistorySizes();
 
   /** When {@link #sizes} last restarted from the compact revision. */
@@ -85,9 +85,9 @@ public final class HistoryBudget {
   private long reclaimedRevision;
 
   /** Whether a put has been applied since the history was last found to fit. */
-  private boolean grown;
+  private boolean hasGrown;
 
-  private boolean behind;
+  private boolean changesUnread;
   private volatile double historyShare;
 
   /**
@@ -123,38 +123,38 @@ public final class HistoryBudget {
    * #check}.
    */
   void sampleAsFollower() {
-    grown = recent.sample(loop.nowNs(), putBytes.getAsLong());
+    hasGrown = recentWrites.sample(loop.nowNs(), putBytes.getAsLong());
     historyShare = 0;
   }
 
   /** Returns the required compaction, if any. Calls must not overlap. */
   Future<Optional<RequiredCompaction>> check() {
-    grown |= recent.sample(loop.nowNs(), putBytes.getAsLong());
+    hasGrown |= recentWrites.sample(loop.nowNs(), putBytes.getAsLong());
     MvccEngine engine = view.get().engine().base();
     long reclaimed = reclaimedRevision;
     reclaimedRevision = engine.reclaimedRevision();
     if (engine.state().logicalBytes() < limit.apply(0).bytes() / MEASURE_THRESHOLD_DIVISOR) {
       historyShare = 0;
-      behind = false;
-      grown = false;
+      changesUnread = false;
+      hasGrown = false;
       return Future.succeededFuture(Optional.empty());
     }
     Position position = sizes.position();
     return readers
         .submit(loop, () -> HistorySizes.read(engine, position), EtcdError.TOO_MANY_REQUESTS)
-        .onFailure(cause -> readers.failed(engine, cause))
+        .onFailure(cause -> readers.reportFailure(engine, cause))
         .map(slice -> decide(slice, reclaimed));
   }
 
   /** Whether the last check left changes unread, in which case the next should run immediately. */
   boolean hasUnreadChanges() {
-    return behind;
+    return changesUnread;
   }
 
   private Optional<RequiredCompaction> decide(Slice slice, long reclaimed) {
     sizes.add(slice);
     sizes.discardBefore(reclaimed);
-    behind = !slice.complete();
+    changesUnread = !slice.complete();
     if (slice.restarted()) {
       restartedNs = loop.nowNs();
     }
@@ -167,45 +167,47 @@ public final class HistoryBudget {
     historyShare = (double) deadBytes / Math.max(1, state.logicalBytes());
     boolean awaitsEngine =
         !sizes.reachesBackTo(reclaimed) && loop.nowNs() - restartedNs < MAX_ENGINE_WAIT_NS;
-    boolean awaitsReading = behind && historyBytes < state.logicalBytes() / ENOUGH_HISTORY_DIVISOR;
+    boolean awaitsReading =
+        changesUnread && historyBytes < state.logicalBytes() / ENOUGH_HISTORY_DIVISOR;
     if (awaitsEngine || awaitsReading) {
       return Optional.empty();
     }
-    StoreLimit fullest = limit.apply(liveBytes);
-    long budgetBytes = Math.max(0, fullest.bytes() - liveBytes);
-    long excessBytes = historyBytes - (budgetBytes - marginBytes(fullest, liveBytes));
+    StoreLimit fullestLimit = limit.apply(liveBytes);
+    long budgetBytes = Math.max(0, fullestLimit.bytes() - liveBytes);
+    long excessBytes = historyBytes - (budgetBytes - marginBytes(fullestLimit, liveBytes));
     boolean fits = historyBytes == 0 || excessBytes <= 0;
-    if (!behind) {
-      recent.recordLive(liveBytes);
-      grown &= !fits;
+    if (!changesUnread) {
+      recentWrites.recordLive(liveBytes);
+      hasGrown &= !fits;
     }
-    if (fits || !(grown || mayClearAlarm(fullest, budgetBytes))) {
+    if (fits || !(hasGrown || mayClearAlarm(fullestLimit, budgetBytes))) {
       return Optional.empty();
     }
-    recent.resetPeakLiveBytes(); // writes do need the space, so restore the full margin
-    long dropBytes = excessBytes + budgetBytes / STEP_DIVISOR;
+    recentWrites.resetPeakLiveBytes(); // writes do need the space, so restore the full margin
+    long bytesToFree = excessBytes + budgetBytes / STEP_DIVISOR;
     return Optional.of(
         new RequiredCompaction(
-            sizes.revisionThatFrees(dropBytes, state.compactRevision()), fullest));
+            sizes.revisionThatFrees(bytesToFree, state.compactRevision()), fullestLimit));
   }
 
   /**
    * Whether a compaction could clear NOSPACE. On the heap, even a small history can use a lot of
    * memory, so compacting is always worth trying.
    */
-  private boolean mayClearAlarm(StoreLimit fullest, long budgetBytes) {
+  private boolean mayClearAlarm(StoreLimit fullestLimit, long budgetBytes) {
     return view.get().alarms().noSpace()
-        && (budgetBytes > 0 || fullest.kind() == StoreLimit.Kind.HEAP);
+        && (budgetBytes > 0 || fullestLimit.kind() == StoreLimit.Kind.HEAP);
   }
 
   /**
    * Sizes the margin from the recent peak of live data. A delete enlarges the budget, but the
    * margin must not grow into the history that is needed to revert that delete.
    */
-  private long marginBytes(StoreLimit fullest, long liveBytes) {
-    long budgetBytes = Math.max(0, fullest.bytes() - Math.max(liveBytes, recent.peakLiveBytes()));
+  private long marginBytes(StoreLimit fullestLimit, long liveBytes) {
+    long budgetBytes =
+        Math.max(0, fullestLimit.bytes() - Math.max(liveBytes, recentWrites.peakLiveBytes()));
     long forBurst = Math.min(BURST_BYTES, budgetBytes / 4);
-    long forRate = Math.min(recent.putBytes(), budgetBytes / 2);
+    long forRate = Math.min(recentWrites.putBytes(), budgetBytes / 2);
     return Math.max(budgetBytes / STEP_DIVISOR, Math.max(forBurst, forRate));
   }
 }

@@ -26,7 +26,7 @@ import java.util.TreeMap;
 public final class HistorySizes {
 
   /** The store size divided by this is the spacing between running totals. */
-  private static final int PARTS = 1_024;
+  private static final int SPACING_DIVISOR = 1_024;
 
   private static final int SLICE_CHANGES = 4_096;
   private static final long SLICE_BYTES = 8 << 20;
@@ -66,31 +66,31 @@ public final class HistorySizes {
       long oldest = Math.max(1, state.compactRevision());
       boolean restarted = from.next.main() <= oldest;
       Position start = restarted ? new Position(new Revision(oldest + 1, 0), 0) : from;
-      List<Total> found = new ArrayList<>();
+      List<Total> newTotals = new ArrayList<>();
       if (restarted) {
-        found.add(new Total(oldest, 0));
+        newTotals.add(new Total(oldest, 0));
       }
       if (start.next.main() > state.revision()) {
-        return new Slice(state, restarted, found, start, true);
+        return new Slice(state, restarted, newTotals, start, true);
       }
       long bytes = start.bytes;
       long revision = start.next.main();
       try (ChangeCursor changes = snapshot.changes(start.next, state.revision())) {
         for (int count = 0; changes.next(); count++) {
           if (changes.modRevision() > revision) {
-            found.add(new Total(revision, bytes));
+            newTotals.add(new Total(revision, bytes));
             revision = changes.modRevision();
           }
           if (count == SLICE_CHANGES || bytes - start.bytes >= SLICE_BYTES) {
             Position end = new Position(new Revision(revision, changes.modSub()), bytes);
-            return new Slice(state, restarted, found, end, false);
+            return new Slice(state, restarted, newTotals, end, false);
           }
           bytes += replacedBytes(snapshot, changes);
         }
       }
-      found.add(new Total(state.revision(), bytes));
+      newTotals.add(new Total(state.revision(), bytes));
       Position end = new Position(new Revision(state.revision() + 1, 0), bytes);
-      return new Slice(state, restarted, found, end, true);
+      return new Slice(state, restarted, newTotals, end, true);
     }
   }
 
@@ -119,12 +119,14 @@ public final class HistorySizes {
     if (slice.restarted) {
       totals.clear();
     }
-    long partBytes = slice.state.logicalBytes() / PARTS;
+    long spacingBytes = slice.state.logicalBytes() / SPACING_DIVISOR;
     for (Total total : slice.totals) {
       // Keep the latest total only if it exceeds the previous one by more than the spacing.
       Map.Entry<Long, Long> newest = totals.lastEntry();
       Map.Entry<Long, Long> before = newest == null ? null : totals.lowerEntry(newest.getKey());
-      if (newest != null && before != null && newest.getValue() - before.getValue() <= partBytes) {
+      if (newest != null
+          && before != null
+          && newest.getValue() - before.getValue() <= spacingBytes) {
         totals.remove(newest.getKey());
       }
       totals.put(total.revision, total.bytes);
@@ -158,9 +160,9 @@ public final class HistorySizes {
    * {@code afterRevision}. If there is none, returns the newest measured revision.
    */
   long revisionThatFrees(long bytes, long afterRevision) {
-    long wanted = totalAt(afterRevision) + bytes;
+    long targetTotal = totalAt(afterRevision) + bytes;
     return totals.tailMap(afterRevision, false).entrySet().stream()
-        .filter(total -> total.getValue() >= wanted)
+        .filter(total -> total.getValue() >= targetTotal)
         .map(Map.Entry::getKey)
         .findFirst()
         .orElse(totals.lastKey());

@@ -43,7 +43,7 @@ public final class MembershipWarnings extends Periodic {
   /** When this member first saw each current learner. */
   private final Map<Long, Long> learnerSinceNs = new HashMap<>();
 
-  private boolean reduced;
+  private boolean toleranceReduced;
   private long reducedSinceNs;
 
   /** Declares the health warnings. Nothing is checked until {@link #start}. */
@@ -86,11 +86,11 @@ public final class MembershipWarnings extends Periodic {
 
   private void checkTolerance(MemberTable members, long nowNs) {
     FailureTolerance tolerance = FailureTolerance.seenBy(memberId, members, links);
-    if (!reduced) {
+    if (!toleranceReduced) {
       reducedSinceNs = nowNs;
     }
-    reduced = tolerance.isReduced();
-    if (!reduced) {
+    toleranceReduced = tolerance.isReduced();
+    if (!toleranceReduced) {
       lowTolerance.clear();
     } else if (nowNs - reducedSinceNs >= REDUCED_GRACE_NS) {
       lowTolerance.raise(tolerance.describe() + remedy(members));
@@ -107,20 +107,21 @@ public final class MembershipWarnings extends Periodic {
 
   private void checkLearners(List<Long> learners, long nowNs) {
     learnerSinceNs.keySet().retainAll(learners);
-    List<Long> lasting =
+    List<Long> overdueLearners =
         learners.stream()
             .filter(
                 id ->
                     nowNs - learnerSinceNs.computeIfAbsent(id, first -> nowNs) >= LEARNER_GRACE_NS)
             .toList();
-    if (lasting.isEmpty()) {
+    if (overdueLearners.isEmpty()) {
       unpromotedLearner.clear();
     } else {
       unpromotedLearner.raise(
           ("Still a learner after more than %s minutes: %s. A learner's server log shows why it is"
                   + " not catching up (for example, its disk is too small). If it was added"
                   + " manually, run mooring member promote.")
-              .formatted(TimeUnit.NANOSECONDS.toMinutes(LEARNER_GRACE_NS), formatNames(lasting)));
+              .formatted(
+                  TimeUnit.NANOSECONDS.toMinutes(LEARNER_GRACE_NS), formatNames(overdueLearners)));
     }
   }
 

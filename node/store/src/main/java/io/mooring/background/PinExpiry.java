@@ -33,14 +33,14 @@ public final class PinExpiry {
    */
   private static final int RESERVE_DIVISOR = 4;
 
-  private static final long NOT_HELD_BACK = Long.MIN_VALUE;
+  private static final long NO_COMPACTION_DELAYED = Long.MIN_VALUE;
 
   private final Loop loop;
   private final PinRegistry pins;
   private Periodic timer;
 
   /** The remaining space at the time when a pin first delayed a compaction. */
-  private long firstRoomBytes = NOT_HELD_BACK;
+  private long initialRemainingBytes = NO_COMPACTION_DELAYED;
 
   /** Creates the task, which is idle until {@link #start}. */
   public PinExpiry(Loop loop, PinRegistry pins) {
@@ -52,31 +52,32 @@ public final class PinExpiry {
   /**
    * Also breaks pins that would cause the store to fill up. Call before {@link #start}.
    *
-   * @param roomBytes returns how much the store may still grow; must not block
+   * @param remainingBytes returns how much the store may still grow; must not block
    */
-  public void withSpaceLimit(LongSupplier compactRevision, LongSupplier roomBytes) {
+  public void withSpaceLimit(LongSupplier compactRevision, LongSupplier remainingBytes) {
     timer =
         Periodic.of(
             loop,
             AutoCompaction.SPACE_INTERVAL_NS,
             () -> {
               pins.expire(loop.nowNs());
-              breakForSpace(compactRevision.getAsLong(), roomBytes.getAsLong());
+              breakForSpace(compactRevision.getAsLong(), remainingBytes.getAsLong());
             });
   }
 
-  private void breakForSpace(long compactRevision, long roomBytes) {
+  private void breakForSpace(long compactRevision, long remainingBytes) {
     if (pins.lowest() >= compactRevision) {
-      firstRoomBytes = NOT_HELD_BACK;
-    } else if (firstRoomBytes == NOT_HELD_BACK) {
-      firstRoomBytes = roomBytes;
-    } else if (firstRoomBytes > 0 && roomBytes < firstRoomBytes / RESERVE_DIVISOR) {
+      initialRemainingBytes = NO_COMPACTION_DELAYED;
+    } else if (initialRemainingBytes == NO_COMPACTION_DELAYED) {
+      initialRemainingBytes = remainingBytes;
+    } else if (initialRemainingBytes > 0
+        && remainingBytes < initialRemainingBytes / RESERVE_DIVISOR) {
       LOG.warn(
           "releasing compacted history from revision {} to make space for new writes; any backup,"
               + " Raft snapshot or slow read that still needs it will fail",
           pins.lowest());
       pins.breakBelow(compactRevision);
-      firstRoomBytes = NOT_HELD_BACK;
+      initialRemainingBytes = NO_COMPACTION_DELAYED;
     }
   }
 

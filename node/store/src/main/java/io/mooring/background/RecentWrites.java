@@ -15,7 +15,7 @@ final class RecentWrites {
   private static final class Interval {
     final long beganNs;
     final long putBytesBefore;
-    long mostLiveBytes;
+    long maxLiveBytes;
 
     Interval(long beganNs, long putBytesBefore) {
       this.beganNs = beganNs;
@@ -42,11 +42,11 @@ final class RecentWrites {
 
   void recordLive(long bytes) {
     Interval newest = intervals.getLast();
-    newest.mostLiveBytes = Math.max(newest.mostLiveBytes, bytes);
+    newest.maxLiveBytes = Math.max(newest.maxLiveBytes, bytes);
   }
 
   void resetPeakLiveBytes() {
-    intervals.forEach(interval -> interval.mostLiveBytes = 0);
+    intervals.forEach(interval -> interval.maxLiveBytes = 0);
   }
 
   long putBytes() {
@@ -54,6 +54,6 @@ final class RecentWrites {
   }
 
   long peakLiveBytes() {
-    return intervals.stream().mapToLong(interval -> interval.mostLiveBytes).max().orElse(0);
+    return intervals.stream().mapToLong(interval -> interval.maxLiveBytes).max().orElse(0);
   }
 }

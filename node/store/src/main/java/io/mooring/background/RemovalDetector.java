@@ -32,7 +32,7 @@ public final class RemovalDetector extends Periodic {
   private final Consensus consensus;
   private final long memberId;
   private final long electionTimeoutNs;
-  private final Runnable removed;
+  private final Runnable onRemoved;
 
   /** Whether the removal has been applied. If so, it is reported at {@link #reportNs}. */
   private boolean removalSeen;
@@ -43,16 +43,16 @@ public final class RemovalDetector extends Periodic {
    * Creates the task, which is idle until {@link #start}.
    *
    * @param electionTimeoutNs minimum time without a leader before a member campaigns
-   * @param removed called once, on the background event loop; must return quickly
+   * @param onRemoved called once, on the background event loop; must return quickly
    */
   public RemovalDetector(
-      Loop loop, Consensus consensus, long memberId, long electionTimeoutNs, Runnable removed) {
+      Loop loop, Consensus consensus, long memberId, long electionTimeoutNs, Runnable onRemoved) {
     super(loop, CHECK_INTERVAL_NS);
     this.loop = loop;
     this.consensus = consensus;
     this.memberId = memberId;
     this.electionTimeoutNs = electionTimeoutNs;
-    this.removed = removed;
+    this.onRemoved = onRemoved;
   }
 
   @Override
@@ -61,7 +61,7 @@ public final class RemovalDetector extends Periodic {
     removalSeen &= members.wasRemoved(memberId); // during replay, a recovery may undo a removal
     if (removalSeen && loop.nowNs() - reportNs >= 0) {
       stop();
-      removed.run();
+      onRemoved.run();
     } else if (!removalSeen && members.wasRemoved(memberId)) {
       removalSeen = true;
       boolean lastVoter = members.voters().size() == 1;

@@ -32,16 +32,16 @@ public final class BackupFile {
    *     not the file name
    */
   public static void checkIsBackup(Path file) throws IOException {
-    String other;
+    String description;
     try {
-      other = NonBackupFiles.describe(file);
+      description = NonBackupFiles.describe(file);
     } catch (NoSuchFileException e) {
       throw new IOException("no such file", e);
     } catch (AccessDeniedException e) {
       throw new IOException("permission denied", e);
     }
-    if (other != null) {
-      throw new IOException("not a backup: " + other);
+    if (description != null) {
+      throw new IOException("not a backup: " + description);
     }
   }
 

@@ -27,13 +27,13 @@ public final class BackupKeys {
    * Returns the keys that exist at the backup's last revision, in key order. They must fit in the
    * heap.
    *
-   * @param wanted selects the keys to return
+   * @param keyFilter selects the keys to return
    * @throws IOException if the file is unreadable or corrupt, or was written by a newer etcd
    */
-  public static Collection<KeyValue> read(Path file, Predicate<ByteString> wanted)
+  public static Collection<KeyValue> read(Path file, Predicate<ByteString> keyFilter)
       throws IOException {
-    check(file);
-    return new Pass(wanted, Long.MAX_VALUE).read(file).values();
+    checkFile(file);
+    return new Pass(keyFilter, Long.MAX_VALUE).read(file).values();
   }
 
   /**
@@ -44,7 +44,7 @@ public final class BackupKeys {
    */
   public static void forEach(Path file, long heapBytes, Consumer<KeyValue> each)
       throws IOException {
-    check(file);
+    checkFile(file);
     for (ByteString next = ByteString.EMPTY; next != null; ) {
       ByteString from = next;
       Pass pass = new Pass(key -> ORDER.compare(key, from) >= 0, heapBytes);
@@ -53,7 +53,7 @@ public final class BackupKeys {
     }
   }
 
-  private static void check(Path file) throws IOException {
+  private static void checkFile(Path file) throws IOException {
     BackupFile.checkIsBackup(file);
     BackupFile.checkHash(file, BackupFile.digest(file));
   }
@@ -66,7 +66,7 @@ public final class BackupKeys {
     private static final int ENTRY_OVERHEAD_BYTES = 200;
 
     private final NavigableMap<ByteString, KeyValue> keys = new TreeMap<>(ORDER);
-    private final Predicate<ByteString> wanted;
+    private final Predicate<ByteString> keyFilter;
     private long freeBytes;
 
     /**
@@ -75,8 +75,8 @@ public final class BackupKeys {
      */
     private @Nullable ByteString end;
 
-    Pass(Predicate<ByteString> wanted, long heapBytes) {
-      this.wanted = wanted;
+    Pass(Predicate<ByteString> keyFilter, long heapBytes) {
+      this.keyFilter = keyFilter;
       this.freeBytes = heapBytes;
     }
 
@@ -84,19 +84,19 @@ public final class BackupKeys {
       try (BoltReader database = BoltReader.open(file)) {
         BackupMetadata.read(database).checkReadable();
         // The bucket is in revision order, so the last change to a key wins.
-        database.read("key", (revision, value) -> change(StoredRevision.of(revision), value));
+        database.read("key", (revision, value) -> applyChange(StoredRevision.of(revision), value));
       }
       return keys;
     }
 
-    private void change(StoredRevision at, ByteBuffer value) throws IOException {
+    private void applyChange(StoredRevision at, ByteBuffer value) throws IOException {
       if (at.tombstone()) {
         freeBytes += bytesOf(keys.remove(ByteString.copyFrom(KeyValues.deletedKey(at, value))));
         return;
       }
       KeyValue version = KeyValues.parse(at, value);
       ByteString key = version.getKey();
-      if (wanted.test(key) && (end == null || ORDER.compare(key, end) < 0)) {
+      if (keyFilter.test(key) && (end == null || ORDER.compare(key, end) < 0)) {
         freeBytes += bytesOf(keys.put(key, version)) - bytesOf(version);
       }
       while (freeBytes < 0 && keys.size() > 1) {

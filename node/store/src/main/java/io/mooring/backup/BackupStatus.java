@@ -32,11 +32,11 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
       CRC32C crc = new CRC32C();
       for (String bucket : database.buckets()) {
         crc.update(bucket.getBytes(StandardCharsets.UTF_8));
-        boolean keys = bucket.equals("key");
+        boolean isKeyBucket = bucket.equals("key");
         database.read(
             bucket,
             (key, value) -> {
-              if (keys) {
+              if (isKeyBucket) {
                 count.add(StoredRevision.of(key), value);
               }
               crc.update(key);
@@ -46,7 +46,7 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
       return new BackupStatus(
           (int) crc.getValue(),
           count.revision,
-          count.keys,
+          count.isKeyBucket,
           database.byteCount(),
           metadata.storageVersion());
     }
@@ -115,7 +115,7 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
   private static final class LiveKeyCounter {
     private final long compacted;
     private long revision;
-    private long keys;
+    private long isKeyBucket;
 
     LiveKeyCounter(long compacted) {
       this.compacted = compacted;
@@ -124,9 +124,9 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
     void add(StoredRevision at, ByteBuffer value) throws IOException {
       revision = at.main();
       if (at.tombstone()) {
-        keys -= at.main() > compacted ? 1 : 0;
+        isKeyBucket -= at.main() > compacted ? 1 : 0;
       } else if (at.main() <= compacted || KeyValues.parse(at, value).getVersion() == 1) {
-        keys++;
+        isKeyBucket++;
       }
     }
   }

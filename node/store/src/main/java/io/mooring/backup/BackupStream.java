@@ -43,15 +43,15 @@ final class BackupStream implements AutoCloseable {
   private final BoltSizer sizer = new BoltSizer();
 
   /** The first pass, which computes the size. Null when it is not running. */
-  private @Nullable DatabaseListing sizing;
+  private @Nullable DatabaseListing sizingPass;
 
   // The second pass, which writes the pages.
-  private @Nullable DatabaseListing writing;
+  private @Nullable DatabaseListing writingPass;
   private @Nullable BoltWriter writer;
   private long fileBytes;
   private long writtenBytes;
-  private @Nullable Chunk partial;
-  private boolean written;
+  private @Nullable Chunk partialChunk;
+  private boolean allPagesWritten;
   private boolean digestSent;
 
   /** An encoded message, and the location of the file data within it. */
@@ -72,21 +72,21 @@ final class BackupStream implements AutoCloseable {
    * Runs one slice of the work that precedes the first chunk. Returns true when that work is done.
    */
   boolean prepare() {
-    DatabaseListing listing = sizing;
+    DatabaseListing listing = sizingPass;
     if (listing == null) {
       if (database.prepare()) {
-        sizing = database.list(new Sizes());
+        sizingPass = database.list(new SizerSink());
       }
       return false;
     }
     if (!listing.next()) {
       return false;
     }
-    sizing = null;
+    sizingPass = null;
     BoltSize size = sizer.finish();
     fileBytes = size.bytes();
     writer = new BoltWriter(size, this::write);
-    writing = database.list(new Pages(writer));
+    writingPass = database.list(new WriterSink(writer));
     return true;
   }
 
@@ -96,11 +96,11 @@ final class BackupStream implements AutoCloseable {
    */
   OutgoingBackup.Batch next() {
     Check.that(!digestSent, "a chunk after the last");
-    while (chunks.isEmpty() && !written) {
-      if (Check.present(writing, "not prepared").next()) {
+    while (chunks.isEmpty() && !allPagesWritten) {
+      if (Check.present(writingPass, "not prepared").next()) {
         Check.present(writer, "not prepared").finish();
         Check.that(writtenBytes == fileBytes, "a file of another size", writtenBytes, fileBytes);
-        written = true;
+        allPagesWritten = true;
       }
     }
     if (chunks.isEmpty()) {
@@ -121,9 +121,9 @@ final class BackupStream implements AutoCloseable {
     return new OutgoingBackup.Batch(messages, /* last= */ false);
   }
 
-  /** See {@link EtcdDatabase#extend}. */
-  void extend(long deadlineNs) {
-    database.extend(deadlineNs);
+  /** See {@link EtcdDatabase#extendPin}. */
+  void extendPin(long deadlineNs) {
+    database.extendPin(deadlineNs);
   }
 
   @Override
@@ -134,7 +134,7 @@ final class BackupStream implements AutoCloseable {
   /** Copies pages directly into the messages. */
   private void write(ByteBuffer pages) {
     while (pages.hasRemaining()) {
-      Chunk chunk = partial;
+      Chunk chunk = partialChunk;
       if (chunk == null) {
         long remainingBytes = fileBytes - writtenBytes;
         Check.that(remainingBytes > 0, "more pages than the computed size", fileBytes);
@@ -146,8 +146,8 @@ final class BackupStream implements AutoCloseable {
       chunk.message.bytes(pages.slice(pages.position(), length));
       pages.position(pages.position() + length);
       writtenBytes += length;
-      partial = length < missingBytes ? chunk : null;
-      if (partial == null) {
+      partialChunk = length < missingBytes ? chunk : null;
+      if (partialChunk == null) {
         endMessage(chunk.message);
         chunks.add(chunk);
       }
@@ -165,7 +165,7 @@ final class BackupStream implements AutoCloseable {
     message.bytesField(SnapshotResponse.VERSION_FIELD_NUMBER, version);
   }
 
-  private final class Sizes implements EtcdDatabase.Sink {
+  private final class SizerSink implements EtcdDatabase.Sink {
     @Override
     public void bucket(byte[] name) {
       sizer.bucket(name.length);
@@ -177,7 +177,7 @@ final class BackupStream implements AutoCloseable {
     }
   }
 
-  private record Pages(BoltWriter writer) implements EtcdDatabase.Sink {
+  private record WriterSink(BoltWriter writer) implements EtcdDatabase.Sink {
     @Override
     public void bucket(byte[] name) {
       writer.bucket(name);

@@ -45,7 +45,7 @@ final class DatabaseHash implements EtcdDatabase.Sink, AutoCloseable {
             return true;
           });
     }
-    versions.add(history.new Changes(compacted, view.revision(), crc::appendChange)::next);
+    versions.add(history.new ChangeScan(compacted, view.revision(), crc::appendChange)::next);
     this.listing =
         new DatabaseListing(view, new SmallBuckets(view, clusterVersion), this, versions);
   }

@@ -16,7 +16,7 @@ final class DatabaseListing {
   private final EtcdDatabase.Sink sink;
 
   /** The remaining steps. Each call lists a slice, and returns whether its step is complete. */
-  private final ArrayDeque<BooleanSupplier> parts = new ArrayDeque<>();
+  private final ArrayDeque<BooleanSupplier> steps = new ArrayDeque<>();
 
   /**
    * Creates a pass.
@@ -24,38 +24,41 @@ final class DatabaseListing {
    * @param versions the steps that produce the entries of the {@code key} bucket
    */
   DatabaseListing(
-      View view, SmallBuckets small, EtcdDatabase.Sink sink, List<BooleanSupplier> versions) {
+      View view,
+      SmallBuckets smallBuckets,
+      EtcdDatabase.Sink sink,
+      List<BooleanSupplier> versions) {
     this.sink = sink;
     TreeCursor<Lease> leases = view.leases().cursor(false);
     TreeCursor<Lease> negativeLeases = view.leases().cursor(true);
-    parts.add(
+    steps.add(
         () -> {
-          small.listBeforeKeys(sink);
+          smallBuckets.listBeforeKeys(sink);
           sink.bucket("key".getBytes(StandardCharsets.US_ASCII));
           return true;
         });
-    parts.addAll(versions);
-    parts.add(
+    steps.addAll(versions);
+    steps.add(
         () -> {
           sink.bucket("lease".getBytes(StandardCharsets.US_ASCII));
           return true;
         });
-    parts.add(() -> leases(leases));
-    parts.add(() -> leases(negativeLeases)); // the file orders IDs as unsigned numbers
-    parts.add(
+    steps.add(() -> leases(leases));
+    steps.add(() -> leases(negativeLeases)); // the file orders IDs as unsigned numbers
+    steps.add(
         () -> {
-          small.listAfterLeases(sink);
+          smallBuckets.listAfterLeases(sink);
           return true;
         });
   }
 
   /** Lists a slice, and returns whether it was the last. */
   boolean next() {
-    BooleanSupplier part = parts.peek();
-    if (part != null && part.getAsBoolean()) {
-      parts.remove();
+    BooleanSupplier step = steps.peek();
+    if (step != null && step.getAsBoolean()) {
+      steps.remove();
     }
-    return parts.isEmpty();
+    return steps.isEmpty();
   }
 
   private boolean leases(TreeCursor<Lease> at) {

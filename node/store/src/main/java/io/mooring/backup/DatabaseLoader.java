@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 public final class DatabaseLoader {
 
   /** The applied index and term of a restored state, as if a single entry had created all of it. */
-  public static final long APPLIED = 1;
+  public static final long RESTORED_INDEX_AND_TERM = 1;
 
   private static final byte[] NOTHING = {};
   private static final long BATCH_BYTES = 4L << 20;
@@ -65,8 +65,8 @@ public final class DatabaseLoader {
   private final StateHash hash;
   private final Set<Long> leases = new HashSet<>();
   private @Nullable WriteBatch openBatch;
-  private long openBytes;
-  private long newestMain = 1;
+  private long openBatchBytes;
+  private long latestRevision = 1;
   private long changes;
   private boolean bumped;
 
@@ -78,7 +78,7 @@ public final class DatabaseLoader {
    * @param markCompacted whether to mark all revisions up to the new one as compacted, which
    *     cancels those clients' old watches
    */
-  public record Revisions(long bump, boolean markCompacted) {}
+  public record RevisionOptions(long bump, boolean markCompacted) {}
 
   /**
    * The result of a load.
@@ -112,7 +112,7 @@ public final class DatabaseLoader {
    * @param members the members of the new cluster
    * @throws IOException if the database is corrupt, which leaves the engine unusable
    */
-  public Loaded load(List<Member> members, Revisions revisions) throws IOException {
+  public Loaded load(List<Member> members, RevisionOptions revisions) throws IOException {
     try {
       BackupMetadata metadata = BackupMetadata.read(database);
       metadata.checkReadable();
@@ -132,10 +132,10 @@ public final class DatabaseLoader {
 
   private void loadChange(ByteBuffer key, ByteBuffer value) throws IOException {
     StoredRevision at = StoredRevision.of(key);
-    if (openBatch != null && openBytes > BATCH_BYTES && at.main() > newestMain) {
+    if (openBatch != null && openBatchBytes > BATCH_BYTES && at.main() > latestRevision) {
       commitBatch(); // never in the middle of a revision
     }
-    newestMain = at.main();
+    latestRevision = at.main();
     if (!value.hasRemaining()) {
       bumped = true;
       return;
@@ -150,7 +150,7 @@ public final class DatabaseLoader {
       // The engine rejects versions that contradict each other.
       throw BoltReader.corrupt("revision " + at + ": " + e.getMessage());
     }
-    openBytes += CHANGE_BYTES + value.remaining();
+    openBatchBytes += CHANGE_BYTES + value.remaining();
     changes++;
   }
 
@@ -246,8 +246,8 @@ public final class DatabaseLoader {
         if (leases.contains(at.leaseId())) {
           byte[] row = LeaseRows.attachment(at.leaseId(), Buffers.toArray(at.key()));
           batch().tablePut(Table.LEASE_KEY, row, LeaseRows.emptyValue());
-          openBytes += CHANGE_BYTES + row.length;
-          if (openBytes > BATCH_BYTES) {
+          openBatchBytes += CHANGE_BYTES + row.length;
+          if (openBatchBytes > BATCH_BYTES) {
             commitBatch();
           }
         }
@@ -255,8 +255,8 @@ public final class DatabaseLoader {
     }
   }
 
-  private Loaded finish(long compactRevision, Revisions revisions) throws IOException {
-    long revision = Math.max(newestMain, compactRevision);
+  private Loaded finish(long compactRevision, RevisionOptions revisions) throws IOException {
+    long revision = Math.max(latestRevision, compactRevision);
     if (revision > Long.MAX_VALUE - revisions.bump()) {
       throw new IOException(
           "revision " + revision + " is too large to bump by " + revisions.bump());
@@ -268,20 +268,21 @@ public final class DatabaseLoader {
       hash.recomputeSums(loaded);
       historyDropped = keepsHistory && !StoreVerifier.isIntactFrom(loaded, compactRevision);
     }
-    long compact = keepsHistory && !historyDropped ? compactRevision : revision;
-    hash.compact(compact);
+    long newCompactRevision = keepsHistory && !historyDropped ? compactRevision : revision;
+    hash.compact(newCompactRevision);
     WriteBatch last = batch();
     hash.store(last);
-    EngineState state = last.commit(APPLIED, APPLIED, revision, compact);
+    EngineState state =
+        last.commit(RESTORED_INDEX_AND_TERM, RESTORED_INDEX_AND_TERM, revision, newCompactRevision);
     openBatch = null;
     long durable = engine.sync();
-    Check.that(durable == APPLIED, "a restored state is not durable", durable);
+    Check.that(durable == RESTORED_INDEX_AND_TERM, "a restored state is not durable", durable);
     return new Loaded(state, bumped, historyDropped);
   }
 
   private void putRow(Table table, byte[] key, byte[] value) {
     hash.tablePut(batch(), table, key, value);
-    openBytes += CHANGE_BYTES + key.length + value.length;
+    openBatchBytes += CHANGE_BYTES + key.length + value.length;
   }
 
   private WriteBatch batch() {
@@ -289,7 +290,7 @@ public final class DatabaseLoader {
     if (current == null) {
       current = engine.begin();
       openBatch = current;
-      openBytes = 0;
+      openBatchBytes = 0;
     }
     return current;
   }
@@ -300,7 +301,7 @@ public final class DatabaseLoader {
    */
   private void commitBatch() {
     if (openBatch != null) {
-      openBatch.commit(0, 0, newestMain, -1);
+      openBatch.commit(0, 0, latestRevision, -1);
       openBatch = null;
       progress.accept(changes);
     }
@@ -313,7 +314,7 @@ public final class DatabaseLoader {
     if (id == 0 || ttl < 1) {
       throw BoltReader.corrupt("lease " + Long.toHexString(id) + " with a TTL of " + ttl + " s");
     }
-    return new Lease(id, ttl, Math.max(0, number(fields, 3)), APPLIED);
+    return new Lease(id, ttl, Math.max(0, number(fields, 3)), RESTORED_INDEX_AND_TERM);
   }
 
   private static long number(UnknownFieldSet fields, int field) {

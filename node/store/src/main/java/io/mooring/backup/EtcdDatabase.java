@@ -30,12 +30,12 @@ final class EtcdDatabase implements AutoCloseable {
   private final PinnedHistory pinned;
   private final HistoryScan history;
   private final View view;
-  private final SmallBuckets small;
+  private final SmallBuckets smallBuckets;
   private final RevisionSorter sorter;
   private final StoredEntry entry = new StoredEntry();
 
   /** The versions that remain to be sorted, or null if there are none. */
-  private HistoryScan.@Nullable Keys unsorted;
+  private HistoryScan.@Nullable VersionScan unsorted;
 
   /** Receives the content. Buckets and keys arrive in ascending unsigned byte order. */
   interface Sink {
@@ -58,7 +58,7 @@ final class EtcdDatabase implements AutoCloseable {
     this.pinned = pinned;
     this.history = new HistoryScan(pinned);
     this.view = pinned.view();
-    this.small = new SmallBuckets(view, /* clusterVersion= */ null);
+    this.smallBuckets = new SmallBuckets(view, /* clusterVersion= */ null);
     this.sorter = new RevisionSorter(memoryBytes, directory);
     this.unsorted = view.compactRevision() > 0 ? history.compactedVersions(this::sort) : null;
   }
@@ -84,10 +84,10 @@ final class EtcdDatabase implements AutoCloseable {
   DatabaseListing list(Sink sink) {
     Check.that(unsorted == null, "a database whose old versions are not sorted");
     RevisionSorter.Cursor old = sorter.cursor();
-    HistoryScan.Changes changes =
-        history.new Changes(view.compactRevision(), view.revision(), at -> listChange(at, sink));
+    HistoryScan.ChangeScan changes =
+        history.new ChangeScan(view.compactRevision(), view.revision(), at -> listChange(at, sink));
     return new DatabaseListing(
-        view, small, sink, List.of(() -> listOldVersions(old, sink), changes::next));
+        view, smallBuckets, sink, List.of(() -> listOldVersions(old, sink), changes::next));
   }
 
   private boolean listOldVersions(RevisionSorter.Cursor at, Sink sink) {
@@ -111,8 +111,8 @@ final class EtcdDatabase implements AutoCloseable {
   }
 
   /** Extends the deadline of the history pin. */
-  void extend(long deadlineNs) {
-    pinned.extend(deadlineNs);
+  void extendPin(long deadlineNs) {
+    pinned.extendPin(deadlineNs);
   }
 
   @Override

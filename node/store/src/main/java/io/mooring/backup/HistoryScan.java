@@ -30,11 +30,11 @@ final class HistoryScan {
 
   /**
    * Starts a scan of the versions that were written before the compact revision and are still
-   * visible at it. Those written at that revision are among the {@link Changes}.
+   * visible at it. Those written at that revision are among the {@link ChangeScan}.
    */
-  Keys compactedVersions(VersionSink sink) {
+  VersionScan compactedVersions(VersionSink sink) {
     long compacted = history.view().compactRevision();
-    return new Keys(compacted, at -> at.modRevision() == compacted ? 0 : sink.version(at));
+    return new VersionScan(compacted, at -> at.modRevision() == compacted ? 0 : sink.version(at));
   }
 
   interface VersionSink {
@@ -56,12 +56,12 @@ final class HistoryScan {
   }
 
   /** A resumable scan of the versions of all keys at one revision. */
-  final class Keys {
+  final class VersionScan {
     private final long atRevision;
     private final VersionSink sink;
     private byte[] from = FIRST_KEY;
 
-    Keys(long atRevision, VersionSink sink) {
+    VersionScan(long atRevision, VersionSink sink) {
       this.atRevision = atRevision;
       this.sink = sink;
     }
@@ -94,14 +94,14 @@ final class HistoryScan {
   }
 
   /** A resumable scan of the changes in a revision range. */
-  final class Changes {
+  final class ChangeScan {
     private final long toMain;
     private final ChangeSink sink;
 
     /** Where the next slice begins. */
     private Revision next;
 
-    Changes(long fromMain, long toMain, ChangeSink sink) {
+    ChangeScan(long fromMain, long toMain, ChangeSink sink) {
       this.next = new Revision(Math.max(1, fromMain), 0);
       this.toMain = toMain;
       this.sink = sink;

@@ -37,10 +37,10 @@ public record KvHash(int hash, long compactRevision, long revision) {
     private final long revision;
     private final EntryCrc crc;
     private final HistoryScan history;
-    private final HistoryScan.Changes changes;
+    private final HistoryScan.ChangeScan changes;
 
     /** Scans the versions up to the compact revision. Null once that scan is done. */
-    private HistoryScan.@Nullable Keys keys;
+    private HistoryScan.@Nullable VersionScan keys;
 
     private boolean keyFound;
 
@@ -56,30 +56,35 @@ public record KvHash(int hash, long compactRevision, long revision) {
       this.revision = revision;
       this.crc = new EntryCrc(memoryBytes, directory);
       this.history = new HistoryScan(pinned);
-      this.changes = history.new Changes(compactRevision + 1, revision, crc::appendChange);
+      this.changes = history.new ChangeScan(compactRevision + 1, revision, crc::appendChange);
       this.keys =
-          compactRevision > 1 && revision > 0 ? history.new Keys(revision, this::version) : null;
+          compactRevision > 1 && revision > 0
+              ? history.new VersionScan(revision, this::collectVersion)
+              : null;
       crc.append(ByteBuffer.wrap(BUCKET));
     }
 
     /** Reads one slice. Returns the hash after the last slice, and null until then. */
     @Nullable KvHash next() {
-      HistoryScan.Keys reading = keys;
+      HistoryScan.VersionScan reading = keys;
       if (reading == null) {
         return changes.next() ? new KvHash(crc.value(), compactRevision, revision) : null;
       }
       if (reading.next()) {
-        boolean again = !keyFound && revision > compactRevision;
+        boolean rescanAtCompactRevision = !keyFound && revision > compactRevision;
         keyFound = true;
-        keys = again ? history.new Keys(compactRevision, this::version) : null;
-        if (!again) {
+        keys =
+            rescanAtCompactRevision
+                ? history.new VersionScan(compactRevision, this::collectVersion)
+                : null;
+        if (!rescanAtCompactRevision) {
           crc.appendCollected();
         }
       }
       return null;
     }
 
-    private long version(VersionCursor at) {
+    private long collectVersion(VersionCursor at) {
       keyFound = true;
       return at.modRevision() > compactRevision ? 0 : crc.collect(at);
     }

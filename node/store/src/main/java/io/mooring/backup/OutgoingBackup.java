@@ -56,7 +56,7 @@ public final class OutgoingBackup implements AutoCloseable {
     this.stream = stream;
     this.onSent = onSent;
     this.deadlineNs = loop.nowNs() + BASE_TIMEOUT_NS;
-    stream.extend(deadlineNs);
+    stream.extendPin(deadlineNs);
   }
 
   /** Consecutive encoded response messages. */
@@ -106,7 +106,7 @@ public final class OutgoingBackup implements AutoCloseable {
     for (WireBuffer message : batch.messages()) {
       deadlineNs += TimeUnit.SECONDS.toNanos(message.size()) / Limits.SNAPSHOT_RATE_BYTES;
     }
-    stream.extend(deadlineNs);
+    stream.extendPin(deadlineNs);
     if (batch.last()) {
       onSent.run();
     }

@@ -38,7 +38,7 @@ final class PinnedHistory implements AutoCloseable {
    *
    * @param readers notified of corruption
    * @param owner the pin's owner, as shown to operators
-   * @param deadlineNs when the pin expires and stops protecting the history; see {@link #extend}
+   * @param deadlineNs when the pin expires and stops protecting the history; see {@link #extendPin}
    * @param onClose runs when the history is closed
    * @return null if a later compaction has already passed the view's compact revision
    */
@@ -59,7 +59,7 @@ final class PinnedHistory implements AutoCloseable {
   }
 
   /** Extends the pin's deadline. */
-  void extend(long deadlineNs) {
+  void extendPin(long deadlineNs) {
     pin.extend(deadlineNs);
   }
 
@@ -103,7 +103,7 @@ final class PinnedHistory implements AutoCloseable {
   }
 
   private RuntimeException reportFailure(EngineException cause) {
-    readers.failed(view.engine(), cause);
+    readers.reportFailure(view.engine(), cause);
     return cause.kind() == EngineException.Kind.CLOSED ? EtcdError.COMPACTED.exception() : cause;
   }
 

@@ -95,8 +95,8 @@ public final class RevisionSorter implements AutoCloseable {
       spill();
     }
     if (memory.remaining() < recordBytes) {
-      int enough = Math.max(memory.position() + recordBytes, 2 * memory.capacity());
-      memory = ByteBuffer.allocate(enough).put(memory.flip());
+      int newCapacity = Math.max(memory.position() + recordBytes, 2 * memory.capacity());
+      memory = ByteBuffer.allocate(newCapacity).put(memory.flip());
     }
     if (count == offsets.length) {
       offsets = Arrays.copyOf(offsets, 2 * count);
@@ -343,29 +343,29 @@ public final class RevisionSorter implements AutoCloseable {
     private final SpilledRun run;
 
     /** The file offset of the buffer's first byte. */
-    private long bufferFrom;
+    private long bufferOffset;
 
     /** The file offset of the next record. */
-    private long nextFrom;
+    private long nextRecordOffset;
 
     FileRun(FileChannel file, SpilledRun run, int bufferBytes) {
       super(ByteBuffer.allocate(bufferBytes).flip());
       this.file = file;
       this.run = run;
-      this.bufferFrom = run.from;
-      this.nextFrom = run.from;
+      this.bufferOffset = run.from;
+      this.nextRecordOffset = run.from;
     }
 
     @Override
     boolean next() {
-      if (nextFrom == run.to) {
+      if (nextRecordOffset == run.to) {
         return false;
       }
-      if (nextFrom + HEADER_BYTES > bufferFrom + bytes.limit()) {
-        fill(nextFrom);
+      if (nextRecordOffset + HEADER_BYTES > bufferOffset + bytes.limit()) {
+        fill(nextRecordOffset);
       }
-      at = (int) (nextFrom - bufferFrom);
-      nextFrom += HEADER_BYTES + bodyBytes();
+      at = (int) (nextRecordOffset - bufferOffset);
+      nextRecordOffset += HEADER_BYTES + bodyBytes();
       return true;
     }
 
@@ -374,11 +374,11 @@ public final class RevisionSorter implements AutoCloseable {
       int byteCount = bodyBytes();
       if (HEADER_BYTES + byteCount > bytes.capacity()) {
         ByteBuffer body = cursor.largeBody(byteCount);
-        read(body, nextFrom - byteCount);
+        read(body, nextRecordOffset - byteCount);
         return body;
       }
-      if (nextFrom > bufferFrom + bytes.limit()) {
-        fill(bufferFrom + at);
+      if (nextRecordOffset > bufferOffset + bytes.limit()) {
+        fill(bufferOffset + at);
         at = 0;
       }
       return bytes.slice(at + HEADER_BYTES, byteCount);
@@ -387,7 +387,7 @@ public final class RevisionSorter implements AutoCloseable {
     private void fill(long from) {
       bytes.clear().limit((int) Math.min(bytes.capacity(), run.to - from));
       read(bytes, from);
-      bufferFrom = from;
+      bufferOffset = from;
     }
 
     /** Fills a buffer from the file, and flips it. */

@@ -51,7 +51,7 @@ public final class StoreScans {
   private final PinRegistry pins;
   private final Path directory;
   private final MemoryAccount memory;
-  private final int memoryBytes;
+  private final int sortBufferBytes;
   private final AtomicInteger running = new AtomicInteger();
   private final ScanMeter meter = new ScanMeter();
   private Rewrite rewrite = (loop, bytesBefore) -> Future.succeededFuture();
@@ -72,7 +72,7 @@ public final class StoreScans {
     this.pins = pins;
     this.memory = memory;
     this.directory = directory;
-    this.memoryBytes =
+    this.sortBufferBytes =
         (int)
             resources.capToHeapFraction(Limits.STORE_SCAN_BYTES, Limits.STORE_SCAN_BYTES_HEAP_PART);
   }
@@ -94,7 +94,7 @@ public final class StoreScans {
    * Sets the second step of {@link #defragment}. Must be called before this object is shared
    * between threads.
    */
-  public StoreScans rewritingWith(Rewrite storeRewrite) {
+  public StoreScans withRewrite(Rewrite storeRewrite) {
     rewrite = storeRewrite;
     return this;
   }
@@ -108,19 +108,19 @@ public final class StoreScans {
    *
    * @param loop the event loop on which the future completes
    * @param revision as sent by the client; 0 means the view's revision
-   * @param ended whether the call has ended; checked on the event loop before each slice
+   * @param isCallEnded whether the call has ended; checked on the event loop before each slice
    */
-  public Future<KvHash> hashKv(Loop loop, View view, long revision, BooleanSupplier ended) {
+  public Future<KvHash> hashKv(Loop loop, View view, long revision, BooleanSupplier isCallEnded) {
     WireError rejection =
         RangeQuery.checkRevision(revision, view.revision(), view.compactRevision());
-    PinnedHistory history = rejection == null ? open(loop, view, "HashKV") : null;
+    PinnedHistory history = rejection == null ? tryBeginScan(loop, view, "HashKV") : null;
     if (history == null) {
       return Future.failedFuture(rejection == null ? REJECTION.exception() : rejection.exception());
     }
     long atRevision = revision == 0 ? view.revision() : revision;
-    KvHash.Scan scan = new KvHash.Scan(history, atRevision, memoryBytes, directory);
+    KvHash.Scan scan = new KvHash.Scan(history, atRevision, sortBufferBytes, directory);
     long beganNs = loop.nowNs();
-    return run(loop, ended, history::extend, scan::next, scan::close)
+    return run(loop, isCallEnded, history::extendPin, scan::next, scan::close)
         .onSuccess(done -> meter.keyHashNs.record(loop.nowNs() - beganNs));
   }
 
@@ -130,16 +130,17 @@ public final class StoreScans {
    *
    * @param loop the event loop on which the future completes
    * @param version the cluster version, such as {@code 3.7.0}
-   * @param ended whether the call has ended; checked on the event loop before each slice
+   * @param isCallEnded whether the call has ended; checked on the event loop before each slice
    */
-  public Future<Integer> databaseHash(Loop loop, View view, String version, BooleanSupplier ended) {
-    PinnedHistory history = open(loop, view, "Hash");
+  public Future<Integer> databaseHash(
+      Loop loop, View view, String version, BooleanSupplier isCallEnded) {
+    PinnedHistory history = tryBeginScan(loop, view, "Hash");
     if (history == null) {
       return Future.failedFuture(REJECTION.exception());
     }
-    DatabaseHash hash = new DatabaseHash(history, version, memoryBytes, directory);
+    DatabaseHash hash = new DatabaseHash(history, version, sortBufferBytes, directory);
     long beganNs = loop.nowNs();
-    return run(loop, ended, history::extend, hash::next, hash::close)
+    return run(loop, isCallEnded, history::extendPin, hash::next, hash::close)
         .onSuccess(done -> meter.databaseHashNs.record(loop.nowNs() - beganNs));
   }
 
@@ -149,26 +150,28 @@ public final class StoreScans {
    * @param loop the event loop on which the future completes
    * @param version the version to report in the messages, such as {@code 3.7.0}. The file itself
    *     contains no version
-   * @param ended whether the call has ended; checked on the event loop before each slice
+   * @param isCallEnded whether the call has ended; checked on the event loop before each slice
    * @return the backup, once its size is known. The caller must close it
    */
   public Future<OutgoingBackup> startBackup(
-      Loop loop, View view, String version, BooleanSupplier ended) {
-    PinnedHistory history = open(loop, view, "snapshot for a client");
+      Loop loop, View view, String version, BooleanSupplier isCallEnded) {
+    PinnedHistory history = tryBeginScan(loop, view, "snapshot for a client");
     if (history == null) {
       return Future.failedFuture(REJECTION.exception());
     }
     BackupStream stream =
-        new BackupStream(new EtcdDatabase(history, memoryBytes, directory), version);
+        new BackupStream(new EtcdDatabase(history, sortBufferBytes, directory), version);
     long beganNs = loop.nowNs();
     StoreVerifier verifier = new StoreVerifier(view.engine(), pins, loop::nowNs);
     return run(
             loop,
-            ended,
-            history::extend,
+            isCallEnded,
+            history::extendPin,
             () -> history.verifyStep(verifier) ? verifier : null,
             verifier::close)
-        .compose(sound -> run(loop, ended, history::extend, () -> stream.prepare() ? stream : null))
+        .compose(
+            verified ->
+                run(loop, isCallEnded, history::extendPin, () -> stream.prepare() ? stream : null))
         .map(
             ready ->
                 new OutgoingBackup(
@@ -231,9 +234,9 @@ public final class StoreScans {
   }
 
   /** Acquires a scan slot and pins the view's history. Returns null if either is unavailable. */
-  private @Nullable PinnedHistory open(Loop loop, View view, String owner) {
+  private @Nullable PinnedHistory tryBeginScan(Loop loop, View view, String owner) {
     if (running.incrementAndGet() > Limits.STORE_SCANS
-        || !memory.tryAcquireOrIfEmpty(memoryBytes)) {
+        || !memory.tryAcquireOrIfEmpty(sortBufferBytes)) {
       running.decrementAndGet();
       return null;
     }
@@ -246,14 +249,14 @@ public final class StoreScans {
   }
 
   private void releaseSlot() {
-    memory.release(memoryBytes);
+    memory.release(sortBufferBytes);
     running.decrementAndGet();
   }
 
   /** Runs slices until one returns a result, and then closes the scan. */
   private <T> Future<T> run(
       Loop loop,
-      BooleanSupplier ended,
+      BooleanSupplier isCallEnded,
       LongConsumer extendPin,
       Supplier<@Nullable T> slice,
       Runnable close) {
@@ -265,25 +268,25 @@ public final class StoreScans {
           }
           return result;
         };
-    return run(loop, ended, extendPin, closingSlice)
+    return run(loop, isCallEnded, extendPin, closingSlice)
         .onFailure(cause -> close(loop, readers, close));
   }
 
   /** Runs slices until one returns a result. */
   private <T> Future<T> run(
-      Loop loop, BooleanSupplier ended, LongConsumer extendPin, Supplier<@Nullable T> slice) {
+      Loop loop, BooleanSupplier isCallEnded, LongConsumer extendPin, Supplier<@Nullable T> slice) {
     Promise<T> promise = loop.promise();
-    next(loop, ended, extendPin, slice, promise);
+    submitSlice(loop, isCallEnded, extendPin, slice, promise);
     return promise.future();
   }
 
-  private <T> void next(
+  private <T> void submitSlice(
       Loop loop,
-      BooleanSupplier ended,
+      BooleanSupplier isCallEnded,
       LongConsumer extendPin,
       Supplier<@Nullable T> slice,
       Promise<T> promise) {
-    if (ended.getAsBoolean()) {
+    if (isCallEnded.getAsBoolean()) {
       promise.fail(EtcdError.REQUEST_CANCELED.exception());
       return;
     }
@@ -294,7 +297,7 @@ public final class StoreScans {
         .onSuccess(
             result -> {
               if (result == null) {
-                next(loop, ended, extendPin, slice, promise);
+                submitSlice(loop, isCallEnded, extendPin, slice, promise);
               } else {
                 promise.complete(result);
               }

@@ -79,12 +79,13 @@ public final class ComparisonDecision {
     if (index < before.index()) {
       return new Conclusion(Verdict.DISPUTED, before);
     }
-    CompareAnswer own = Check.present(hashes.get(memberId), "a comparison without the own hash");
+    CompareAnswer localVote =
+        Check.present(hashes.get(memberId), "a comparison without the own hash");
     HashMismatch hashMismatch = withoutObsoleteDissent(cluster, before);
     List<CompareAnswer> agreeing = new ArrayList<>();
     for (long voterId : cluster.voters) {
       CompareAnswer vote = hashes.get(voterId);
-      if (vote != null && vote.getHash() == own.getHash()) {
+      if (vote != null && vote.getHash() == localVote.getHash()) {
         agreeing.add(vote);
         hashMismatch = hashMismatch.without(voterId);
       } else if (vote != null) {
@@ -99,7 +100,7 @@ public final class ComparisonDecision {
       return new Conclusion(Verdict.UNOPPOSED, HashMismatch.NONE);
     }
     return new Conclusion(
-        own.getVerified()
+        localVote.getVerified()
             ? verdictAfterVerification(memberId, cluster, hashMismatch, hashes)
             : Verdict.DISPUTED,
         hashMismatch);
@@ -111,13 +112,13 @@ public final class ComparisonDecision {
    * correct state, so its dissent stands until the alarm has notified the operator.
    */
   public static HashMismatch withoutObsoleteDissent(Cluster cluster, HashMismatch hashMismatch) {
-    Map<Long, Boolean> standing = new HashMap<>(hashMismatch.dissenters());
-    standing.keySet().retainAll(cluster.voters);
-    standing
+    Map<Long, Boolean> remainingDissenters = new HashMap<>(hashMismatch.dissenters());
+    remainingDissenters.keySet().retainAll(cluster.voters);
+    remainingDissenters
         .entrySet()
         .removeIf(
             it -> cluster.marked.contains(it.getKey()) && (!it.getValue() || cluster.alarmed));
-    return new HashMismatch(hashMismatch.index(), standing);
+    return new HashMismatch(hashMismatch.index(), remainingDissenters);
   }
 
   /** Returns the verdict for a member that has verified its store but that no majority confirms. */

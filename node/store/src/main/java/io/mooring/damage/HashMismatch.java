@@ -34,15 +34,15 @@ public record HashMismatch(long index, Map<Long, Boolean> dissenters) {
    * atIndex}.
    */
   HashMismatch with(long voterId, long atIndex, boolean verified) {
-    Map<Long, Boolean> more = new HashMap<>(dissenters);
-    more.merge(voterId, verified, Boolean::logicalOr);
+    Map<Long, Boolean> updated = new HashMap<>(dissenters);
+    updated.merge(voterId, verified, Boolean::logicalOr);
     return new HashMismatch(
-        dissenters.containsKey(voterId) ? index : Math.max(index, atIndex), more);
+        dissenters.containsKey(voterId) ? index : Math.max(index, atIndex), updated);
   }
 
   HashMismatch without(long voterId) {
-    Map<Long, Boolean> fewer = new HashMap<>(dissenters);
-    fewer.remove(voterId);
-    return new HashMismatch(index, fewer);
+    Map<Long, Boolean> remaining = new HashMap<>(dissenters);
+    remaining.remove(voterId);
+    return new HashMismatch(index, remaining);
   }
 }

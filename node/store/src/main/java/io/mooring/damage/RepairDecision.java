@@ -24,11 +24,11 @@ public final class RepairDecision {
    * What a member marked as corrupt knows.
    *
    * @param alone whether it knows of no other member
-   * @param joins whether {@code initial-cluster-state} is "join" or "auto"
+   * @param mayJoin whether {@code initial-cluster-state} is "join" or "auto"
    * @param recurring whether it has already been repaired within the last {@link
    *     #RECURRENCE_WINDOW_MS}
    */
-  public record Facts(Corruption.Kind kind, boolean alone, boolean joins, boolean recurring) {}
+  public record Facts(Corruption.Kind kind, boolean alone, boolean mayJoin, boolean recurring) {}
 
   /** How a received store relates to this member's Raft log. */
   public enum Fit {
@@ -67,7 +67,7 @@ public final class RepairDecision {
       return "Corruption detected twice in 24 hours. Replace the disk, then the member. To allow"
           + " one more automatic repair instead, delete member/REPAIRED";
     }
-    if (facts.kind == Corruption.Kind.LOG && !facts.joins) {
+    if (facts.kind == Corruption.Kind.LOG && !facts.mayJoin) {
       return "It cannot safely vote with this Raft log. To replace the member, " + REPLACE;
     }
     return null;
@@ -89,8 +89,8 @@ public final class RepairDecision {
     if (store.index() < minIndex(kind, log)) {
       return Fit.TOO_OLD;
     }
-    boolean held = store.index() <= log.last().index() && store.equals(log.anchor());
-    if (!held) {
+    boolean logContainsEntry = store.index() <= log.last().index() && store.equals(log.anchor());
+    if (!logContainsEntry) {
       return store.index() <= log.commitIndex() ? Fit.OTHER_HISTORY : Fit.RESTART_LOG;
     }
     if (kind != Corruption.Kind.OUTVOTED) {

@@ -33,7 +33,7 @@ public final class RepairSearch {
   }
 
   private final Loop loop;
-  private final RepairRpcs calls;
+  private final RepairRpcs rpcs;
   private final RepairRequest request;
   private final long intervalNs;
   private final Promise<Void> outcome;
@@ -47,9 +47,9 @@ public final class RepairSearch {
    *
    * @param intervalNs the time between rounds, which is one election timeout
    */
-  public RepairSearch(Loop loop, RepairRpcs calls, RepairRequest request, long intervalNs) {
+  public RepairSearch(Loop loop, RepairRpcs rpcs, RepairRequest request, long intervalNs) {
     this.loop = loop;
-    this.calls = calls;
+    this.rpcs = rpcs;
     this.request = request;
     this.intervalNs = intervalNs;
     this.outcome = loop.promise();
@@ -82,8 +82,7 @@ public final class RepairSearch {
     if (outcome.future().isComplete()) {
       return;
     }
-    calls
-        .members(timeoutNs())
+    rpcs.members(timeoutNs())
         .compose(this::askAll)
         .onComplete(
             asked -> {
@@ -109,14 +108,13 @@ public final class RepairSearch {
     List<Future<RepairAnswer>> responses = new ArrayList<>();
     for (long memberId : members) {
       responses.add(
-          memberId == helperId ? askHelper(helperId) : calls.ask(memberId, notice, timeoutNs()));
+          memberId == helperId ? askHelper(helperId) : rpcs.ask(memberId, notice, timeoutNs()));
     }
     return Future.join(responses);
   }
 
   private Future<RepairAnswer> askHelper(long helperId) {
-    return calls
-        .ask(helperId, request, timeoutNs())
+    return rpcs.ask(helperId, request, timeoutNs())
         .otherwise(RepairAnswer.newBuilder().setObstacle("it did not respond in time").build())
         .onSuccess(response -> onHelperResponse("member " + Long.toHexString(helperId), response));
   }

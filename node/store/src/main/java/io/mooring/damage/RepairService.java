@@ -31,7 +31,7 @@ public final class RepairService {
   private final BooleanSupplier hasMismatch;
   private final LongFunction<Future<Long>> appliedTerm;
   private final LongPredicate sendStore;
-  private final Map<Long, State> corrupt = new ConcurrentHashMap<>();
+  private final Map<Long, State> stateByCorruptMember = new ConcurrentHashMap<>();
 
   /** The state that a corrupt member last reported. */
   public enum State {
@@ -74,7 +74,7 @@ public final class RepairService {
     }
     State state =
         request.getNeed() == RepairRequest.Need.OPERATOR ? State.STOPPED : State.REPAIRING;
-    if (corrupt.put(memberId, state) != state) {
+    if (stateByCorruptMember.put(memberId, state) != state) {
       LOG.warn(
           "member {} is corrupted and {}",
           Long.toHexString(memberId),
@@ -100,8 +100,10 @@ public final class RepairService {
   /** Returns the members that have reported corruption and have not rejoined since. Any thread. */
   public Map<Long, State> corruptMembers() {
     MemberTable members = consensus.view().members();
-    corrupt.keySet().removeIf(id -> members.get(id) == null || links.connectedNs(id) >= 0);
-    return new TreeMap<>(corrupt);
+    stateByCorruptMember
+        .keySet()
+        .removeIf(id -> members.get(id) == null || links.connectedNs(id) >= 0);
+    return new TreeMap<>(stateByCorruptMember);
   }
 
   /**

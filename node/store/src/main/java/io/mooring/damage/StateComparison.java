@@ -51,7 +51,7 @@ public final class StateComparison extends Periodic {
    * The leader raises the alarm immediately. It may be unaware of the mismatch, so a follower
    * raises it after this many rounds.
    */
-  private static final int ROUNDS_BEFORE_A_FOLLOWER_ALARMS = 5;
+  private static final int FOLLOWER_ALARM_DELAY_ROUNDS = 5;
 
   /** RPCs to the other members. */
   public interface CompareRpcs {
@@ -85,10 +85,10 @@ public final class StateComparison extends Periodic {
   private final Loop loop;
   private final long memberId;
   private final Consensus consensus;
-  private final CompareRpcs calls;
+  private final CompareRpcs rpcs;
   private final StoreMetadata store;
   private final Supplier<Future<Void>> verifier;
-  private final Supplier<Set<Long>> marked;
+  private final Supplier<Set<Long>> corruptMembers;
   private final FatalHandler fatal;
 
   /** The members whose last known hash differs from this member's. */
@@ -114,7 +114,7 @@ public final class StateComparison extends Periodic {
   private volatile HashMismatch reportedMismatch;
 
   private int roundsWithoutMajority;
-  private long nextIndex;
+  private long nextCheckpointIndex;
   private long confirmedIndex;
   private boolean roundInProgress;
 
@@ -123,26 +123,26 @@ public final class StateComparison extends Periodic {
    *
    * @param verifier starts a new verification of the whole store. Its future completes on {@code
    *     loop}, and never succeeds if the store is corrupt
-   * @param marked the members that have reported corruption; see {@link
+   * @param corruptMembers the members that have reported corruption; see {@link
    *     RepairService#corruptMembers}
    */
   public StateComparison(
       Loop loop,
       long memberId,
       Consensus consensus,
-      CompareRpcs calls,
+      CompareRpcs rpcs,
       StoreMetadata store,
       Supplier<Future<Void>> verifier,
-      Supplier<Set<Long>> marked,
+      Supplier<Set<Long>> corruptMembers,
       FatalHandler fatal) {
     super(loop, INTERVAL_NS);
     this.loop = loop;
     this.memberId = memberId;
     this.consensus = consensus;
-    this.calls = calls;
+    this.rpcs = rpcs;
     this.store = store;
     this.verifier = verifier;
-    this.marked = marked;
+    this.corruptMembers = corruptMembers;
     this.fatal = fatal;
     this.hashMismatch = store.storedHashMismatch();
     this.reportedMismatch = hashMismatch;
@@ -178,50 +178,56 @@ public final class StateComparison extends Periodic {
 
   /** Handles another member's comparison request. */
   public CompareAnswer respond(CompareRequest request) {
-    Checkpoint own = checkpoint(request.getIndex());
-    if (own == null || request.getConstruction() != StateHash.HASH_VERSION) {
+    Checkpoint localCheckpoint = checkpoint(request.getIndex());
+    if (localCheckpoint == null || request.getConstruction() != StateHash.HASH_VERSION) {
       return CompareAnswer.getDefaultInstance();
     }
-    long askerId = request.getGreeting().getFrom();
-    boolean dissents = request.getHash() != own.hash();
+    long requesterId = request.getGreeting().getFrom();
+    boolean dissents = request.getHash() != localCheckpoint.hash();
     if (dissents) {
-      boolean isNews = !dissenters.contains(askerId) && own.index() > confirmedIndex;
-      if (isNews && consensus.view().members().voters().contains(askerId)) {
+      boolean isNewDissent =
+          !dissenters.contains(requesterId) && localCheckpoint.index() > confirmedIndex;
+      if (isNewDissent && consensus.view().members().voters().contains(requesterId)) {
         updateMismatch(
             hashMismatch.with(
-                askerId, own.index(), false)); // it may be unresponsive by the next round
+                requesterId,
+                localCheckpoint.index(),
+                false)); // it may be unresponsive by the next round
       }
-      recordDissent(askerId, own);
+      recordDissent(requesterId, localCheckpoint);
     }
-    if ((dissents || hashMismatch.isUnresolved()) && !responded.contains(askerId)) {
-      nextIndex = own.index(); // otherwise a member that always lags would never get a vote
+    if ((dissents || hashMismatch.isUnresolved()) && !responded.contains(requesterId)) {
+      nextCheckpointIndex =
+          localCheckpoint.index(); // otherwise a member that always lags would never get a vote
     }
-    return vote(own);
+    return vote(localCheckpoint);
   }
 
   @Override
   protected void tick() {
     View view = consensus.view();
-    Checkpoint own = checkpoint(nextIndex);
-    nextIndex = view.hashCheckpoint().index();
+    Checkpoint localCheckpoint = checkpoint(nextCheckpointIndex);
+    nextCheckpointIndex = view.hashCheckpoint().index();
     dissenters.removeIf(id -> view.members().get(id) == null);
     updateMismatch(ComparisonDecision.withoutObsoleteDissent(cluster(), hashMismatch));
     if (hashMismatch.isUnresolved() && (verification == null || verification.failed())) {
       verification = verifier.get();
     }
-    if (own != null
+    if (localCheckpoint != null
         && !roundInProgress
-        && (own.index() > confirmedIndex || !dissenters.isEmpty() || hashMismatch.isUnresolved())) {
-      requestHashes(view.members().list(), own);
+        && (localCheckpoint.index() > confirmedIndex
+            || !dissenters.isEmpty()
+            || hashMismatch.isUnresolved())) {
+      requestHashes(view.members().list(), localCheckpoint);
     }
   }
 
-  private void requestHashes(List<Member> members, Checkpoint own) {
+  private void requestHashes(List<Member> members, Checkpoint localCheckpoint) {
     CompareRequest request =
         CompareRequest.newBuilder()
             .setConstruction(StateHash.HASH_VERSION)
-            .setIndex(own.index())
-            .setHash(own.hash())
+            .setIndex(localCheckpoint.index())
+            .setHash(localCheckpoint.hash())
             .build();
     Map<Long, CompareAnswer> hashes = new TreeMap<>();
     List<Future<CompareAnswer>> responses = new ArrayList<>();
@@ -230,8 +236,7 @@ public final class StateComparison extends Periodic {
       long id = member.getID();
       if (id != memberId) {
         responses.add(
-            calls
-                .compare(id, request, 2 * INTERVAL_NS)
+            rpcs.compare(id, request, 2 * INTERVAL_NS)
                 .onSuccess(response -> hashes.put(id, response)));
       }
     }
@@ -240,69 +245,72 @@ public final class StateComparison extends Periodic {
             all -> {
               roundInProgress = false;
               hashes.values().removeIf(response -> !response.getKnown());
-              if (own.equals(
-                  checkpoint(own.index()))) { // a Raft snapshot may have replaced the state
-                conclude(own, hashes);
+              if (localCheckpoint.equals(
+                  checkpoint(
+                      localCheckpoint.index()))) { // a Raft snapshot may have replaced the state
+                conclude(localCheckpoint, hashes);
               }
             });
   }
 
-  private void conclude(Checkpoint own, Map<Long, CompareAnswer> hashes) {
+  private void conclude(Checkpoint localCheckpoint, Map<Long, CompareAnswer> hashes) {
     hashes.forEach(
         (id, response) -> {
-          if (response.getHash() == own.hash()) {
+          if (response.getHash() == localCheckpoint.hash()) {
             dissenters.remove(id);
           } else {
-            recordDissent(id, own);
+            recordDissent(id, localCheckpoint);
           }
         });
     if (dissenters.isEmpty()) {
       verification = null;
     }
-    hashes.put(memberId, vote(own));
+    hashes.put(memberId, vote(localCheckpoint));
     responded = hashes.keySet();
     lagging.removeAll(responded);
     Conclusion conclusion =
-        ComparisonDecision.conclude(memberId, cluster(), hashMismatch, own.index(), hashes);
+        ComparisonDecision.conclude(
+            memberId, cluster(), hashMismatch, localCheckpoint.index(), hashes);
     updateMismatch(conclusion.hashMismatch());
-    if (own.index() >= hashMismatch.index()) {
+    if (localCheckpoint.index() >= hashMismatch.index()) {
       reportedMismatch = hashMismatch;
     }
     Verdict verdict = conclusion.verdict();
     roundsWithoutMajority = verdict == Verdict.NO_MAJORITY ? roundsWithoutMajority + 1 : 0;
     switch (verdict) {
       case CONFIRMED -> {
-        confirmedIndex = own.index();
-        store.confirm(own.index());
+        confirmedIndex = localCheckpoint.index();
+        store.confirm(localCheckpoint.index());
       }
       case OUTVOTED -> {
         String finding =
             "state diverged: a quorum of members has a different state hash "
-                + describe(own, hashes);
+                + describe(localCheckpoint, hashes);
         fatal.fatal("comparison", new Corruption(Corruption.Kind.OUTVOTED, finding).exception());
       }
-      case NO_MAJORITY -> raiseAlarm(describe(own, hashes));
+      case NO_MAJORITY -> raiseAlarm(describe(localCheckpoint, hashes));
       case UNOPPOSED, DISPUTED -> {}
     }
   }
 
   private Cluster cluster() {
     View view = consensus.view();
-    return new Cluster(view.members().voters(), marked.get(), lagging, view.alarms().corrupt());
+    return new Cluster(
+        view.members().voters(), corruptMembers.get(), lagging, view.alarms().corrupt());
   }
 
-  private void updateMismatch(HashMismatch now) {
-    if (!now.equals(hashMismatch)) {
-      hashMismatch = now;
-      store.store(now);
+  private void updateMismatch(HashMismatch updated) {
+    if (!updated.equals(hashMismatch)) {
+      hashMismatch = updated;
+      store.store(updated);
     }
-    if (!now.isUnresolved()) {
-      reportedMismatch = now;
+    if (!updated.isUnresolved()) {
+      reportedMismatch = updated;
       lagging.clear();
     }
   }
 
-  private void recordDissent(long otherId, Checkpoint own) {
+  private void recordDissent(long otherId, Checkpoint localCheckpoint) {
     if (consensus.view().members().get(otherId) == null) {
       return;
     }
@@ -310,7 +318,7 @@ public final class StateComparison extends Periodic {
       LOG.warn(
           "state hash mismatch with member {} at index {}; verifying this member's store",
           Long.toHexString(otherId),
-          own.index());
+          localCheckpoint.index());
       verification = verifier.get();
     }
   }
@@ -325,8 +333,7 @@ public final class StateComparison extends Periodic {
       return;
     }
     long leaderId = consensus.status().leaderId();
-    boolean followerIsDue =
-        leaderId != 0 && roundsWithoutMajority > ROUNDS_BEFORE_A_FOLLOWER_ALARMS;
+    boolean followerIsDue = leaderId != 0 && roundsWithoutMajority > FOLLOWER_ALARM_DELAY_ROUNDS;
     if (leaderId != memberId && !followerIsDue) {
       return;
     }
@@ -345,10 +352,10 @@ public final class StateComparison extends Periodic {
         loop.nowNs() + INTERVAL_NS);
   }
 
-  private CompareAnswer vote(Checkpoint own) {
+  private CompareAnswer vote(Checkpoint localCheckpoint) {
     return CompareAnswer.newBuilder()
         .setKnown(true)
-        .setHash(own.hash())
+        .setHash(localCheckpoint.hash())
         .setVerified(verification != null && verification.succeeded())
         .setInherited(store.isInherited())
         .build();
@@ -361,8 +368,8 @@ public final class StateComparison extends Periodic {
         .orElse(null);
   }
 
-  private static String describe(Checkpoint own, Map<Long, CompareAnswer> hashes) {
-    StringJoiner text = new StringJoiner(", ", "at index " + own.index() + " (", ")");
+  private static String describe(Checkpoint localCheckpoint, Map<Long, CompareAnswer> hashes) {
+    StringJoiner text = new StringJoiner(", ", "at index " + localCheckpoint.index() + " (", ")");
     hashes.forEach(
         (id, response) ->
             text.add(

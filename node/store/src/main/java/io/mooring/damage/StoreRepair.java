@@ -22,7 +22,7 @@ import java.util.function.LongFunction;
  */
 public final class StoreRepair implements ReplacementStoreReceiver.Installer {
 
-  private final Loop work;
+  private final Loop transferLoop;
   private final Corruption.Kind kind;
   private final EngineDirectories directories;
   private final LongFunction<SegmentLog> openLog;
@@ -31,18 +31,19 @@ public final class StoreRepair implements ReplacementStoreReceiver.Installer {
   /**
    * Creates a repair.
    *
-   * @param openLog opens the Raft log at the given anchor, with {@code work} as its background loop
+   * @param openLog opens the Raft log at the given anchor, with {@code transferLoop} as its
+   *     background loop
    */
   public StoreRepair(
-      Loop work,
+      Loop transferLoop,
       Corruption.Kind kind,
       EngineDirectories directories,
       LongFunction<SegmentLog> openLog) {
-    this.work = work;
+    this.transferLoop = transferLoop;
     this.kind = kind;
     this.directories = directories;
     this.openLog = openLog;
-    this.installed = work.promise();
+    this.installed = transferLoop.promise();
   }
 
   /**
@@ -51,8 +52,8 @@ public final class StoreRepair implements ReplacementStoreReceiver.Installer {
    * @return the request for a store; fails if the Raft log is also corrupt
    */
   public Future<RepairRequest> checkLog() {
-    Promise<RepairRequest> request = work.promise();
-    work.execute(
+    Promise<RepairRequest> request = transferLoop.promise();
+    transferLoop.execute(
         () -> {
           try {
             request.complete(readLog());
@@ -64,13 +65,13 @@ public final class StoreRepair implements ReplacementStoreReceiver.Installer {
   }
 
   private RepairRequest readLog() {
-    SegmentLog whole = openLog.apply(0);
-    whole.close(false);
-    SegmentLog log = openLog.apply(whole.commitIndex());
+    SegmentLog fullLog = openLog.apply(0);
+    fullLog.close(false);
+    SegmentLog log = openLog.apply(fullLog.commitIndex());
     log.close(false);
     EntryId committed = log.anchor();
     if (committed == null) {
-      throw LogException.damaged(
+      throw LogException.dataLoss(
           "Raft log lost entries: missing committed index " + log.commitIndex());
     }
     return RepairRequest.newBuilder()
@@ -94,12 +95,12 @@ public final class StoreRepair implements ReplacementStoreReceiver.Installer {
   @Override
   public boolean install(EntryId last) {
     try {
-      boolean taken = switchTo(last);
-      if (taken) {
-        work.execute(
+      boolean switched = switchTo(last);
+      if (switched) {
+        transferLoop.execute(
             () -> installed.tryComplete(last)); // runs after the closed log's pending tasks
       }
-      return taken;
+      return switched;
     } catch (IOException | RuntimeException e) {
       installed.tryFail(e);
       return true; // the log may already rely on the new store, so let the next startup decide
@@ -118,8 +119,9 @@ public final class StoreRepair implements ReplacementStoreReceiver.Installer {
       }
       directories.markComplete(last);
       if (fit == RepairDecision.Fit.RESTART_LOG) {
-        HardState own = log.hardState();
-        log.restart(last, own.term() >= last.term() ? own : new HardState(last.term(), 0));
+        HardState hardState = log.hardState();
+        log.restart(
+            last, hardState.term() >= last.term() ? hardState : new HardState(last.term(), 0));
       }
       directories.switchToNext();
       return true;

@@ -35,7 +35,7 @@ final class Checkpointer {
     this.proposals = proposals;
     this.timing = timing;
     this.queue = queue;
-    this.interval = new Interval(timing.checkpointNs());
+    this.interval = new Interval(timing.maxCheckpointIntervalNs());
   }
 
   void observeLeader(long currentTerm, long leaderId) {
@@ -59,13 +59,13 @@ final class Checkpointer {
    * Schedules a long lease to be due no later than one checkpoint interval after {@code fromNs}.
    */
   void schedule(int slot, long fromNs) {
-    if (isLong(slot)) {
-      queue.dueBy(slot, fromNs + interval.ns(loop.nowNs()));
+    if (hasLongTtl(slot)) {
+      queue.ensureDueBy(slot, fromNs + interval.ns(loop.nowNs()));
     }
   }
 
-  private boolean isLong(int slot) {
-    return queue.ttlSeconds(slot) >= timing.checkpointTtlSeconds();
+  private boolean hasLongTtl(int slot) {
+    return queue.ttlSeconds(slot) >= timing.minCheckpointTtlSeconds();
   }
 
   /**
@@ -76,7 +76,7 @@ final class Checkpointer {
    * @return false if the checkpoint has to wait, in which case the caller schedules a retry
    */
   boolean collect(int slot, Lease lease, long nowNs, boolean pinned, List<LeaseCheckpoint> batch) {
-    if (!isLong(slot)) {
+    if (!hasLongTtl(slot)) {
       return true;
     }
     long intervalNs = interval.ns(loop.nowNs());
@@ -91,7 +91,7 @@ final class Checkpointer {
       batch.add(checkpoint(lease.id(), remainingSeconds));
       queue.setFlag(slot, Lessor.CHECKPOINTED, true); // even a failed proposal may be applied
     }
-    queue.dueBy(slot, nowNs + intervalNs);
+    queue.ensureDueBy(slot, nowNs + intervalNs);
     return true;
   }
 
@@ -105,7 +105,8 @@ final class Checkpointer {
    */
   private boolean expectsRenewal(int slot, long remainingNs, long intervalNs) {
     long ttlNs = Lessor.secondsToNanos(queue.ttlSeconds(slot));
-    long renewalWindowNs = Math.max(intervalNs, Math.min(timing.checkpointNs(), ttlNs / 2));
+    long renewalWindowNs =
+        Math.max(intervalNs, Math.min(timing.maxCheckpointIntervalNs(), ttlNs / 2));
     return !queue.hasFlag(slot, Lessor.INHERITED) && ttlNs - remainingNs < renewalWindowNs;
   }
 
@@ -116,11 +117,11 @@ final class Checkpointer {
    */
   void propose(List<LeaseCheckpoint> batch, long knownIndex) {
     inFlight = true;
-    long proposedIn = term;
+    long proposalTerm = term;
     submit(batch, knownIndex)
         .onComplete(
             done -> {
-              if (proposedIn == term) {
+              if (proposalTerm == term) {
                 inFlight = false;
               }
             });
@@ -134,21 +135,21 @@ final class Checkpointer {
    */
   Future<Void> clear(List<Long> ids, long knownIndex) {
     Check.that(term != 0, "a checkpoint without leading (P21)", term);
-    long proposedIn = term;
+    long proposalTerm = term;
     return submit(ids.stream().map(id -> checkpoint(id, 0)).toList(), knownIndex)
         .compose(
             outcome -> {
               if (outcome.rejection() != null) {
                 return Future.failedFuture(outcome.rejection().exception());
               }
-              if (proposedIn == term) {
-                ids.forEach(this::cleared);
+              if (proposalTerm == term) {
+                ids.forEach(this::onCleared);
               }
               return Future.succeededFuture();
             });
   }
 
-  private void cleared(long leaseId) {
+  private void onCleared(long leaseId) {
     int slot = queue.find(leaseId);
     if (slot != DeadlineQueue.NOT_FOUND) {
       queue.setFlag(slot, Lessor.CHECKPOINTED, false);
@@ -212,8 +213,8 @@ final class Checkpointer {
     }
 
     long ns(long nowNs) {
-      long heldNs = leaderId == 0 ? 0 : nowNs - sinceNs;
-      return Math.min(maxNs, Math.max(MIN_NS, Math.max(previousTenureNs, heldNs) / 2));
+      long tenureNs = leaderId == 0 ? 0 : nowNs - sinceNs;
+      return Math.min(maxNs, Math.max(MIN_NS, Math.max(previousTenureNs, tenureNs) / 2));
     }
   }
 }

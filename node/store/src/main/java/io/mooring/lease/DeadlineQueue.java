@@ -37,7 +37,7 @@ final class DeadlineQueue {
 
     /**
      * Handles the lease at the head of the queue. To advance to the next one, the handler must
-     * cancel this lease or postpone it with {@link #dueAt}.
+     * cancel this lease or postpone it with {@link #setDueTime}.
      *
      * @return false to stop polling. A lease that was neither canceled nor postponed stays at the
      *     head
@@ -183,16 +183,16 @@ final class DeadlineQueue {
   }
 
   /** Sets a lease's next due time, without changing its deadline. */
-  void dueAt(int slot, long ns) {
+  void setDueTime(int slot, long ns) {
     page(slot).dueNs[offsetInPage(slot)] = ns;
     siftUp(heapPosition(slot), slot);
     siftDown(heapPosition(slot), slot);
   }
 
   /** Brings a lease's due time forward to {@code ns}, unless it is already earlier. */
-  void dueBy(int slot, long ns) {
+  void ensureDueBy(int slot, long ns) {
     if (dueNs(slot) - ns > 0) {
-      dueAt(slot, ns);
+      setDueTime(slot, ns);
     }
   }
 
@@ -203,7 +203,7 @@ final class DeadlineQueue {
     Check.that(deadline - deadlineNs(slot) >= 0, "a deadline moved closer (P18)", id(slot));
     page(slot).deadlineNs[offsetInPage(slot)] = deadline;
     if (dueNs(slot) - deadline > 0) {
-      dueAt(slot, deadline);
+      setDueTime(slot, deadline);
     }
   }
 
@@ -258,7 +258,7 @@ final class DeadlineQueue {
    * @param pairs receives each lease's ID, followed by its remaining nanoseconds
    * @return the next slot to read, or {@link #NOT_FOUND} after the last one
    */
-  int remaining(int fromSlot, int slots, long nowNs, LongArrayList pairs) {
+  int readRemaining(int fromSlot, int slots, long nowNs, LongArrayList pairs) {
     int end = Math.min(fromSlot + slots, slotsUsed);
     for (int slot = fromSlot; slot < end; slot++) {
       int position = heapPosition(slot);

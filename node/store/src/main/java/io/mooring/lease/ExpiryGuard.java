@@ -84,7 +84,7 @@ final class ExpiryGuard {
   /** The leases that have the {@link Lessor#RUNNING_OUT} flag, indexed by slot. */
   private final ObjectArrayList<@Nullable RunningOutLease> runningOut = new ObjectArrayList<>();
 
-  private FailureRatio all = allLeases(0, 0);
+  private FailureRatio overallRatio = newOverallRatio(0, 0);
 
   /** The key groups that have at least one lease that is running out. */
   private final Map<Group, FailureRatio> groups = new LinkedHashMap<>();
@@ -104,7 +104,7 @@ final class ExpiryGuard {
     /**
      * Whether the lease was regular, and therefore counts as unresponsive in the failure ratios.
      */
-    boolean counted;
+    boolean wasRegular;
 
     /**
      * Whether less than an eighth of its TTL was left when it was noticed, as happens after a clock
@@ -116,7 +116,7 @@ final class ExpiryGuard {
     boolean inGracePeriod;
 
     long baseline;
-    List<GroupContribution> parts = List.of();
+    List<GroupContribution> contributions = List.of();
 
     /** Null until its keys have been read. */
     @Nullable Kind kind;
@@ -130,7 +130,7 @@ final class ExpiryGuard {
   }
 
   /** The contribution of a running-out lease to one key group. */
-  private record GroupContribution(Group group, FailureRatio loss, int keys, long baseline) {}
+  private record GroupContribution(Group group, FailureRatio ratio, int keys, long baseline) {}
 
   ExpiryGuard(Clock clock, DeadlineQueue queue, LeaseMeter meter) {
     this.clock = clock;
@@ -157,7 +157,7 @@ final class ExpiryGuard {
   /** Resets all leases to the ordinary state. The caller must clear their flags. */
   void resetStates() {
     if (settings != null) {
-      all = allLeases(settings.percent(), settings.minLeases());
+      overallRatio = newOverallRatio(settings.percent(), settings.minLeases());
       lookups().clear();
       streakStartNs.clear();
       runningOut.clear();
@@ -168,7 +168,7 @@ final class ExpiryGuard {
     }
   }
 
-  private static FailureRatio allLeases(int percent, int minLeases) {
+  private static FailureRatio newOverallRatio(int percent, int minLeases) {
     return FailureRatio.ofLeases("leases", percent == 0 ? 100 : percent, minLeases);
   }
 
@@ -209,7 +209,7 @@ final class ExpiryGuard {
     } else if (!queue.hasFlag(slot, Lessor.REGULAR)
         && nowNs - streakStartNs.getLong(slot) >= ttlNs(slot) / 2) {
       queue.setFlag(slot, Lessor.REGULAR, true);
-      all.addHealthy(1);
+      overallRatio.addHealthy(1);
     }
   }
 
@@ -231,15 +231,15 @@ final class ExpiryGuard {
       RunningOutLease lease = runningOut(slot);
       runningOut.set(slot, null);
       lookups().cancel(lease);
-      if (lease.counted) {
-        all.removeUnresponsive(1, lease.baseline);
+      if (lease.wasRegular) {
+        overallRatio.removeUnresponsive(1, lease.baseline);
       }
       if (lease.inGracePeriod) {
         leasesInGracePeriod--;
       }
-      lease.parts.forEach(part -> leaveGroup(part, keepsKeys));
+      lease.contributions.forEach(contribution -> leaveGroup(contribution, keepsKeys));
     } else if (queue.hasFlag(slot, Lessor.REGULAR)) {
-      all.addHealthy(-1);
+      overallRatio.addHealthy(-1);
     }
     queue.setFlag(slot, Lessor.REGULAR | Lessor.RUNNING_OUT, false);
   }
@@ -266,9 +266,9 @@ final class ExpiryGuard {
     }
     RunningOutLease lease = new RunningOutLease(slot, nowNs);
     lease.noticedLate = queue.deadlineNs(slot) - nowNs < ttlNs(slot) / 8;
-    lease.counted = queue.hasFlag(slot, Lessor.REGULAR);
-    if (lease.counted) {
-      lease.baseline = all.addUnresponsive(1);
+    lease.wasRegular = queue.hasFlag(slot, Lessor.REGULAR);
+    if (lease.wasRegular) {
+      lease.baseline = overallRatio.addUnresponsive(1);
     }
     queue.setFlag(slot, Lessor.REGULAR, false);
     queue.setFlag(slot, Lessor.RUNNING_OUT, true);
@@ -295,27 +295,27 @@ final class ExpiryGuard {
   private void onKeysRead(RunningOutLease lease, Summary keys) {
     if (lease.kind != null) {
       keys.shares().forEach(this::resizeGroup); // instances may have been replaced
-    } else if (lease.counted && !keys.shares().isEmpty()) {
-      lease.parts = keys.shares().stream().map(this::joinGroup).toList();
+    } else if (lease.wasRegular && !keys.shares().isEmpty()) {
+      lease.contributions = keys.shares().stream().map(this::joinGroup).toList();
     }
     lease.kind = keys.kind();
     lease.keysReadNs = clock.nowNs();
     if (keys.kind() == Kind.LOCK) {
-      queue.dueBy(lease.slot, queue.deadlineNs(lease.slot));
+      queue.ensureDueBy(lease.slot, queue.deadlineNs(lease.slot));
     }
   }
 
   private GroupContribution joinGroup(Share share) {
-    FailureRatio loss = groups.computeIfAbsent(share.group(), ExpiryGuard::newGroupRatio);
-    loss.resize(share.groupKeys());
+    FailureRatio ratio = groups.computeIfAbsent(share.group(), ExpiryGuard::newGroupRatio);
+    ratio.resize(share.groupKeys());
     return new GroupContribution(
-        share.group(), loss, share.keys(), loss.addUnresponsive(share.keys()));
+        share.group(), ratio, share.keys(), ratio.addUnresponsive(share.keys()));
   }
 
   private void resizeGroup(Share share) {
-    FailureRatio loss = groups.get(share.group());
-    if (loss != null) {
-      loss.resize(share.groupKeys());
+    FailureRatio ratio = groups.get(share.group());
+    if (ratio != null) {
+      ratio.resize(share.groupKeys());
     }
   }
 
@@ -324,12 +324,12 @@ final class ExpiryGuard {
     return FailureRatio.ofLeases(what, group.rule().percent(), 1);
   }
 
-  private void leaveGroup(GroupContribution part, boolean keepsKeys) {
-    part.loss.removeUnresponsive(part.keys, part.baseline);
-    part.loss.addHealthy(keepsKeys ? part.keys : 0);
-    if (part.loss.unresponsiveCount() == 0) {
-      part.loss.updateDeferral(clock.nowNs()); // logs the end of a deferral
-      groups.remove(part.group);
+  private void leaveGroup(GroupContribution contribution, boolean keepsKeys) {
+    contribution.ratio.removeUnresponsive(contribution.keys, contribution.baseline);
+    contribution.ratio.addHealthy(keepsKeys ? contribution.keys : 0);
+    if (contribution.ratio.unresponsiveCount() == 0) {
+      contribution.ratio.updateDeferral(clock.nowNs()); // logs the end of a deferral
+      groups.remove(contribution.group);
     }
   }
 
@@ -345,7 +345,7 @@ final class ExpiryGuard {
       return 0;
     }
     Kind kind = lease.kind;
-    boolean groupIsLost = lease.counted && isInLostGroup(lease, nowNs);
+    boolean groupIsLost = lease.wasRegular && isInLostGroup(lease, nowNs);
     long deferralNs = policyDeferralNs(lease, kind, groupIsLost, nowNs);
     if (deferralNs > 0 && !groupIsLost && !lease.inGracePeriod) {
       startGracePeriod(lease, nowNs);
@@ -357,16 +357,16 @@ final class ExpiryGuard {
   }
 
   private boolean isInLostGroup(RunningOutLease lease, long nowNs) {
-    boolean lost = all.updateDeferral(nowNs);
-    for (GroupContribution part : lease.parts) {
-      lost |= part.loss.updateDeferral(nowNs);
+    boolean lost = overallRatio.updateDeferral(nowNs);
+    for (GroupContribution contribution : lease.contributions) {
+      lost |= contribution.ratio.updateDeferral(nowNs);
     }
     return lost;
   }
 
   private long policyDeferralNs(RunningOutLease lease, Kind kind, boolean groupIsLost, long nowNs) {
     int slot = lease.slot;
-    History history = lease.counted ? History.REGULAR : History.IRREGULAR;
+    History history = lease.wasRegular ? History.REGULAR : History.IRREGULAR;
     DeferralPolicy.Overdue overdue =
         new DeferralPolicy.Overdue(
             kind,
@@ -413,11 +413,11 @@ final class ExpiryGuard {
 
   /** Records that a held lease is about to be renewed. */
   void onLateRenewal(int slot, long nowNs) {
-    meter.saved.increment();
+    meter.renewedWhileDeferred.increment();
     RunningOutLease lease = runningOut(slot);
-    if (lease.counted) {
-      all.recordLateRenewal(nowNs);
-      lease.parts.forEach(part -> part.loss.recordLateRenewal(nowNs));
+    if (lease.wasRegular) {
+      overallRatio.recordLateRenewal(nowNs);
+      lease.contributions.forEach(contribution -> contribution.ratio.recordLateRenewal(nowNs));
     }
   }
 
@@ -432,13 +432,13 @@ final class ExpiryGuard {
     reviewedNs = nowNs;
     lookups().start();
     int heldInGroups = 0; // a lease counts once in each of its groups
-    for (FailureRatio loss : groups.values()) {
+    for (FailureRatio ratio : groups.values()) {
       heldInGroups +=
-          loss.isDeferring() && loss.updateDeferral(nowNs) ? loss.unresponsiveCount() : 0;
+          ratio.isDeferring() && ratio.updateDeferral(nowNs) ? ratio.unresponsiveCount() : 0;
     }
-    boolean holdsAll = all.isDeferring() && all.updateDeferral(nowNs);
-    int leases = all.unresponsiveCount();
-    int heldWithGroups = holdsAll ? leases : Math.min(leases, heldInGroups);
+    boolean defersAll = overallRatio.isDeferring() && overallRatio.updateDeferral(nowNs);
+    int leases = overallRatio.unresponsiveCount();
+    int heldWithGroups = defersAll ? leases : Math.min(leases, heldInGroups);
     meter.held = Math.max(heldWithGroups, leasesInGracePeriod); // a lease may be in both counts
   }
 }

@@ -113,15 +113,15 @@ public final class LeaseExpiry implements LeaseSink {
    * Whether the lessor needs lease deltas. This is set before the lessor loads a view, and a view
    * is published before its deltas are offered, so the lessor misses none.
    */
-  private volatile boolean leading;
+  private volatile boolean wantsDeltas;
 
   private volatile @Nullable OutageHistory outages;
-  private volatile BooleanSupplier renewable = () -> true;
+  private volatile BooleanSupplier clientsCanRenew = () -> true;
 
   // The last term in which this member was the leader while no member had its client ports open,
   // and when that began.
-  private long deferredTerm;
-  private long deferredSinceNs;
+  private long portWaitTerm;
+  private long portWaitSinceNs;
 
   private final ReplyBatch replies = new ReplyBatch();
   private final LeaseMeter meter = new LeaseMeter();
@@ -149,7 +149,7 @@ public final class LeaseExpiry implements LeaseSink {
    * @param clock the clock for lease deadlines
    * @param proposals used to propose expiries and checkpoints
    * @param memberId this member's ID
-   * @param expiryNs returns the total time that this member has spent applying expiries
+   * @param expiryApplyNs returns the total time that this member has spent applying expiries
    */
   public LeaseExpiry(
       Loop loop,
@@ -158,7 +158,7 @@ public final class LeaseExpiry implements LeaseSink {
       Proposals proposals,
       long memberId,
       LeaseTiming timing,
-      LongSupplier expiryNs) {
+      LongSupplier expiryApplyNs) {
     this.loop = loop;
     this.clock = clock;
     this.consensus = consensus;
@@ -168,7 +168,14 @@ public final class LeaseExpiry implements LeaseSink {
     this.requests = new Mailbox<>(loop, timing.maxWaiting(), this::onRequests);
     this.lessor =
         new Lessor(
-            loop, clock, consensus, proposals, timing, meter, expiryNs, this::detectPauseOrJump);
+            loop,
+            clock,
+            consensus,
+            proposals,
+            timing,
+            meter,
+            expiryApplyNs,
+            this::detectPauseOrJump);
     this.pauses = new PauseDetector(loop, timing.tickNs());
     this.revocationWaiters = new RevocationWaiters(replies, timing.maxWaiting());
   }
@@ -195,7 +202,7 @@ public final class LeaseExpiry implements LeaseSink {
    * @param anyMemberServes whether any member has its client ports open; must not block
    */
   public void startTtlsWhen(BooleanSupplier anyMemberServes) {
-    renewable = anyMemberServes;
+    clientsCanRenew = anyMemberServes;
   }
 
   /**
@@ -247,7 +254,7 @@ public final class LeaseExpiry implements LeaseSink {
 
   @Override
   public void offer(LeaseDelta delta, View view) {
-    if (leading && !deltas.offer(delta)) {
+    if (wantsDeltas && !deltas.offer(delta)) {
       deltasLost.set(true);
     }
   }
@@ -305,7 +312,7 @@ public final class LeaseExpiry implements LeaseSink {
    * @return pairs of lease ID and remaining nanoseconds, in no particular order; empty unless this
    *     member is the leader
    */
-  public Future<long[]> remaining(Loop caller) {
+  public Future<long[]> remainingTimes(Loop caller) {
     Reply<long[]> reply = Reply.on(caller);
     loop.execute(() -> new RemainingTimes(reply, null).readSlice(0));
     return reply.promise().future();
@@ -315,14 +322,15 @@ public final class LeaseExpiry implements LeaseSink {
    * Finds the leases that expire next, without confirming leadership.
    *
    * @param caller the event loop on which the future completes
-   * @param among the IDs to consider, in ascending order, or empty for all leases. Must not be
-   *     modified after this call
+   * @param candidateIds the IDs to consider, in ascending order, or empty for all leases. Must not
+   *     be modified after this call
    * @return up to {@code limit} pairs of lease ID and remaining nanoseconds, soonest first; empty
    *     unless this member is the leader
    */
-  public Future<long[]> nextExpiries(Loop caller, long[] among, int limit) {
+  public Future<long[]> nextExpiries(Loop caller, long[] candidateIds, int limit) {
     Reply<long[]> reply = Reply.on(caller);
-    loop.execute(() -> new RemainingTimes(reply, new NextExpiries(among, limit)).readSlice(0));
+    loop.execute(
+        () -> new RemainingTimes(reply, new NextExpiries(candidateIds, limit)).readSlice(0));
     return reply.promise().future();
   }
 
@@ -346,7 +354,7 @@ public final class LeaseExpiry implements LeaseSink {
         replies.flush();
         return;
       }
-      int next = lessor.remaining(fromSlot, nowNs, pairs);
+      int next = lessor.readRemaining(fromSlot, nowNs, pairs);
       if (selection != null) {
         selection.drain(pairs);
       }
@@ -401,29 +409,29 @@ public final class LeaseExpiry implements LeaseSink {
    *     not the leader, or loses leadership first
    */
   public Future<Boolean> settled(Loop caller) {
-    Promise<Boolean> led = caller.promise();
-    loop.execute(() -> settle(led, 0, () -> false));
-    return led.future();
+    Promise<Boolean> result = caller.promise();
+    loop.execute(() -> settle(result, 0, () -> false));
+    return result.future();
   }
 
   /**
    * Polls a {@link Lessor#settledCondition}. {@code term} is 0 until a new leader starts tracking
    * deadlines.
    */
-  private void settle(Promise<Boolean> led, long term, BooleanSupplier settlement) {
+  private void settle(Promise<Boolean> result, long term, BooleanSupplier isSettled) {
     if (!stopped) {
       expireDue();
       replies.flush();
     }
-    boolean leads = !stopped && consensus.status().leaderId() == memberId;
-    if (!leads || (term != 0 && term != lessor.term())) {
-      led.complete(false);
+    boolean isLeader = !stopped && consensus.status().leaderId() == memberId;
+    if (!isLeader || (term != 0 && term != lessor.term())) {
+      result.complete(false);
     } else if (term == 0 && lessor.term() != 0) {
-      settle(led, lessor.term(), lessor.settledCondition());
-    } else if (settlement.getAsBoolean()) {
-      led.complete(true);
+      settle(result, lessor.term(), lessor.settledCondition());
+    } else if (isSettled.getAsBoolean()) {
+      result.complete(true);
     } else {
-      loop.timer(SETTLE_POLL_NS, () -> settle(led, term, settlement));
+      loop.timer(SETTLE_POLL_NS, () -> settle(result, term, isSettled));
     }
   }
 
@@ -502,30 +510,30 @@ public final class LeaseExpiry implements LeaseSink {
     if (lessor.term() != 0) {
       demote(EtcdError.LEADER_CHANGED);
     }
-    if (leadingTerm != 0 && !renewable.getAsBoolean()) {
-      if (deferredTerm != leadingTerm) {
-        deferredTerm = leadingTerm;
-        deferredSinceNs = loop.nowNs();
+    if (leadingTerm != 0 && !clientsCanRenew.getAsBoolean()) {
+      if (portWaitTerm != leadingTerm) {
+        portWaitTerm = leadingTerm;
+        portWaitSinceNs = loop.nowNs();
       }
     } else if (leadingTerm != 0) {
       // A host that was slow to open its ports is also slow to serve its first requests.
-      long startupNs = deferredTerm == leadingTerm ? loop.nowNs() - deferredSinceNs : 0;
+      long startupNs = portWaitTerm == leadingTerm ? loop.nowNs() - portWaitSinceNs : 0;
       deltasLost.set(false);
-      leading = true;
+      wantsDeltas = true;
       lessor.promote(leadingTerm, Math.min(startupNs, MAX_STARTUP_EXTENSION_NS));
       confirmIfRequestsWaiting();
     }
   }
 
   private void demote(WireError reason) {
-    leading = false;
+    wantsDeltas = false;
     lessor.demote();
     revocationWaiters.failAll(reason);
   }
 
-  private void onDeltas(List<LeaseDelta> turn) {
+  private void onDeltas(List<LeaseDelta> drained) {
     LeaseTable table = consensus.view().leases();
-    for (LeaseDelta delta : turn) {
+    for (LeaseDelta delta : drained) {
       for (LeaseDelta.Change change : delta.changes()) {
         long id = change.leaseId();
         switch (change.kind()) {
@@ -542,9 +550,9 @@ public final class LeaseExpiry implements LeaseSink {
     replies.flush();
   }
 
-  private void onRequests(List<Request> turn) {
+  private void onRequests(List<Request> drained) {
     int leases = 0;
-    for (Request request : turn) {
+    for (Request request : drained) {
       leases += request.ids.length;
       if (leases - request.ids.length >= timing.leasesPerTask() || !tryServeConfirmed(request)) {
         waiting.add(request);
@@ -820,15 +828,15 @@ public final class LeaseExpiry implements LeaseSink {
       return; // the ReadIndex in flight has its own timeout
     }
     long leaderId = consensus.status().leaderId();
-    boolean otherLeads = leaderId != 0 && leaderId != memberId;
+    boolean anotherMemberIsLeader = leaderId != 0 && leaderId != memberId;
     WireError reason =
-        otherLeads
+        anotherMemberIsLeader
             ? EtcdError.LEADER_CHANGED
             : leaderId == 0 ? EtcdError.NO_LEADER : EtcdError.TIMEOUT;
     Iterator<Request> all = waiting.iterator();
     while (all.hasNext()) {
       Request request = all.next();
-      if (otherLeads || nowNs - request.timeoutNs >= 0) {
+      if (anotherMemberIsLeader || nowNs - request.timeoutNs >= 0) {
         all.remove();
         replies.fail(request.reply, reason.exception());
       }

@@ -12,7 +12,7 @@ public final class LeaseMeter {
   public final LongAdder expired = new LongAdder();
 
   /** The number of leases that were renewed while their expiry was deferred. */
-  public final LongAdder saved = new LongAdder();
+  public final LongAdder renewedWhileDeferred = new LongAdder();
 
   /** The number of leases that missed their renewal while the guard is deferring expiry. */
   volatile int held;

@@ -13,10 +13,10 @@ import java.util.concurrent.TimeUnit;
  * @param batchLeases the maximum number of leases that one proposal revokes. Batches shrink when
  *     they are slow to apply
  * @param proposalsInFlight the maximum number of expiry proposals in flight
- * @param checkpointNs the maximum interval between a lease's checkpoints. The interval shrinks when
- *     the leader changes frequently
+ * @param maxCheckpointIntervalNs the maximum interval between a lease's checkpoints. The interval
+ *     shrinks when the leader changes frequently
  * @param checkpointLeases the maximum number of leases in one checkpoint proposal
- * @param checkpointTtlSeconds the minimum TTL for a lease to be checkpointed. A shorter lease
+ * @param minCheckpointTtlSeconds the minimum TTL for a lease to be checkpointed. A shorter lease
  *     restarts with its full TTL when the leader changes. That barely delays its expiry, and saves
  *     writes right after the change, when a registry renews all its leases anyway
  * @param leasesPerTask the maximum number of leases that one event loop task loads or checks.
@@ -29,9 +29,9 @@ public record LeaseTiming(
     long requestTimeoutNs,
     int batchLeases,
     int proposalsInFlight,
-    long checkpointNs,
+    long maxCheckpointIntervalNs,
     int checkpointLeases,
-    long checkpointTtlSeconds,
+    long minCheckpointTtlSeconds,
     int leasesPerTask,
     int maxWaiting) {
 

@@ -85,7 +85,7 @@ final class Lessor {
   private long term;
 
   /** A cursor over the leases that remain to be loaded, or null if no load is in progress. */
-  private @Nullable TreeCursor<Lease> loading;
+  private @Nullable TreeCursor<Lease> loadCursor;
 
   private int revocationsInFlight;
 
@@ -106,7 +106,7 @@ final class Lessor {
   /**
    * Creates a lessor with no leases.
    *
-   * @param expiryNs see {@link LeaseExpiry}
+   * @param expiryApplyNs see {@link LeaseExpiry}
    * @param detectPauseOrJump calls {@link #onPause} or {@link #onClockJump} if the process has just
    *     been paused or its clock has just jumped
    */
@@ -117,7 +117,7 @@ final class Lessor {
       Proposals proposals,
       LeaseTiming timing,
       LeaseMeter meter,
-      LongSupplier expiryNs,
+      LongSupplier expiryApplyNs,
       Runnable detectPauseOrJump) {
     this.loop = loop;
     this.clock = clock;
@@ -127,7 +127,7 @@ final class Lessor {
     this.timing = timing;
     this.meter = meter;
     this.checkpointer = new Checkpointer(loop, proposals, timing, queue);
-    this.batchSize = new BatchSize(expiryNs, timing.batchLeases());
+    this.batchSize = new BatchSize(expiryApplyNs, timing.batchLeases());
     this.guard = new ExpiryGuard(clock, queue, meter);
   }
 
@@ -148,10 +148,10 @@ final class Lessor {
 
   /**
    * Reads the remaining time of as many leases as one task may process. See {@link
-   * DeadlineQueue#remaining}.
+   * DeadlineQueue#readRemaining}.
    */
-  int remaining(int fromSlot, long nowNs, LongArrayList pairs) {
-    return queue.remaining(fromSlot, timing.leasesPerTask(), nowNs, pairs);
+  int readRemaining(int fromSlot, long nowNs, LongArrayList pairs) {
+    return queue.readRemaining(fromSlot, timing.leasesPerTask(), nowNs, pairs);
   }
 
   /** Records the current leader, or 0 if there is none. Called on every tick. */
@@ -182,7 +182,7 @@ final class Lessor {
   void demote() {
     term = 0;
     checkpointer.demote();
-    loading = null;
+    loadCursor = null;
     queue.clear();
     pinned.clear();
     guard.reset();
@@ -191,7 +191,7 @@ final class Lessor {
   // Tracking the set of leases.
 
   boolean isLoading() {
-    return loading != null;
+    return loadCursor != null;
   }
 
   /** Loads any leases that are missing from the queue because deltas were lost. */
@@ -202,19 +202,19 @@ final class Lessor {
   private void load(long extraNs) {
     View view = consensus.view();
     advanceKnownIndex(view.appliedIndex());
-    loading = view.leases().cursor();
-    loadSlice(loading, extraNs);
+    loadCursor = view.leases().cursor();
+    loadSlice(loadCursor, extraNs);
   }
 
   /** Loads the leases in several tasks, so that the event loop stays responsive. */
   private void loadSlice(TreeCursor<Lease> from, long extraNs) {
-    if (loading != from) {
+    if (loadCursor != from) {
       return; // superseded by another term or another load
     }
     View view = consensus.view();
     for (int i = 0; i < timing.leasesPerTask(); i++) {
       if (!from.next()) {
-        loading = null;
+        loadCursor = null;
         return;
       }
       // The lease may have been revoked since the load began, or may already be in the queue.
@@ -287,7 +287,7 @@ final class Lessor {
     int slot = queue.find(lease);
     return slot != DeadlineQueue.NOT_FOUND
         ? slot
-        : add(lease, loading == null ? 0 : timing.electionTimeoutNs());
+        : add(lease, loadCursor == null ? 0 : timing.electionTimeoutNs());
   }
 
   // Client requests.
@@ -347,7 +347,7 @@ final class Lessor {
     if (deadlineNs - queue.deadlineNs(slot) >= 0) { // promote() may have set a later deadline
       queue.extend(slot, deadlineNs);
     }
-    queue.dueBy(slot, guard.nextCheckNs(slot));
+    queue.ensureDueBy(slot, guard.nextCheckNs(slot));
     return ttlSeconds;
   }
 
@@ -450,7 +450,7 @@ final class Lessor {
    * guard treats it as running out, or its deadline.
    */
   private void scheduleNextCheck(int slot, long extraNs) {
-    queue.dueAt(slot, guard.nextCheckNs(slot));
+    queue.setDueTime(slot, guard.nextCheckNs(slot));
     checkpointer.schedule(slot, clock.nowNs() + extraNs);
   }
 
@@ -510,12 +510,13 @@ final class Lessor {
       } else if (guard.tryMarkRunningOut(slot, nowNs)) {
         scheduleNextCheck(slot, 0);
       } else if (queue.deadlineNs(slot) - nowNs > 0) {
-        queue.dueAt(slot, guard.nextCheckNs(slot));
+        queue.setDueTime(slot, guard.nextCheckNs(slot));
         if (!checkpointer.collect(slot, lease, nowNs, pinned.containsKey(id), checkpoints)) {
-          queue.dueBy(slot, nextPostponedDueNs(nowNs));
+          queue.ensureDueBy(slot, nextPostponedDueNs(nowNs));
         }
       } else if (pinned.containsKey(id)) {
-        queue.dueAt(slot, nowNs + timing.tickNs()); // a renewal that arrived in time is in progress
+        queue.setDueTime(
+            slot, nowNs + timing.tickNs()); // a renewal that arrived in time is in progress
       } else {
         mustWait = !expire(slot, nowNs);
       }
@@ -539,23 +540,24 @@ final class Lessor {
       if (!queue.hasFlag(slot, REVOKING)) {
         long deferralNs = guard.deferralNs(slot, nowNs);
         if (deferralNs > 0 || guard.awaitsKeys(slot, nowNs)) {
-          queue.dueAt(slot, nextPostponedDueNs(nowNs));
+          queue.setDueTime(slot, nextPostponedDueNs(nowNs));
           if (deferralNs > 0) {
-            queue.dueBy(slot, nowNs + deferralNs);
+            queue.ensureDueBy(slot, nowNs + deferralNs);
           }
           return true;
         }
       }
       expired.add(queue.id(slot));
       queue.setFlag(slot, REVOKING, true);
-      queue.dueAt(slot, nowNs + timing.requestTimeoutNs()); // in case the proposal never completes
+      queue.setDueTime(
+          slot, nowNs + timing.requestTimeoutNs()); // in case the proposal never completes
       return true;
     }
   }
 
   private void proposeExpiry(List<Long> ids) {
     revocationsInFlight++;
-    long proposedIn = term;
+    long proposalTerm = term;
     ExpireLeases expire =
         ExpireLeases.newBuilder().setTerm(term).setAsOf(knownIndex).addAllIds(ids).build();
     Command command = Command.newBuilder().setExpireLeases(expire).build();
@@ -563,7 +565,7 @@ final class Lessor {
         .propose(loop, command, loop.nowNs() + timing.requestTimeoutNs())
         .onComplete(
             done -> {
-              if (proposedIn != term) {
+              if (proposalTerm != term) {
                 return;
               }
               revocationsInFlight--;
@@ -591,7 +593,7 @@ final class Lessor {
         if (gone) {
           remove(id);
         } else {
-          queue.dueAt(slot, retryNs);
+          queue.setDueTime(slot, retryNs);
         }
       }
     }
@@ -658,16 +660,16 @@ final class Lessor {
 
     private static final int INITIAL_LEASES = 32;
 
-    private final LongSupplier expiryNs;
+    private final LongSupplier expiryApplyNs;
     private final int maxLeases;
     private int leases;
-    private long seenNs;
+    private long lastExpiryApplyNs;
 
-    /** Leases revoked since {@link #seenNs} was read. */
+    /** Leases revoked since {@link #lastExpiryApplyNs} was read. */
     private long revoked;
 
-    BatchSize(LongSupplier expiryNs, int maxLeases) {
-      this.expiryNs = expiryNs;
+    BatchSize(LongSupplier expiryApplyNs, int maxLeases) {
+      this.expiryApplyNs = expiryApplyNs;
       this.maxLeases = maxLeases;
     }
 
@@ -676,7 +678,7 @@ final class Lessor {
      */
     void reset() {
       leases = Math.min(INITIAL_LEASES, maxLeases);
-      seenNs = expiryNs.getAsLong();
+      lastExpiryApplyNs = expiryApplyNs.getAsLong();
       revoked = 0;
     }
 
@@ -696,11 +698,11 @@ final class Lessor {
       if (revoked == 0) {
         return;
       }
-      long nowNs = expiryNs.getAsLong();
-      long fitting = revoked * BUDGET_NS / Math.max(1, nowNs - seenNs);
-      int most = proposed < leases ? leases : Math.min(2 * leases, maxLeases);
-      leases = (int) Math.max(1, Math.min(most, fitting));
-      seenNs = nowNs;
+      long nowNs = expiryApplyNs.getAsLong();
+      long leasesWithinBudget = revoked * BUDGET_NS / Math.max(1, nowNs - lastExpiryApplyNs);
+      int growthLimit = proposed < leases ? leases : Math.min(2 * leases, maxLeases);
+      leases = (int) Math.max(1, Math.min(growthLimit, leasesWithinBudget));
+      lastExpiryApplyNs = nowNs;
       revoked = 0;
     }
   }

@@ -16,17 +16,17 @@ final class NextExpiries {
   private static final Comparator<Expiry> SOONEST_FIRST =
       Comparator.comparingLong(Expiry::remainingNs).thenComparingLong(Expiry::id);
 
-  private final long[] among;
+  private final long[] candidateIds;
   private final int limit;
   private final PriorityQueue<Expiry> latestFirst = new PriorityQueue<>(SOONEST_FIRST.reversed());
 
   /**
    * Creates an empty selection.
    *
-   * @param among the IDs to consider, in ascending order, or empty for all leases
+   * @param candidateIds the IDs to consider, in ascending order, or empty for all leases
    */
-  NextExpiries(long[] among, int limit) {
-    this.among = among;
+  NextExpiries(long[] candidateIds, int limit) {
+    this.candidateIds = candidateIds;
     this.limit = limit;
   }
 
@@ -37,7 +37,7 @@ final class NextExpiries {
       long remainingNs = pairs.getLong(i + 1);
       Expiry latest = latestFirst.size() < limit ? null : latestFirst.peek();
       if ((latest == null || remainingNs <= latest.remainingNs)
-          && (among.length == 0 || Arrays.binarySearch(among, id) >= 0)) {
+          && (candidateIds.length == 0 || Arrays.binarySearch(candidateIds, id) >= 0)) {
         latestFirst.add(new Expiry(id, remainingNs));
         if (latestFirst.size() > limit) {
           latestFirst.remove();

@@ -78,7 +78,7 @@ final class AuthStore {
       case ENABLE -> enable(batch);
       case DISABLE -> disable(batch);
       case STATUS ->
-          CommandResult.done(
+          CommandResult.executed(
               AuthStatusResponse.newBuilder()
                   .setEnabled(table.enabled())
                   .setAuthRevision(table.revision())
@@ -86,7 +86,7 @@ final class AuthStore {
       case USER_ADD -> addUser(batch, command.getUserAdd());
       case USER_GET -> getUser(command.getUserGet());
       case USER_LIST ->
-          CommandResult.done(
+          CommandResult.executed(
               AuthUserListResponse.newBuilder().addAllUsers(table.userNames()).build());
       case USER_DELETE -> deleteUser(batch, command.getUserDelete());
       case USER_CHANGE_PASSWORD -> changePassword(batch, command.getUserChangePassword());
@@ -95,7 +95,7 @@ final class AuthStore {
       case ROLE_ADD -> addRole(batch, command.getRoleAdd());
       case ROLE_GET -> getRole(command.getRoleGet());
       case ROLE_LIST ->
-          CommandResult.done(
+          CommandResult.executed(
               AuthRoleListResponse.newBuilder().addAllRoles(table.roleNames()).build());
       case ROLE_DELETE -> deleteRole(batch, command.getRoleDelete());
       case ROLE_GRANT_PERMISSION -> grantPermission(batch, command.getRoleGrantPermission());
@@ -117,7 +117,7 @@ final class AuthStore {
       }
       put(batch, table.state().toBuilder().setEnabled(true).build());
     }
-    return CommandResult.done(AuthEnableResponse.getDefaultInstance());
+    return CommandResult.executed(AuthEnableResponse.getDefaultInstance());
   }
 
   private CommandResult disable(WriteBatch batch) {
@@ -127,7 +127,7 @@ final class AuthStore {
           batch,
           AuthState.newBuilder().setRevision(revision).setDisabledRevision(revision).build());
     }
-    return CommandResult.done(AuthDisableResponse.getDefaultInstance());
+    return CommandResult.executed(AuthDisableResponse.getDefaultInstance());
   }
 
   private CommandResult addUser(WriteBatch batch, AuthUserAddRequest request) {
@@ -139,11 +139,11 @@ final class AuthStore {
     }
     ByteString password = ByteString.EMPTY;
     if (!request.getOptions().getNoPassword()) {
-      ByteString given = passwordHash(request.getHashedPassword());
-      if (given == null) {
+      ByteString decodedHash = passwordHash(request.getHashedPassword());
+      if (decodedHash == null) {
         return CommandResult.rejected(EtcdError.NO_PASSWORD_USER);
       }
-      password = given;
+      password = decodedHash;
     }
     User user =
         User.newBuilder()
@@ -152,14 +152,14 @@ final class AuthStore {
             .setOptions(request.getOptions())
             .build();
     putWithNewCredentials(batch, user);
-    return CommandResult.done(AuthUserAddResponse.getDefaultInstance());
+    return CommandResult.executed(AuthUserAddResponse.getDefaultInstance());
   }
 
   private CommandResult getUser(AuthUserGetRequest request) {
     User user = table.user(request.getName());
     return user == null
         ? CommandResult.rejected(EtcdError.USER_NOT_FOUND)
-        : CommandResult.done(
+        : CommandResult.executed(
             AuthUserGetResponse.newBuilder().addAllRoles(user.getRolesList()).build());
   }
 
@@ -174,7 +174,7 @@ final class AuthStore {
     hash.tableDelete(batch, Table.AUTH_USER, AuthTable.key(name));
     table = table.withoutUser(name);
     incrementRevision(batch);
-    return CommandResult.done(AuthUserDeleteResponse.getDefaultInstance());
+    return CommandResult.executed(AuthUserDeleteResponse.getDefaultInstance());
   }
 
   private CommandResult changePassword(WriteBatch batch, AuthUserChangePasswordRequest request) {
@@ -184,14 +184,14 @@ final class AuthStore {
     }
     ByteString password = ByteString.EMPTY;
     if (!user.getOptions().getNoPassword()) {
-      ByteString given = passwordHash(request.getHashedPassword());
-      if (given == null) {
+      ByteString decodedHash = passwordHash(request.getHashedPassword());
+      if (decodedHash == null) {
         return CommandResult.rejected(EtcdError.NO_PASSWORD_USER);
       }
-      password = given;
+      password = decodedHash;
     }
     putWithNewCredentials(batch, user.toBuilder().setPassword(password).build());
-    return CommandResult.done(AuthUserChangePasswordResponse.getDefaultInstance());
+    return CommandResult.executed(AuthUserChangePasswordResponse.getDefaultInstance());
   }
 
   private CommandResult grantRole(WriteBatch batch, AuthUserGrantRoleRequest request) {
@@ -209,7 +209,7 @@ final class AuthStore {
       putRoles(batch, record, roles);
       incrementRevision(batch);
     }
-    return CommandResult.done(AuthUserGrantRoleResponse.getDefaultInstance());
+    return CommandResult.executed(AuthUserGrantRoleResponse.getDefaultInstance());
   }
 
   private CommandResult revokeRole(WriteBatch batch, AuthUserRevokeRoleRequest request) {
@@ -228,7 +228,7 @@ final class AuthStore {
     }
     putRoles(batch, record, roles);
     incrementRevision(batch);
-    return CommandResult.done(AuthUserRevokeRoleResponse.getDefaultInstance());
+    return CommandResult.executed(AuthUserRevokeRoleResponse.getDefaultInstance());
   }
 
   private CommandResult addRole(WriteBatch batch, AuthRoleAddRequest request) {
@@ -240,7 +240,7 @@ final class AuthStore {
     }
     put(batch, Role.newBuilder().setName(ByteString.copyFromUtf8(request.getName())).build());
     incrementRevision(batch);
-    return CommandResult.done(AuthRoleAddResponse.getDefaultInstance());
+    return CommandResult.executed(AuthRoleAddResponse.getDefaultInstance());
   }
 
   private CommandResult getRole(AuthRoleGetRequest request) {
@@ -255,7 +255,7 @@ final class AuthStore {
     } else {
       response.addAllPerm(role.getKeyPermissionList());
     }
-    return CommandResult.done(response.build());
+    return CommandResult.executed(response.build());
   }
 
   private CommandResult deleteRole(WriteBatch batch, AuthRoleDeleteRequest request) {
@@ -277,7 +277,7 @@ final class AuthStore {
       }
     }
     incrementRevision(batch);
-    return CommandResult.done(AuthRoleDeleteResponse.getDefaultInstance());
+    return CommandResult.executed(AuthRoleDeleteResponse.getDefaultInstance());
   }
 
   private CommandResult grantPermission(WriteBatch batch, AuthRoleGrantPermissionRequest request) {
@@ -293,12 +293,12 @@ final class AuthStore {
       return CommandResult.rejected(EtcdError.ROLE_NOT_FOUND);
     }
     List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
-    permissions.removeIf(known -> hasRange(known, granted.getKey(), granted.getRangeEnd()));
+    permissions.removeIf(existing -> hasRange(existing, granted.getKey(), granted.getRangeEnd()));
     permissions.add(granted);
     permissions.sort((a, b) -> compare(a.getKey(), b.getKey()));
     put(batch, role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build());
     incrementRevision(batch);
-    return CommandResult.done(AuthRoleGrantPermissionResponse.getDefaultInstance());
+    return CommandResult.executed(AuthRoleGrantPermissionResponse.getDefaultInstance());
   }
 
   private CommandResult revokePermission(
@@ -308,12 +308,13 @@ final class AuthStore {
       return CommandResult.rejected(EtcdError.ROLE_NOT_FOUND);
     }
     List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
-    if (!permissions.removeIf(known -> hasRange(known, request.getKey(), request.getRangeEnd()))) {
+    if (!permissions.removeIf(
+        existing -> hasRange(existing, request.getKey(), request.getRangeEnd()))) {
       return CommandResult.rejected(EtcdError.PERMISSION_NOT_GRANTED);
     }
     put(batch, role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build());
     incrementRevision(batch);
-    return CommandResult.done(AuthRoleRevokePermissionResponse.getDefaultInstance());
+    return CommandResult.executed(AuthRoleRevokePermissionResponse.getDefaultInstance());
   }
 
   /**
@@ -332,7 +333,7 @@ final class AuthStore {
       return CommandResult.rejected(
           EtcdError.OLD_AUTH_REVISION); // the proposer checks the password again
     }
-    return CommandResult.done(IssuedToken.newBuilder().setIndex(index).build());
+    return CommandResult.executed(IssuedToken.newBuilder().setIndex(index).build());
   }
 
   /** Stores a user, and invalidates all of that user's earlier tokens. */

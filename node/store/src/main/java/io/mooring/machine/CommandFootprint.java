@@ -28,7 +28,7 @@ public record CommandFootprint(
   public static final int CHANGE_BYTES = 180;
 
   /** The number of operations that are already covered by the memory reserved for each call. */
-  public static final int FREE_OPERATIONS = 8;
+  public static final int PRE_RESERVED_OPERATIONS = 8;
 
   /** Heap used by one operation's objects in the request, the decoded entry and the response. */
   private static final int OPERATION_BYTES = 420;
@@ -78,11 +78,12 @@ public record CommandFootprint(
 
   /**
    * Returns the heap that a transaction needs for parsing, applying and responding, which is about
-   * 30 times its encoded size. Returns 0 if it has at most {@link #FREE_OPERATIONS} operations.
+   * 30 times its encoded size. Returns 0 if it has at most {@link #PRE_RESERVED_OPERATIONS}
+   * operations.
    */
   public long parsedBytes() {
     int count = operationCount();
-    return count <= FREE_OPERATIONS ? 0 : (long) count * (OPERATION_BYTES + CHANGE_BYTES);
+    return count <= PRE_RESERVED_OPERATIONS ? 0 : (long) count * (OPERATION_BYTES + CHANGE_BYTES);
   }
 
   /**
@@ -90,7 +91,7 @@ public record CommandFootprint(
    * deletes a range, revokes or expires a lease, or has several puts of which at least one rewrites
    * the stored value ({@code ignore_value}).
    */
-  public boolean isUnbounded() {
+  public boolean hasUnboundedWrites() {
     for (int i = 0; i < deletes.size(); i++) { // no iterator, because this runs for every write
       if (!deletes.get(i).getRangeEnd().isEmpty()) {
         return true;

@@ -17,7 +17,7 @@ record CommandResult(@Nullable WireError rejection, MessageLite response) {
     return new CommandResult(rejection, Empty.getDefaultInstance());
   }
 
-  static CommandResult done(MessageLite response) {
+  static CommandResult executed(MessageLite response) {
     return new CommandResult(null, response);
   }
 }

@@ -20,10 +20,15 @@ public interface Effects extends ChangeSink {
 
         @Override
         public void put(
-            long revision, byte[] key, byte[] payload, byte @Nullable [] previous, boolean known) {}
+            long revision,
+            byte[] key,
+            byte[] payload,
+            byte @Nullable [] previous,
+            boolean previousKnown) {}
 
         @Override
-        public void delete(long revision, byte[] key, byte @Nullable [] previous, boolean known) {}
+        public void delete(
+            long revision, byte[] key, byte @Nullable [] previous, boolean previousKnown) {}
 
         @Override
         public void leaseGranted(long leaseId, long ttlSeconds) {}

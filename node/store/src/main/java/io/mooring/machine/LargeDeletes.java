@@ -37,21 +37,21 @@ final class LargeDeletes {
    */
   static List<DeleteTarget> of(
       Command command,
-      VersionReader newest,
+      VersionReader reader,
       LongPredicate leaseExists,
       int minKeys,
       Map<Long, List<byte[]>> smallLeases) {
     CommandFootprint footprint = CommandFootprint.of(command);
-    if (!footprint.isUnbounded()) {
+    if (!footprint.hasUnboundedWrites()) {
       return List.of();
     }
     return footprint.deletes().isEmpty()
-        ? leases(footprint.revokedLeases(), newest, leaseExists, minKeys, smallLeases)
-        : ranges(footprint.deletes(), newest, minKeys);
+        ? leaseTargets(footprint.revokedLeases(), reader, leaseExists, minKeys, smallLeases)
+        : rangeTargets(footprint.deletes(), reader, minKeys);
   }
 
-  private static List<DeleteTarget> ranges(
-      List<DeleteRangeRequest> deletes, VersionReader newest, int minKeys) {
+  private static List<DeleteTarget> rangeTargets(
+      List<DeleteRangeRequest> deletes, VersionReader reader, int minKeys) {
     List<DeleteTarget> targets = new ArrayList<>();
     int found = 0;
     for (DeleteRangeRequest delete : deletes) {
@@ -60,7 +60,7 @@ final class LargeDeletes {
       }
       KeyRange keys = KeyRange.of(delete.getKey(), delete.getRangeEnd());
       targets.add(DeleteTarget.of(keys));
-      try (VersionCursor cursor = newest.range(keys.from(), keys.to(), Long.MAX_VALUE)) {
+      try (VersionCursor cursor = reader.range(keys.from(), keys.to(), Long.MAX_VALUE)) {
         while (found < minKeys && cursor.next()) {
           found++;
         }
@@ -69,9 +69,9 @@ final class LargeDeletes {
     return found == minKeys ? targets : List.of();
   }
 
-  private static List<DeleteTarget> leases(
+  private static List<DeleteTarget> leaseTargets(
       List<Long> ids,
-      VersionReader newest,
+      VersionReader reader,
       LongPredicate exists,
       int minKeys,
       Map<Long, List<byte[]>> smallLeases) {
@@ -83,11 +83,11 @@ final class LargeDeletes {
       }
       List<byte[]> keys =
           exists.test(id)
-              ? LeaseRows.attachedKeys(newest, id, LeaseRows.emptyValue(), minKeys)
+              ? LeaseRows.attachedKeys(reader, id, LeaseRows.emptyValue(), minKeys)
               : List.of();
       found += keys.size();
       if (keys.size() == minKeys) {
-        targets.add(new DeleteTarget(commonPrefix(newest, id, keys.get(0)), id));
+        targets.add(new DeleteTarget(commonPrefix(reader, id, keys.get(0)), id));
       } else {
         smallLeases.put(id, keys);
       }
@@ -99,11 +99,11 @@ final class LargeDeletes {
    * Returns a narrow range that contains all of a lease's keys, so that watchers outside it are
    * unaffected.
    */
-  private static KeyRange commonPrefix(VersionReader newest, long leaseId, byte[] first) {
+  private static KeyRange commonPrefix(VersionReader reader, long leaseId, byte[] first) {
     for (int length = Math.min(first.length, PREFIX_BYTES); ; length--) {
       KeyRange prefix = KeyRange.ofPrefix(ByteString.copyFrom(first, 0, length));
       byte[] end = prefix.to();
-      if (end == null || LeaseRows.attachedKeys(newest, leaseId, end, 1).isEmpty()) {
+      if (end == null || LeaseRows.attachedKeys(reader, leaseId, end, 1).isEmpty()) {
         return prefix;
       }
     }

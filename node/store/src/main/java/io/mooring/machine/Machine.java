@@ -397,9 +397,9 @@ public final class Machine {
    * #MAX_EXPIRED_KEYS}.
    */
   private List<byte[]> firstKeys(WriteBatch batch, long leaseId) {
-    List<byte[]> known = leaseKeyCache.get(leaseId);
-    return known != null
-        ? known
+    List<byte[]> cached = leaseKeyCache.get(leaseId);
+    return cached != null
+        ? cached
         : LeaseRows.attachedKeys(batch, leaseId, LeaseRows.emptyValue(), MAX_EXPIRED_KEYS + 1);
   }
 

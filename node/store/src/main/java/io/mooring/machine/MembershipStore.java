@@ -89,17 +89,17 @@ final class MembershipStore {
     if (!request.getForce()) {
       Check.that(members.list().isEmpty(), "the cluster exists already (R21)");
     }
-    for (Member known : members.list()) {
-      if (request.getMembersList().stream().noneMatch(m -> m.getID() == known.getID())) {
-        deleteMember(batch, known.getID());
+    for (Member existing : members.list()) {
+      if (request.getMembersList().stream().noneMatch(m -> m.getID() == existing.getID())) {
+        deleteMember(batch, existing.getID());
       }
     }
     for (Member initial : request.getMembersList()) {
       if (members.wasRemoved(initial.getID())) {
         members = members.readmit(initial.getID());
       }
-      Member known = members.get(initial.getID());
-      Member.Builder member = (known == null ? initial : known).toBuilder();
+      Member existing = members.get(initial.getID());
+      Member.Builder member = (existing == null ? initial : existing).toBuilder();
       putMember(batch, member.setIsLearner(false).build());
     }
   }
@@ -108,11 +108,11 @@ final class MembershipStore {
    * Stores the name and client URLs that a member publishes, unless it was removed in the meantime.
    */
   void publish(WriteBatch batch, PublishMember request) {
-    Member known = members.get(request.getId());
-    if (known != null) {
+    Member existing = members.get(request.getId());
+    if (existing != null) {
       putMember(
           batch,
-          known.toBuilder()
+          existing.toBuilder()
               .setName(request.getName())
               .clearClientURLs()
               .addAllClientURLs(request.getClientUrlsList())
@@ -141,50 +141,51 @@ final class MembershipStore {
             .setIsLearner(request.getLearner())
             .build();
     putMember(batch, member);
-    return CommandResult.done(
+    return CommandResult.executed(
         MemberAddResponse.newBuilder().setMember(member).addAllMembers(members.list()).build());
   }
 
   CommandResult remove(WriteBatch batch, RemoveMember request) {
-    Member known = members.get(request.getId());
-    if (known == null) {
+    Member existing = members.get(request.getId());
+    if (existing == null) {
       return CommandResult.rejected(EtcdError.MEMBER_NOT_FOUND);
     }
-    boolean lastVoter = !known.getIsLearner() && members.voters().size() == 1;
+    boolean lastVoter = !existing.getIsLearner() && members.voters().size() == 1;
     if (lastVoter) {
       // Without strict reconfiguration checks, etcd would remove the last voter, after which
       // nothing could ever be written again.
       return CommandResult.rejected(EtcdError.NOT_ENOUGH_STARTED);
     }
     deleteMember(batch, request.getId());
-    return CommandResult.done(
+    return CommandResult.executed(
         MemberRemoveResponse.newBuilder().addAllMembers(members.list()).build());
   }
 
   CommandResult update(WriteBatch batch, UpdateMember request) {
-    Member known = members.get(request.getId());
-    if (known == null) {
+    Member existing = members.get(request.getId());
+    if (existing == null) {
       return CommandResult.rejected(EtcdError.MEMBER_NOT_FOUND);
     }
     if (members.usesPeerUrl(request.getPeerUrlsList(), request.getId())) {
       return CommandResult.rejected(EtcdError.PEER_URL_EXISTS);
     }
     putMember(
-        batch, known.toBuilder().clearPeerURLs().addAllPeerURLs(request.getPeerUrlsList()).build());
-    return CommandResult.done(
+        batch,
+        existing.toBuilder().clearPeerURLs().addAllPeerURLs(request.getPeerUrlsList()).build());
+    return CommandResult.executed(
         MemberUpdateResponse.newBuilder().addAllMembers(members.list()).build());
   }
 
   CommandResult promote(WriteBatch batch, PromoteMember request) {
-    Member known = members.get(request.getId());
-    if (known == null) {
+    Member existing = members.get(request.getId());
+    if (existing == null) {
       return CommandResult.rejected(EtcdError.MEMBER_NOT_FOUND);
     }
-    if (!known.getIsLearner()) {
+    if (!existing.getIsLearner()) {
       return CommandResult.rejected(EtcdError.NOT_LEARNER);
     }
-    putMember(batch, known.toBuilder().setIsLearner(false).build());
-    return CommandResult.done(
+    putMember(batch, existing.toBuilder().setIsLearner(false).build());
+    return CommandResult.executed(
         MemberPromoteResponse.newBuilder().addAllMembers(members.list()).build());
   }
 

@@ -53,8 +53,8 @@ public record Outcome(
   }
 
   /** Returns a copy with a pin on the revisions that remain to be read. */
-  public Outcome pinned(PinRegistry.Pin held) {
-    return new Outcome(revision, response, rejection, deferred, held, newlyLeased);
+  public Outcome withPin(PinRegistry.Pin newPin) {
+    return new Outcome(revision, response, rejection, deferred, newPin, newlyLeased);
   }
 
   /** Returns a copy with the given {@link #newlyLeased} keys. */

@@ -74,7 +74,7 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
   private final Loop loop;
   private final JoiningMember self;
   private final Calls calls;
-  private final Consumer<KnownCluster> persistKnown;
+  private final Consumer<KnownCluster> persistKnownCluster;
   private final long electionTimeoutNs;
   private final Promise<Step> result;
 
@@ -82,36 +82,36 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
   private final Set<String> learnedUrls = new LinkedHashSet<>();
 
   /** The {@code mooring init} requests that the next round will respond to. */
-  private final List<Promise<InitAnswer>> inits = new ArrayList<>();
+  private final List<Promise<InitAnswer>> pendingInitRequests = new ArrayList<>();
 
   /** The first cluster that this member has seen, together with the learned URLs. */
-  private KnownCluster known;
+  private KnownCluster knownCluster;
 
   private long startedNs;
-  private final LogThrottle repeatedReason = new LogThrottle(REPEAT_LOG_NS);
+  private final LogThrottle waitLogThrottle = new LogThrottle(REPEAT_LOG_NS);
   private volatile String waitingFor = "contacting the other members";
 
   /**
    * Creates a search. Nothing runs until {@link #start}.
    *
-   * @param known the value last passed to {@code persistKnown}, in an earlier run
-   * @param persistKnown persists what the member knows about a cluster; called on the loop, and
-   *     must not block
+   * @param knownCluster the value last passed to {@code persistKnownCluster}, in an earlier run
+   * @param persistKnownCluster persists what the member knows about a cluster; called on the loop,
+   *     and must not block
    */
   public ClusterSearch(
       Loop loop,
       JoiningMember self,
       Calls calls,
-      KnownCluster known,
-      Consumer<KnownCluster> persistKnown,
+      KnownCluster knownCluster,
+      Consumer<KnownCluster> persistKnownCluster,
       long electionTimeoutNs) {
     this.loop = loop;
     this.self = self;
     this.calls = calls;
-    this.known = known;
-    this.persistKnown = persistKnown;
+    this.knownCluster = knownCluster;
+    this.persistKnownCluster = persistKnownCluster;
     this.startedNs = loop.nowNs(); // other members may query this one before start()
-    this.learnedUrls.addAll(known.getPeerUrlsList());
+    this.learnedUrls.addAll(knownCluster.getPeerUrlsList());
     this.electionTimeoutNs = electionTimeoutNs;
     this.result = loop.promise();
   }
@@ -154,17 +154,21 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     }
     // The digest filters out a cluster with a different token, one of whose former members had this
     // address.
-    KnownCluster told = request.getKnown();
+    KnownCluster announced = request.getKnown();
     if (request
         .getKnownDigest()
-        .equals(JoiningMember.announcementDigest(told.getClusterId(), self.token()))) {
-      learn(told.getClusterId(), told.getPeerUrlsList());
+        .equals(JoiningMember.announcementDigest(announced.getClusterId(), self.token()))) {
+      learn(announced.getClusterId(), announced.getPeerUrlsList());
     }
     ClusterDescription.Builder response = ClusterDescription.newBuilder();
-    response.setClusterId(self.clusterId()).setKnown(known).setListening(!hasListened());
+    response
+        .setClusterId(self.clusterId())
+        .setKnown(knownCluster)
+        .setListening(!hasListenedLongEnough());
     // A member that knows of a cluster withholds its ID, so that no caller can bootstrap another.
     boolean bootstrapsWithCaller =
-        known.getClusterId() == 0 && request.getFoundingDigest().equals(self.bootstrapDigest());
+        knownCluster.getClusterId() == 0
+            && request.getFoundingDigest().equals(self.bootstrapDigest());
     if (bootstrapsWithCaller || request.getNewcomerId() == self.member().getID()) {
       response.setNewcomer(self.member());
     }
@@ -192,7 +196,7 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
                   + String.join(", ", self.initialMembers().keySet())));
     }
     Promise<InitAnswer> response = loop.promise();
-    inits.add(response);
+    pendingInitRequests.add(response);
     return response.future();
   }
 
@@ -216,12 +220,12 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
         learnedUrls.remove(learnedUrls.iterator().next());
       }
     }
-    long firstId = known.getClusterId() == 0 ? clusterId : known.getClusterId();
-    KnownCluster now =
+    long firstId = knownCluster.getClusterId() == 0 ? clusterId : knownCluster.getClusterId();
+    KnownCluster updated =
         KnownCluster.newBuilder().setClusterId(firstId).addAllPeerUrls(learnedUrls).build();
-    if (!now.equals(known)) {
-      known = now;
-      persistKnown.accept(now);
+    if (!updated.equals(knownCluster)) {
+      knownCluster = updated;
+      persistKnownCluster.accept(updated);
     }
   }
 
@@ -233,12 +237,12 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     self.initialMembers().values().forEach(urls::addAll);
     urls.addAll(self.member().getPeerURLsList());
     DescribeCluster request =
-        ClusterAnnouncer.announcement(known, self.token()).toBuilder()
+        ClusterAnnouncer.announcement(knownCluster, self.token()).toBuilder()
             .setFoundingDigest(self.bootstrapDigest())
             .setNewcomerId(self.member().getID())
             .build();
-    List<Promise<InitAnswer>> roundInits = List.copyOf(inits);
-    inits.clear();
+    List<Promise<InitAnswer>> roundInits = List.copyOf(pendingInitRequests);
+    pendingInitRequests.clear();
     Map<String, ClusterDescription> responses = new TreeMap<>();
     Map<String, String> tlsFaults = new TreeMap<>();
     long timeoutNs = DESCRIBE_TIMEOUTS * electionTimeoutNs;
@@ -273,37 +277,39 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
       learn(response.getClusterId(), ClusterAnnouncer.peerUrls(response.getMembersList()));
     }
     Findings findings =
-        new Findings(responses, tlsFaults, known, hasListened(), !roundInits.isEmpty());
+        new Findings(
+            responses, tlsFaults, knownCluster, hasListenedLongEnough(), !roundInits.isEmpty());
     Step step = JoinDecision.decide(self, findings);
     roundInits.forEach(init -> init.complete(initResponse(step)));
     if (step instanceof Wait wait) {
       retryLater(wait.reason());
-    } else if (step instanceof RequestJoin ask) {
+    } else if (step instanceof RequestJoin joinStep) {
       JoinRequest request =
           JoinRequest.newBuilder()
-              .setClusterId(ask.clusterId())
+              .setClusterId(joinStep.clusterId())
               .setMember(self.member())
               .setTokenDigest(JoiningMember.tokenDigest(self.token()))
               .build();
       calls
-          .join(ask.leaderUrl(), request, JOIN_TIMEOUTS * electionTimeoutNs)
-          .onComplete(response -> onResponse(ask, response));
+          .join(joinStep.leaderUrl(), request, JOIN_TIMEOUTS * electionTimeoutNs)
+          .onComplete(response -> onResponse(joinStep, response));
     } else {
       result.complete(step);
     }
   }
 
-  private boolean hasListened() {
+  private boolean hasListenedLongEnough() {
     return loop.nowNs() - startedNs >= LISTEN_TIMEOUTS * electionTimeoutNs;
   }
 
   private InitAnswer initResponse(Step step) {
-    if (known.getClusterId() != 0) {
+    if (knownCluster.getClusterId() != 0) {
       return rejection(
-          String.format(Locale.ROOT, "it already knows of cluster %x", known.getClusterId()));
+          String.format(
+              Locale.ROOT, "it already knows of cluster %x", knownCluster.getClusterId()));
     }
-    return step instanceof StartAsMember place
-        ? InitAnswer.newBuilder().setClusterId(place.clusterId()).build()
+    return step instanceof StartAsMember startAsMember
+        ? InitAnswer.newBuilder().setClusterId(startAsMember.clusterId()).build()
         : InitAnswer.newBuilder().setObstacle(((Wait) step).reason()).build();
   }
 
@@ -311,8 +317,8 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     return InitAnswer.newBuilder().setRefusal(reason).build();
   }
 
-  private void onResponse(RequestJoin ask, AsyncResult<JoinAnswer> response) {
-    String waiting = "waiting for the leader at " + ask.leaderUrl() + ": ";
+  private void onResponse(RequestJoin joinStep, AsyncResult<JoinAnswer> response) {
+    String waiting = "waiting for the leader at " + joinStep.leaderUrl() + ": ";
     if (response.failed()) {
       retryLater(waiting + response.cause().getMessage());
     } else if (response.result().getRemoved()) {
@@ -326,9 +332,9 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
 
   private void retryLater(String reason) {
     if (!reason.equals(waitingFor)) {
-      repeatedReason.reset();
+      waitLogThrottle.reset();
     }
-    if (repeatedReason.tryAcquire(loop.nowNs())) {
+    if (waitLogThrottle.tryAcquire(loop.nowNs())) {
       LOG.info("this member has no data yet: {}", reason);
     }
     waitingFor = reason;

@@ -64,10 +64,11 @@ public final class CopyDecision {
    * @param movedFrom the {@code moved-from} setting, or empty if it is not set
    */
   public static boolean isCopy(
-      Location previous, boolean rejectedAsCopy, Location now, String movedFrom) {
+      Location previous, boolean rejectedAsCopy, Location current, String movedFrom) {
     if (!movedFrom.isEmpty() && movedFrom.equals(previous.name)) {
       return false;
     }
-    return rejectedAsCopy || (!now.name.equals(previous.name) && !now.sharesAddressWith(previous));
+    return rejectedAsCopy
+        || (!current.name.equals(previous.name) && !current.sharesAddressWith(previous));
   }
 }

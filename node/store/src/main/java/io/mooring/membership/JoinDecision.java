@@ -65,7 +65,8 @@ public final class JoinDecision {
    *
    * @param responses the latest round's responses by peer URL, omitting unresponsive URLs
    * @param tlsFaults the TLS errors of those unresponsive URLs that had one
-   * @param known the cluster that it has seen or been told about, in this run or an earlier one
+   * @param knownCluster the cluster that it has seen or been told about, in this run or an earlier
+   *     one
    * @param listenedLongEnough whether an existing cluster's running members have had time to call
    *     it
    * @param initRequested whether {@code mooring init} was requested for this round
@@ -73,7 +74,7 @@ public final class JoinDecision {
   public record Findings(
       Map<String, ClusterDescription> responses,
       Map<String, String> tlsFaults,
-      KnownCluster known,
+      KnownCluster knownCluster,
       boolean listenedLongEnough,
       boolean initRequested) {}
 
@@ -86,7 +87,7 @@ public final class JoinDecision {
     if (!clusters.isEmpty()) {
       return join(self, findings, clusters);
     }
-    long knownId = self.isEmpty() ? findings.known.getClusterId() : self.clusterId();
+    long knownId = self.isEmpty() ? findings.knownCluster.getClusterId() : self.clusterId();
     if (knownId != 0) {
       return new Wait(
           String.format(
@@ -118,12 +119,12 @@ public final class JoinDecision {
         if (self.isEmpty() && !member.getName().isEmpty()) {
           return new IdAlreadyUsed();
         }
-        StartAsMember place = startAsMember(self, newest, member);
+        StartAsMember startStep = startAsMember(self, newest, member);
         // This member may have seen an older cluster since the first initial member queried it.
-        long knownId = findings.known.getClusterId();
-        return place.bootstrapping && knownId != 0 && knownId != clusterId
+        long knownId = findings.knownCluster.getClusterId();
+        return startStep.bootstrapping && knownId != 0 && knownId != clusterId
             ? differentClusters(knownId, clusterId)
-            : place;
+            : startStep;
       }
     }
     Map.Entry<String, ClusterDescription> leader =
@@ -144,9 +145,9 @@ public final class JoinDecision {
                 .formatted(leader.getKey(), other.getKey()));
       }
     }
-    Member prepared = manuallyAddedLearner(self, leader.getValue());
-    if (prepared != null) {
-      return startAsMember(self, leader.getValue(), prepared);
+    Member addedLearner = manuallyAddedLearner(self, leader.getValue());
+    if (addedLearner != null) {
+      return startAsMember(self, leader.getValue(), addedLearner);
     }
     // Otherwise a stray process with copied settings could get a voter removed while that voter
     // restarts.
@@ -227,12 +228,12 @@ public final class JoinDecision {
 
   private static Step bootstrap(JoiningMember self, Findings findings) {
     boolean awaitsInit = self.needsInit() && !findings.initRequested;
-    String thenInit = awaitsInit ? "; bootstrapping a new cluster also requires mooring init" : "";
+    String initHint = awaitsInit ? "; bootstrapping a new cluster also requires mooring init" : "";
     if (!self.isEmptyInitialMember()) {
       return new Wait(
           "waiting for a cluster with the initial members "
               + String.join(", ", self.initialMembers().keySet())
-              + thenInit);
+              + initHint);
     }
     List<Member> initialMembers = new ArrayList<>();
     List<String> missing = new ArrayList<>();
@@ -255,7 +256,7 @@ public final class JoinDecision {
       }
     }
     if (!missing.isEmpty()) {
-      return new Wait("waiting for initial members " + String.join(", ", missing) + thenInit);
+      return new Wait("waiting for initial members " + String.join(", ", missing) + initHint);
     }
     if (initialMembers.stream().map(Member::getID).distinct().count() < initialMembers.size()) {
       return new Wait(

@@ -61,10 +61,10 @@ public final class JoinService {
 
   private final Loop loop;
   private final long memberId;
-  private final LeaderSettings rules;
+  private final LeaderSettings settings;
   private final Consensus consensus;
   private final MemberLinks links;
-  private final LongPredicate receivesSnapshot;
+  private final LongPredicate isReceivingSnapshot;
   private final Prober prober;
   private final long probeTimeoutNs;
   private final long stallNs;
@@ -82,24 +82,24 @@ public final class JoinService {
   /**
    * Creates a member's join service.
    *
-   * @param receivesSnapshot whether a given member is receiving or loading a Raft snapshot from
+   * @param isReceivingSnapshot whether a given member is receiving or loading a Raft snapshot from
    *     this one
    */
   public JoinService(
       Loop loop,
       long memberId,
-      LeaderSettings rules,
+      LeaderSettings settings,
       Consensus consensus,
       MemberLinks links,
-      LongPredicate receivesSnapshot,
+      LongPredicate isReceivingSnapshot,
       Prober prober,
       long electionTimeoutNs) {
     this.loop = loop;
     this.memberId = memberId;
-    this.rules = rules;
+    this.settings = settings;
     this.consensus = consensus;
     this.links = links;
-    this.receivesSnapshot = receivesSnapshot;
+    this.isReceivingSnapshot = isReceivingSnapshot;
     this.prober = prober;
     this.probeTimeoutNs = PROBE_TIMEOUTS * electionTimeoutNs;
     this.stallNs = STALL_TIMEOUTS * electionTimeoutNs;
@@ -114,19 +114,21 @@ public final class JoinService {
   }
 
   /** Serves {@link LeaderDecision#join}. The future never fails. */
-  public Future<JoinAnswer> join(JoinRequest request, boolean certified, long deadlineNs) {
-    return serve(facts -> LeaderDecision.join(rules, facts, request, certified, null), deadlineNs)
+  public Future<JoinAnswer> join(JoinRequest request, boolean hasPeerCertificate, long deadlineNs) {
+    return serve(
+            facts -> LeaderDecision.join(settings, facts, request, hasPeerCertificate, null),
+            deadlineNs)
         .compose(
             step ->
                 step instanceof Probe probe
-                    ? probeAndJoin(probe, request, certified, deadlineNs)
+                    ? probeAndJoin(probe, request, hasPeerCertificate, deadlineNs)
                     : Future.succeededFuture(step))
         .map(JoinService::respond);
   }
 
   /** Serves {@link LeaderDecision#promote}. The future never fails. */
   public Future<JoinAnswer> promote(long learnerId, long deadlineNs) {
-    return serve(facts -> LeaderDecision.promote(rules, facts, learnerId), deadlineNs)
+    return serve(facts -> LeaderDecision.promote(settings, facts, learnerId), deadlineNs)
         .map(JoinService::respond);
   }
 
@@ -135,7 +137,7 @@ public final class JoinService {
    * so that a member with an unreachable URL cannot block them.
    */
   private Future<Step> probeAndJoin(
-      Probe probe, JoinRequest request, boolean certified, long deadlineNs) {
+      Probe probe, JoinRequest request, boolean hasPeerCertificate, long deadlineNs) {
     long joiningMemberId = request.getMember().getID();
     Map<String, ClusterDescription> probed = new TreeMap<>();
     List<Future<ClusterDescription>> calls =
@@ -150,7 +152,8 @@ public final class JoinService {
         .transform(
             all ->
                 serve(
-                    facts -> LeaderDecision.join(rules, facts, request, certified, probed),
+                    facts ->
+                        LeaderDecision.join(settings, facts, request, hasPeerCertificate, probed),
                     deadlineNs));
   }
 
@@ -216,7 +219,7 @@ public final class JoinService {
   private Set<Long> stalledLearners(MemberTable members, Set<Long> connected) {
     long term = consensus.status().term();
     long nowNs = loop.nowNs();
-    Map<Long, LearnerProgress> now = new HashMap<>();
+    Map<Long, LearnerProgress> currentProgress = new HashMap<>();
     Set<Long> stalled = new HashSet<>();
     for (long learner : members.learners()) {
       LearnerProgress progress = learners.get(learner);
@@ -224,15 +227,15 @@ public final class JoinService {
       if (progress == null
           || progress.term != term
           || progress.matchIndex != matchIndex
-          || (connected.contains(learner) && receivesSnapshot.test(learner))) {
+          || (connected.contains(learner) && isReceivingSnapshot.test(learner))) {
         progress = new LearnerProgress(term, matchIndex, nowNs);
       }
-      now.put(learner, progress);
+      currentProgress.put(learner, progress);
       if (nowNs - progress.sinceNs >= stallNs) {
         stalled.add(learner);
       }
     }
-    learners = now;
+    learners = currentProgress;
     return stalled;
   }
 

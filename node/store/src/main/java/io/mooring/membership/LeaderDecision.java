@@ -83,17 +83,18 @@ public final class LeaderDecision {
   /**
    * Returns the next step for a member that asks to join.
    *
-   * @param certified whether it presented a peer certificate for the hosts of all its peer URLs
+   * @param hasPeerCertificate whether it presented a peer certificate for the hosts of all its peer
+   *     URLs
    * @param probed the responses to a {@link Probe} by peer URL, omitting unresponsive URLs; null if
    *     there has been no probe yet
    */
   public static Step join(
-      LeaderSettings rules,
+      LeaderSettings settings,
       Facts facts,
       JoinRequest request,
-      boolean certified,
+      boolean hasPeerCertificate,
       @Nullable Map<String, ClusterDescription> probed) {
-    String unauthorized = checkAuthorized(rules, facts, request, certified);
+    String unauthorized = checkAuthorized(settings, facts, request, hasPeerCertificate);
     if (unauthorized != null) {
       return new Reject(unauthorized);
     }
@@ -134,24 +135,24 @@ public final class LeaderDecision {
       }
     }
     int learnerCount = facts.members.learners().size();
-    if (learnerCount >= rules.maxLearners) {
+    if (learnerCount >= settings.maxLearners) {
       return new Reject("the cluster has reached its max-learners limit");
     }
     if (!predecessors.isEmpty()) {
       return remove(predecessors.get(0), "a new member with no data is using its peer URL");
     }
-    Member absent = disconnectedVoter(facts);
-    if (absent != null && facts.members.voters().size() % 2 == 1) {
+    Member downVoter = disconnectedVoter(facts);
+    if (downVoter != null && facts.members.voters().size() % 2 == 1) {
       return new Reject(
           ("adding a voting member would increase the quorum while %s is disconnected; start or"
                   + " remove that member")
-              .formatted(describe(absent)));
+              .formatted(describe(downVoter)));
     }
     return add(joiningMember, learnerCount + 1);
   }
 
   /** Returns the next step for a joining member that has caught up and asks to become a voter. */
-  public static Step promote(LeaderSettings rules, Facts facts, long memberId) {
+  public static Step promote(LeaderSettings settings, Facts facts, long memberId) {
     Member member = facts.members.get(memberId);
     if (member == null) {
       return new Removed();
@@ -159,7 +160,7 @@ public final class LeaderDecision {
     if (!member.getIsLearner()) {
       return new Done();
     }
-    if (!rules.auto) {
+    if (!settings.auto) {
       return new Reject(NOT_AUTO);
     }
     if (!MemberIds.isAutomatic(memberId)) {
@@ -175,17 +176,17 @@ public final class LeaderDecision {
 
   /** Returns why the caller is not authorized to receive the cluster's data, or null if it is. */
   private static @Nullable String checkAuthorized(
-      LeaderSettings rules, Facts facts, JoinRequest request, boolean certified) {
-    if (request.getClusterId() != rules.clusterId) {
+      LeaderSettings settings, Facts facts, JoinRequest request, boolean hasPeerCertificate) {
+    if (request.getClusterId() != settings.clusterId) {
       return "the leader belongs to a different cluster";
     }
-    if (!rules.auto) {
+    if (!settings.auto) {
       return NOT_AUTO;
     }
-    if (!request.getTokenDigest().equals(rules.tokenDigest)) {
+    if (!request.getTokenDigest().equals(settings.tokenDigest)) {
       return "the leader has a different initial-cluster-token";
     }
-    if (facts.authEnabled && !certified) {
+    if (facts.authEnabled && !hasPeerCertificate) {
       return "authentication is enabled, so a joining member needs peer-client-cert-auth and a peer"
           + " certificate for its host; alternatively, add it manually with member add"
           + " --learner";

@@ -35,9 +35,9 @@ public final class LearnerPromotion {
   private final Loop loop;
   private final long memberId;
   private final Consensus consensus;
-  private final LongFunction<Future<JoinAnswer>> askLeader;
+  private final LongFunction<Future<JoinAnswer>> requestPromotion;
   private final long electionTimeoutNs;
-  private final Promise<Void> voting;
+  private final Promise<Void> promoted;
 
   /** When the last successful read began. */
   private long caughtUpNs;
@@ -48,21 +48,21 @@ public final class LearnerPromotion {
   /**
    * Creates the task for a learner.
    *
-   * @param askLeader sends the promotion request to the member with the given ID; its future
+   * @param requestPromotion sends the promotion request to the member with the given ID; its future
    *     completes on the loop
    */
   public LearnerPromotion(
       Loop loop,
       long memberId,
       Consensus consensus,
-      LongFunction<Future<JoinAnswer>> askLeader,
+      LongFunction<Future<JoinAnswer>> requestPromotion,
       long electionTimeoutNs) {
     this.loop = loop;
     this.memberId = memberId;
     this.consensus = consensus;
-    this.askLeader = askLeader;
+    this.requestPromotion = requestPromotion;
     this.electionTimeoutNs = electionTimeoutNs;
-    this.voting = loop.promise();
+    this.promoted = loop.promise();
   }
 
   /**
@@ -82,7 +82,7 @@ public final class LearnerPromotion {
           caughtUpNs = keepsUpSinceNs - MAX_LAG_TIMEOUTS * electionTimeoutNs;
           read();
         });
-    return voting.future();
+    return promoted.future();
   }
 
   private void read() {
@@ -94,11 +94,11 @@ public final class LearnerPromotion {
 
   private void onRead(AsyncResult<View> read, long beganNs) {
     if (read.cause() instanceof EtcdException rejected && rejected.error() == EtcdError.STOPPED) {
-      voting.fail(rejected);
+      promoted.fail(rejected);
     } else if (consensus.view().members().voters().contains(memberId)) {
-      voting.complete();
+      promoted.complete();
     } else if (read.succeeded() && hasKeptUp(beganNs)) {
-      askLeader.apply(consensus.status().leaderId()).onComplete(this::onResponse);
+      requestPromotion.apply(consensus.status().leaderId()).onComplete(this::onResponse);
     } else {
       readLater();
     }

@@ -77,22 +77,23 @@ public final class DeferralPolicy {
    * A lease or probe that has missed its deadline.
    *
    * @param ttlNs the lease's TTL, or the probe's interval
-   * @param seenNs when it was last considered alive, such as at a heartbeat or at the start of a
-   *     term
+   * @param lastSeenNs when it was last considered alive, such as at a heartbeat or at the start of
+   *     a term
    * @param lateNs the time since its deadline
    * @param groupIsLost whether the {@link FailureRatio} in one of its groups exceeds the threshold
    */
   public record Overdue(
-      Kind kind, History history, long ttlNs, long seenNs, long lateNs, boolean groupIsLost) {}
+      Kind kind, History history, long ttlNs, long lastSeenNs, long lateNs, boolean groupIsLost) {}
 
   /**
    * A period during which the cluster left clients without responses.
    *
    * @param beganNs when this member noticed the outage
    * @param lengthNs its duration so far
-   * @param returnNs when its clients are expected back, which may move while the outage lasts
+   * @param clientsBackAtNs when its clients are expected back, which may move while the outage
+   *     lasts
    */
-  public record Outage(long beganNs, long lengthNs, long returnNs) {
+  public record Outage(long beganNs, long lengthNs, long clientsBackAtNs) {
 
     // Clients of other registries do not return as soon as an outage is over. They stick to one
     // member, wait minutes for its response, and double their backoff after each request that
@@ -129,21 +130,21 @@ public final class DeferralPolicy {
    * The leader's most recent pause.
    *
    * @param lengthNs 0 if there has been no pause
-   * @param earlierNs the length of the previous pause, if this one began within that pause's
+   * @param previousLengthNs the length of the previous pause, if this one began within that pause's
    *     renewal window. Older pauses do not count, so leases expire even if the process is paused
    *     repeatedly
    * @param resumedNs when the process resumed
-   * @param arrivalNs the renewal window: how long a renewal may take to arrive after the process
-   *     resumed
+   * @param renewalWindowNs the renewal window: how long a renewal may take to arrive after the
+   *     process resumed
    */
-  public record Pause(long lengthNs, long earlierNs, long resumedNs, long arrivalNs) {
+  public record Pause(long lengthNs, long previousLengthNs, long resumedNs, long renewalWindowNs) {
 
     public static final Pause NONE = new Pause(0, 0, 0, 0);
 
     /** Returns the next pause, which ended at {@code nowNs}. */
-    public Pause next(long nextLengthNs, long nowNs, long nextArrivalNs) {
-      boolean interrupted = nowNs - nextLengthNs - resumedNs < arrivalNs;
-      return new Pause(nextLengthNs, interrupted ? lengthNs : 0, nowNs, nextArrivalNs);
+    public Pause next(long nextLengthNs, long nowNs, long nextRenewalWindowNs) {
+      boolean interrupted = nowNs - nextLengthNs - resumedNs < renewalWindowNs;
+      return new Pause(nextLengthNs, interrupted ? lengthNs : 0, nowNs, nextRenewalWindowNs);
     }
   }
 
@@ -193,12 +194,12 @@ public final class DeferralPolicy {
    * cannot extend a grace period.
    */
   private static long graceNs(Overdue overdue, Outage outage, long nowNs) {
-    long afterSeenNs = outage.beganNs - overdue.seenNs;
+    long afterSeenNs = outage.beganNs - overdue.lastSeenNs;
     boolean seenSince = afterSeenNs < 0 && overdue.history != History.INHERITED;
     if (seenSince || afterSeenNs > overdue.ttlNs) {
       return 0;
     }
-    return outage.returnNs - nowNs + Math.min(overdue.ttlNs, MAX_DEFERRAL_NS);
+    return outage.clientsBackAtNs - nowNs + Math.min(overdue.ttlNs, MAX_DEFERRAL_NS);
   }
 
   /**
@@ -209,8 +210,8 @@ public final class DeferralPolicy {
     if (pause.lengthNs == 0) {
       return deadlineNs;
     }
-    long latestNs = pause.resumedNs + Math.min(pause.arrivalNs, ttlNs);
-    long lostNs = pause.earlierNs + pause.lengthNs;
+    long latestNs = pause.resumedNs + Math.min(pause.renewalWindowNs, ttlNs);
+    long lostNs = pause.previousLengthNs + pause.lengthNs;
     return deadlineNs + Math.max(0, Math.min(lostNs, latestNs - deadlineNs));
   }
 }

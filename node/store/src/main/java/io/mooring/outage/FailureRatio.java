@@ -33,8 +33,8 @@ public final class FailureRatio {
    */
   public static final long RECONNECT_NS = TimeUnit.SECONDS.toNanos(10);
 
-  private final String what;
-  private final String symptom;
+  private final String groupDescription;
+  private final String warningText;
   private final int percent;
   private final int minLoss;
 
@@ -54,14 +54,14 @@ public final class FailureRatio {
   private long sizeAtDeferral;
 
   /** When the loss last exceeded the limit. */
-  private long exceededNs;
+  private long exceededAtNs;
 
-  /** The later of {@link #exceededNs} and the time of the last late renewal. */
-  private long returningNs;
+  /** The later of {@link #exceededAtNs} and the time of the last late renewal. */
+  private long reconnectingAtNs;
 
-  private FailureRatio(String what, String symptom, int percent, int minLoss) {
-    this.what = what;
-    this.symptom = symptom;
+  private FailureRatio(String groupDescription, String warningText, int percent, int minLoss) {
+    this.groupDescription = groupDescription;
+    this.warningText = warningText;
     this.percent = percent;
     this.minLoss = minLoss;
   }
@@ -69,23 +69,23 @@ public final class FailureRatio {
   /**
    * Creates an empty group of leases or their keys.
    *
-   * @param what a plural noun for what is counted, for the server log
+   * @param groupDescription a plural noun for what is counted, for the server log
    * @param percent the percentage of the group that may be lost; 100 never defers expiry
    * @param minLoss a loss that is always allowed, regardless of the percentage
    */
-  public static FailureRatio ofLeases(String what, int percent, int minLoss) {
-    String symptom =
+  public static FailureRatio ofLeases(String groupDescription, int percent, int minLoss) {
+    String warningText =
         "were not renewed in time; deferring their expiry for up to %s times their TTL"
             .formatted(DeferralPolicy.DEFERRAL_TTLS);
-    return new FailureRatio(what, symptom, percent, minLoss);
+    return new FailureRatio(groupDescription, warningText, percent, minLoss);
   }
 
   /** Creates an empty group of probed instances. See {@link #ofLeases} for the parameters. */
-  public static FailureRatio ofProbes(String what, int percent) {
-    String symptom =
+  public static FailureRatio ofProbes(String groupDescription, int percent) {
+    String warningText =
         "are not responding to probes; keeping their status for up to %s s"
             .formatted(TimeUnit.NANOSECONDS.toSeconds(DeferralPolicy.MAX_DEFERRAL_NS));
-    return new FailureRatio(what, symptom, percent, 1);
+    return new FailureRatio(groupDescription, warningText, percent, 1);
   }
 
   /** Adds {@code count}, which may be negative, to the size of the healthy part. */
@@ -127,7 +127,7 @@ public final class FailureRatio {
 
   /** Records that a late renewal has saved a lease. */
   public void recordLateRenewal(long nowNs) {
-    returningNs = nowNs;
+    reconnectingAtNs = nowNs;
   }
 
   /** Returns the last result of {@link #updateDeferral}. */
@@ -139,21 +139,28 @@ public final class FailureRatio {
   public boolean updateDeferral(long nowNs) {
     boolean exceeded = unresponsiveCount > 1 && loss() > limit();
     if (exceeded) {
-      exceededNs = nowNs;
-      returningNs = nowNs;
+      exceededAtNs = nowNs;
+      reconnectingAtNs = nowNs;
     }
-    boolean returning =
+    boolean reconnecting =
         unresponsiveCount > 0
-            && nowNs - returningNs < RECONNECT_NS
-            && nowNs - exceededNs < DeferralPolicy.MAX_DEFERRAL_NS;
+            && nowNs - reconnectingAtNs < RECONNECT_NS
+            && nowNs - exceededAtNs < DeferralPolicy.MAX_DEFERRAL_NS;
     if (!deferring && exceeded) {
       deferring = true;
       sizeAtDeferral = healthy + unresponsiveWeight;
-      LOG.warn("{} of {} {} {}", unresponsiveWeight, healthy + unresponsiveWeight, what, symptom);
-    } else if (deferring && !returning) {
+      LOG.warn(
+          "{} of {} {} {}",
+          unresponsiveWeight,
+          healthy + unresponsiveWeight,
+          groupDescription,
+          warningText);
+    } else if (deferring && !reconnecting) {
       deferring = false;
       LOG.info(
-          "no longer deferring the expiry of {}; {} still unresponsive", what, unresponsiveWeight);
+          "no longer deferring the expiry of {}; {} still unresponsive",
+          groupDescription,
+          unresponsiveWeight);
     }
     return deferring;
   }

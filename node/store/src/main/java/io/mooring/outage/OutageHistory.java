@@ -29,7 +29,7 @@ public final class OutageHistory {
   private static final long CLUSTER = 0;
 
   /** Maximum number of past outages to keep. If a link flaps, the oldest are dropped. */
-  private static final int MAX_ENDED = 1_000;
+  private static final int MAX_PAST_OUTAGES = 1_000;
 
   private final Clock clock;
   private final Consensus consensus;
@@ -43,7 +43,7 @@ public final class OutageHistory {
    */
   private final Map<Long, Long> ongoing = new HashMap<>();
 
-  private final List<Outage> ended = new ArrayList<>();
+  private final List<Outage> pastOutages = new ArrayList<>();
   private boolean hasKnownLeader;
 
   private volatile List<Outage> recent = List.of();
@@ -81,12 +81,12 @@ public final class OutageHistory {
    * @return 0 while some clients may still be away, or {@link Long#MAX_VALUE} if there has been no
    *     such outage recently
    */
-  public long sinceReturnNs(long minLengthNs) {
+  public long sinceClientsBackNs(long minLengthNs) {
     long nowNs = clock.nowNs();
     long sinceNs = Long.MAX_VALUE;
     for (Outage outage : recent) {
       if (outage.lengthNs() >= minLengthNs) {
-        sinceNs = Math.min(sinceNs, Math.max(0, nowNs - outage.returnNs()));
+        sinceNs = Math.min(sinceNs, Math.max(0, nowNs - outage.clientsBackAtNs()));
       }
     }
     return sinceNs;
@@ -101,7 +101,7 @@ public final class OutageHistory {
   public void paused(long lengthNs) {
     if (hasKnownLeader && lengthNs >= minPauseNs) {
       long nowNs = clock.nowNs();
-      ended.add(Outage.ofCluster(nowNs - lengthNs, nowNs));
+      pastOutages.add(Outage.ofCluster(nowNs - lengthNs, nowNs));
       publish(nowNs);
     }
   }
@@ -115,7 +115,7 @@ public final class OutageHistory {
     if (!hasKnownLeader && leaderId == memberId) {
       // No other member was leader when this one started, so all members may have been down for a
       // long time.
-      ended.add(Outage.ofUnknownLength(nowNs));
+      pastOutages.add(Outage.ofUnknownLength(nowNs));
     }
     hasKnownLeader |= leaderId != 0;
 
@@ -126,7 +126,7 @@ public final class OutageHistory {
     }
     for (Map.Entry<Long, Long> began : ongoing.entrySet()) {
       if (!failing.contains(began.getKey())) {
-        ended.add(outage(began.getKey(), began.getValue(), nowNs));
+        pastOutages.add(outage(began.getKey(), began.getValue(), nowNs));
       }
     }
     ongoing.keySet().retainAll(failing);
@@ -150,9 +150,10 @@ public final class OutageHistory {
   }
 
   private void publish(long nowNs) {
-    ended.removeIf(outage -> nowNs - outage.returnNs() >= DeferralPolicy.MAX_DEFERRAL_NS);
-    ended.subList(0, Math.max(0, ended.size() - MAX_ENDED)).clear();
-    List<Outage> all = new ArrayList<>(ended);
+    pastOutages.removeIf(
+        outage -> nowNs - outage.clientsBackAtNs() >= DeferralPolicy.MAX_DEFERRAL_NS);
+    pastOutages.subList(0, Math.max(0, pastOutages.size() - MAX_PAST_OUTAGES)).clear();
+    List<Outage> all = new ArrayList<>(pastOutages);
     ongoing.forEach((source, beganNs) -> all.add(outage(source, beganNs, nowNs)));
     recent = List.copyOf(all);
   }

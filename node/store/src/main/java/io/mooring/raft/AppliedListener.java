@@ -15,9 +15,9 @@ public interface AppliedListener {
    *
    * @param index the entry's index
    * @param accepted whether the state machine let the change take effect
-   * @param now the members after this entry, according to the member table (R21)
+   * @param membership the members after this entry, according to the member table (R21)
    */
-  default void configured(long index, boolean accepted, Membership now) {}
+  default void configChangeApplied(long index, boolean accepted, Membership membership) {}
 
   /**
    * Called when the entries up to {@code view.appliedIndex()} have been applied and the view has

@@ -16,7 +16,7 @@ import io.mooring.machine.View;
  */
 final class AppliedViewSignal {
 
-  private final CoalescingTask turn;
+  private final CoalescingTask onNewView;
   private volatile View view;
 
   /** Whether the loop is waiting. Initially true, because it waits for log replay to finish. */
@@ -25,11 +25,11 @@ final class AppliedViewSignal {
   /**
    * Starts with the view of the engine as it was opened.
    *
-   * @param turn runs on the loop when there is a new view
+   * @param onNewView runs on the loop when there is a new view
    */
-  AppliedViewSignal(Loop loop, View view, Runnable turn) {
+  AppliedViewSignal(Loop loop, View view, Runnable onNewView) {
     this.view = view;
-    this.turn = CoalescingTask.soon(loop, turn);
+    this.onNewView = CoalescingTask.soon(loop, onNewView);
   }
 
   /** The latest view. Any thread. */
@@ -38,24 +38,24 @@ final class AppliedViewSignal {
   }
 
   /** Publishes a view, and wakes the loop if it is waiting. Called on the apply thread. */
-  void published(View now) {
-    Check.that(now.appliedIndex() >= view.appliedIndex(), "applied index fell (R9)");
-    view = now;
+  void published(View newView) {
+    Check.that(newView.appliedIndex() >= view.appliedIndex(), "applied index fell (R9)");
+    view = newView;
     if (awaited) {
-      turn.schedule();
+      onNewView.schedule();
     }
   }
 
   /**
    * Declares, at the end of a turn, whether the loop is waiting for a new view.
    *
-   * @param wanted whether the loop has work to do as soon as more entries are applied
-   * @param knownIndex the applied index that the loop has already processed
+   * @param waiting whether the loop has work to do as soon as more entries are applied
+   * @param processedIndex the applied index that the loop has already processed
    * @return whether the loop is waiting and a newer view has already arrived, in which case the
    *     loop must continue immediately
    */
-  boolean await(boolean wanted, long knownIndex) {
-    awaited = wanted;
-    return wanted && view.appliedIndex() > knownIndex;
+  boolean await(boolean waiting, long processedIndex) {
+    awaited = waiting;
+    return waiting && view.appliedIndex() > processedIndex;
   }
 }

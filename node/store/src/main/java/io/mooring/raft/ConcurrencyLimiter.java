@@ -59,9 +59,9 @@ final class ConcurrencyLimiter {
   private volatile int limit = UNLIMITED;
 
   /** When the member was last overloaded or last rejected a write. */
-  private volatile long overloadedNs;
+  private volatile long overloadedAtNs;
 
-  private long targetNs;
+  private long targetWaitNs;
 
   /** The timeout of the last slow write. */
   private long lastTimeoutNs;
@@ -89,12 +89,12 @@ final class ConcurrencyLimiter {
     if (limit == UNLIMITED || ahead < limit || hasRecovered(nowNs)) {
       return true;
     }
-    overloadedNs = nowNs;
+    overloadedAtNs = nowNs;
     return false;
   }
 
   private boolean hasRecovered(long nowNs) {
-    return nowNs - overloadedNs > RECOVERY_NS;
+    return nowNs - overloadedAtNs > RECOVERY_NS;
   }
 
   /** Counts a write that was applied, and returns whether it was slow. */
@@ -136,7 +136,7 @@ final class ConcurrencyLimiter {
     if (!measuring) {
       beginInterval(true, nowNs);
     } else if (completedAllTimeouts + expired > 0
-        && elapsedNs >= (limit == UNLIMITED ? MIN_INTERVAL_NS : targetNs)) {
+        && elapsedNs >= (limit == UNLIMITED ? MIN_INTERVAL_NS : targetWaitNs)) {
       resize(pending, elapsedNs, nowNs);
       beginInterval(limit != UNLIMITED || slow > 0, nowNs);
     }
@@ -145,18 +145,21 @@ final class ConcurrencyLimiter {
 
   private void resize(int pending, long elapsedNs, long nowNs) {
     if (isOverloaded(pending, elapsedNs)) {
-      long wantedNs = Math.max(MIN_INTERVAL_NS, slowTimeoutsNs / slow / TARGET_TIMEOUT_DIVISOR);
-      targetNs = limit == UNLIMITED ? wantedNs : Math.min(targetNs, wantedNs);
-      overloadedNs = nowNs;
+      long newTargetNs = Math.max(MIN_INTERVAL_NS, slowTimeoutsNs / slow / TARGET_TIMEOUT_DIVISOR);
+      targetWaitNs = limit == UNLIMITED ? newTargetNs : Math.min(targetWaitNs, newTargetNs);
+      overloadedAtNs = nowNs;
     } else if (limit == UNLIMITED || hasRecovered(nowNs)) {
       limit = UNLIMITED;
       return;
     }
-    double fitting = completedAllTimeouts * probe(elapsedNs) / elapsedNs;
+    double estimatedLimit = completedAllTimeouts * probe(elapsedNs) / elapsedNs;
     // Lower throughput with no late writes indicates a lack of CPU time or demand rather than a
     // long queue, so it does not reduce the limit.
-    if (limit == UNLIMITED || anyLate || fitting > limit) {
-      limit = (int) Math.max(MIN_WRITES, limit == UNLIMITED ? fitting : (limit + fitting) / 2);
+    if (limit == UNLIMITED || anyLate || estimatedLimit > limit) {
+      limit =
+          (int)
+              Math.max(
+                  MIN_WRITES, limit == UNLIMITED ? estimatedLimit : (limit + estimatedLimit) / 2);
     }
   }
 
@@ -166,7 +169,8 @@ final class ConcurrencyLimiter {
     if (limit == UNLIMITED || missed > completed / WRITES_PER_TOLERATED_MISS || probeProgress > 1) {
       probeProgress = 0;
     }
-    return targetNs + probeProgress * Math.max(0, MAX_WAIT_FRACTION * lastTimeoutNs - targetNs);
+    return targetWaitNs
+        + probeProgress * Math.max(0, MAX_WAIT_FRACTION * lastTimeoutNs - targetWaitNs);
   }
 
   private boolean isOverloaded(int pending, long elapsedNs) {

@@ -58,18 +58,18 @@ final class DiskWatchdog {
   /**
    * Checks the in-flight write.
    *
-   * @param nowTicks the write's age, or 0 if there is none
-   * @param nowTransferee the target of the current leadership transfer, or 0 for none
+   * @param writeAgeTicks the write's age, or 0 if there is none
+   * @param currentTransferee the target of the current leadership transfer, or 0 for none
    */
-  void tick(int nowTicks, long nowTransferee) {
+  void tick(int writeAgeTicks, long currentTransferee) {
     nowNs += tickNs;
-    if (nowTicks < ticks) {
+    if (writeAgeTicks < ticks) {
       finished(ticks * tickNs);
     }
-    ticks = nowTicks;
+    ticks = writeAgeTicks;
     long unfinishedNs = ticks * tickNs;
     if (unfinishedNs >= SLOW_NS) {
-      if (nowTransferee != 0 && nowTransferee != transferee) {
+      if (currentTransferee != 0 && currentTransferee != transferee) {
         warned = true;
         warn.accept(
             String.format(
@@ -77,7 +77,7 @@ final class DiskWatchdog {
                 "disk stalled: a Raft log write has been pending for %d ms; transferring leadership"
                     + " to member %x",
                 TimeUnit.NANOSECONDS.toMillis(unfinishedNs),
-                nowTransferee));
+                currentTransferee));
       } else if (unfinishedWarnings.tryAcquire(nowNs)) {
         warned = true;
         warn.accept(
@@ -85,7 +85,7 @@ final class DiskWatchdog {
                 .formatted(TimeUnit.NANOSECONDS.toMillis(unfinishedNs)));
       }
     }
-    transferee = nowTransferee;
+    transferee = currentTransferee;
   }
 
   private void finished(long tookNs) {

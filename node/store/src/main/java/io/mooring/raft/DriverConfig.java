@@ -25,7 +25,7 @@ import io.mooring.raft.core.RaftConfig;
  *     those waiting for a leader, and those forwarded to a leader but not yet committed
  * @param retainedEntries how many entries stay in the on-disk log after the engine has stored them
  *     durably
- * @param maxHeldLogBytes the on-disk log size up to which those entries are retained and, on a
+ * @param maxRetainedLogBytes the on-disk log size up to which those entries are retained and, on a
  *     leader, also the entries that other members are missing. If 0, a lagging member is sent a
  *     snapshot as soon as its entries are no longer in memory
  */
@@ -40,7 +40,7 @@ public record DriverConfig(
     int maxWaiting,
     long maxWaitingBytes,
     long retainedEntries,
-    long maxHeldLogBytes) {
+    long maxRetainedLogBytes) {
 
   public DriverConfig {
     Check.that(maxEntryBytes > 0, "maxEntryBytes", maxEntryBytes);
@@ -83,8 +83,8 @@ public record DriverConfig(
         Limits.HELD_LOG_BYTES);
   }
 
-  /** Returns a copy with a different {@link #maxHeldLogBytes}. */
-  public DriverConfig withMaxHeldLogBytes(long bytes) {
+  /** Returns a copy with a different {@link #maxRetainedLogBytes}. */
+  public DriverConfig withMaxRetainedLogBytes(long bytes) {
     return new DriverConfig(
         core,
         processEpoch,

@@ -105,7 +105,7 @@ final class LagDetector {
   /**
    * Returns whether to send a ReadIndex request now, because no recent read has measured the age.
    */
-  boolean takeProbe(long nowNs) {
+  boolean tryStartProbe(long nowNs) {
     if (nowNs - upToDateAtNs < PROBE_INTERVAL_NS || nowNs - probedAtNs < PROBE_INTERVAL_NS) {
       return false;
     }

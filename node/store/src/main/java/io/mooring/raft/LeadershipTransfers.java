@@ -72,10 +72,10 @@ final class LeadershipTransfers {
     completeIf(each -> true, EtcdError.STOPPED);
   }
 
-  private void completeIf(Predicate<Waiting> which, @Nullable WireError error) {
+  private void completeIf(Predicate<Waiting> filter, @Nullable WireError error) {
     waiting.removeIf(
         each -> {
-          if (!which.test(each)) {
+          if (!filter.test(each)) {
             return false;
           }
           if (error == null) {

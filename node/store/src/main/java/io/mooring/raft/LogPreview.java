@@ -33,13 +33,13 @@ public record LogPreview(long revision, MemberTable members) {
     Machine machine = Machine.restore(engine).preview(overlay);
     try (LogReader reader = log.reader(machine.appliedIndex() + 1)) {
       while (machine.appliedIndex() < lastIndex) {
-        List<Entry> piece = reader.next(CHUNK_BYTES);
-        if (piece.isEmpty()) {
+        List<Entry> chunk = reader.next(CHUNK_BYTES);
+        if (chunk.isEmpty()) {
           break;
         }
         WriteBatch batch = overlay.begin();
         try {
-          piece.stream()
+          chunk.stream()
               .filter(entry -> entry.index() <= lastIndex)
               .forEach(entry -> apply(machine, batch, entry));
           machine.commit(batch);

@@ -34,7 +34,7 @@ final class LogReplay {
   private final SegmentLog openedLog;
   private final LogWriter log;
   private final Applier applier;
-  private final Consumer<Runnable> guard;
+  private final Consumer<Runnable> errorGuard;
   private final LogReader reader;
   private final long chunkBytes;
   private final long maxRetainedBytes;
@@ -47,7 +47,7 @@ final class LogReplay {
   private EntryId base;
 
   /** The last entry that has been applied or handed to the apply thread. */
-  private EntryId handedOut;
+  private EntryId lastDispatched;
 
   private boolean applying;
   private final List<Entry> uncommitted = new ArrayList<>();
@@ -57,21 +57,22 @@ final class LogReplay {
    *
    * @param limits the core's limits, which also bound the chunks and the retained entries
    * @param view the engine's view as it was opened
-   * @param guard runs a task with the driver's error handling
+   * @param errorGuard runs a task with the driver's error handling
    */
   LogReplay(
-      RaftLimits limits, LogWriter log, Applier applier, View view, Consumer<Runnable> guard) {
+      RaftLimits limits, LogWriter log, Applier applier, View view, Consumer<Runnable> errorGuard) {
     this.openedLog = log.opened();
     this.log = log;
     this.applier = applier;
-    this.guard = guard;
-    this.handedOut = new EntryId(view.appliedIndex(), view.appliedTerm());
+    this.errorGuard = errorGuard;
+    this.lastDispatched = new EntryId(view.appliedIndex(), view.appliedTerm());
     // A single-member cluster retains no applied entries, because no other member could need them.
-    boolean alone = view.membership().voters().size() + view.membership().learners().size() == 1;
-    this.base = alone ? handedOut : openedLog.beforeAnchor();
+    boolean singleMember =
+        view.membership().voters().size() + view.membership().learners().size() == 1;
+    this.base = singleMember ? lastDispatched : openedLog.entryBeforeAnchorSegment();
     this.reader = openedLog.reader(base.index() + 1);
     this.chunkBytes = Math.min(CHUNK_BYTES, limits.maxApplyingBytes());
-    this.maxRetainedBytes = alone ? 0 : Math.min(RETAINED_BYTES, limits.retainedBytes());
+    this.maxRetainedBytes = singleMember ? 0 : Math.min(RETAINED_BYTES, limits.retainedBytes());
   }
 
   /**
@@ -89,7 +90,7 @@ final class LogReplay {
    * deliver the next view before that view's own notification does.
    */
   void applied(View view) {
-    if (applying && view.appliedIndex() == handedOut.index()) {
+    if (applying && view.appliedIndex() == lastDispatched.index()) {
       applying = false;
       readNext();
     }
@@ -109,7 +110,7 @@ final class LogReplay {
     }
     return new RaftStart(
         openedLog.hardState(),
-        handedOut,
+        lastDispatched,
         configuration,
         base,
         List.copyOf(retained),
@@ -118,7 +119,8 @@ final class LogReplay {
   }
 
   private void readNext() {
-    log.read(reader, chunkBytes).onSuccess(entries -> guard.accept(() -> onEntriesRead(entries)));
+    log.read(reader, chunkBytes)
+        .onSuccess(entries -> errorGuard.accept(() -> onEntriesRead(entries)));
   }
 
   private void onEntriesRead(List<Entry> entries) {
@@ -128,12 +130,12 @@ final class LogReplay {
     }
     List<Entry> chunk = new ArrayList<>();
     for (Entry entry : entries) {
-      if (entry.index() > openedLog.commitIndex() && entry.index() > handedOut.index()) {
+      if (entry.index() > openedLog.commitIndex() && entry.index() > lastDispatched.index()) {
         uncommitted.add(entry);
         continue;
       }
       retain(entry);
-      if (entry.index() > handedOut.index()) {
+      if (entry.index() > lastDispatched.index()) {
         chunk.add(entry);
       }
     }
@@ -141,7 +143,7 @@ final class LogReplay {
       readNext();
       return;
     }
-    handedOut = EntryId.of(chunk.get(chunk.size() - 1));
+    lastDispatched = EntryId.of(chunk.get(chunk.size() - 1));
     applying = true;
     applier.apply(new CommittedBatch(List.copyOf(chunk), Collections.nCopies(chunk.size(), null)));
   }

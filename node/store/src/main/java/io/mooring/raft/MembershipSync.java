@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * membership (R21). A joining member is the exception. Its own table is initially empty, so it uses
  * the configuration that the cluster reported until it has applied the entries that produced it.
  *
- * <p>Confined to the Raft event loop, except for {@link #configured}.
+ * <p>Confined to the Raft event loop, except for {@link #configChangeApplied}.
  */
 final class MembershipSync {
 
@@ -29,7 +29,7 @@ final class MembershipSync {
   private @Nullable Configuration joining;
 
   /** An applied CONFIG entry that has not been reported to the core yet. */
-  private record Change(long index, boolean accepted, Membership now) {}
+  private record Change(long index, boolean accepted, Membership membership) {}
 
   /**
    * Starts with the configuration reported to a joining member, which is null for any other member.
@@ -59,17 +59,17 @@ final class MembershipSync {
   }
 
   /** Enqueues an applied change. Must be called in log order. Any thread. */
-  void configured(long index, boolean accepted, Membership now) {
-    changes.add(new Change(index, accepted, now));
+  void configChangeApplied(long index, boolean accepted, Membership membership) {
+    changes.add(new Change(index, accepted, membership));
   }
 
   /** Returns the core's initial configuration, given the member table after replay. */
-  Configuration afterReplay(Membership now) {
-    if (now.voters().isEmpty()) {
+  Configuration afterReplay(Membership membership) {
+    if (membership.voters().isEmpty()) {
       return Check.present(joining, "the member table is empty, and no cluster to join (R21)");
     }
     joining = null;
-    return new Configuration(now.voters(), List.of(), now.learners());
+    return new Configuration(membership.voters(), List.of(), membership.learners());
   }
 
   /** Discards the changes applied during replay, because the core starts with their result. */
@@ -96,11 +96,12 @@ final class MembershipSync {
   private void apply(Raft core, Change change) {
     Configuration result = core.applyConfigChange(change.index, change.accepted);
     Check.that(!result.isJoint(), "the member table cannot store two majorities (R19)");
-    boolean same =
-        result.voters().equals(ascending(change.now.voters()))
-            && result.learners().equals(ascending(change.now.learners()));
-    Check.that(same || joining != null, "member table and consensus differ (R21)", change.index);
-    if (same) {
+    boolean matchesTable =
+        result.voters().equals(ascending(change.membership.voters()))
+            && result.learners().equals(ascending(change.membership.learners()));
+    Check.that(
+        matchesTable || joining != null, "member table and consensus differ (R21)", change.index);
+    if (matchesTable) {
       joining = null;
     }
   }

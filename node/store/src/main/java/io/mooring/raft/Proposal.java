@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param privileged whether it bypasses the byte limits, because it frees memory or repairs the
  *     cluster
  * @param lagLimit null for an unconditional write
- * @param waiting the caller
+ * @param waiter the caller
  */
 @SuppressWarnings("ArrayRecordComponent") // only the sequence is ever modified; never compared
 record Proposal(
@@ -22,14 +22,14 @@ record Proposal(
     @Nullable MembershipChange change,
     boolean privileged,
     @Nullable LagLimit lagLimit,
-    Waiting waiting) {
+    Waiter waiter) {
 
   /**
    * Returns a copy to propose again. The copy needs its own bytes, because it gets a new sequence
    * number while the log or a message may still reference the old, immutable ones.
    */
   Proposal copy() {
-    return new Proposal(entry.clone(), change, privileged, lagLimit, waiting);
+    return new Proposal(entry.clone(), change, privileged, lagLimit, waiter);
   }
 
   /**
@@ -40,7 +40,7 @@ record Proposal(
    * @param deadlineNs on the same clock
    * @param write null for a command issued by the member itself
    */
-  record Waiting(Reply<Outcome> reply, long beganNs, long deadlineNs, @Nullable ClientWrite write) {
+  record Waiter(Reply<Outcome> reply, long beganNs, long deadlineNs, @Nullable ClientWrite write) {
 
     /**
      * A write that has waited less than this is not checked for abandonment. Nearly all writes are

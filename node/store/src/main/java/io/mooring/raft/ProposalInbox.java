@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * revoking a lease or clearing an alarm, have their own queue. They free space or repair the
  * cluster, so a flood of client writes must not delay them (P22).
  *
- * <p>Any thread, except for {@link #taken}.
+ * <p>Any thread, except for {@link #releaseMemory}.
  */
 final class ProposalInbox {
 
@@ -86,7 +86,7 @@ final class ProposalInbox {
       return BackPressure.Reason.WRITE_MEMORY.exception();
     }
     byte[] entry = CommandEntry.encode(config.core().memberId(), config.processEpoch(), command);
-    Proposal.Waiting waiting = new Proposal.Waiting(reply, nowNs, nowNs + timeoutNs, write);
+    Proposal.Waiter waiting = new Proposal.Waiter(reply, nowNs, nowNs + timeoutNs, write);
     Mailbox<Proposal> queue = isPrivileged ? privileged : ordinary;
     if (!queue.offer(new Proposal(entry, change, isPrivileged, lagLimit, waiting), reply.loop())) {
       memory.release(bytes);
@@ -106,7 +106,7 @@ final class ProposalInbox {
   }
 
   /** Releases the memory of the writes that the Raft event loop has dequeued. */
-  void taken(List<Proposal> proposals) {
+  void releaseMemory(List<Proposal> proposals) {
     long bytes = 0;
     for (Proposal proposal : proposals) {
       bytes += proposal.entry().length;

@@ -8,7 +8,7 @@ import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.MembershipChange;
 import io.mooring.machine.Outcome;
-import io.mooring.raft.Proposal.Waiting;
+import io.mooring.raft.Proposal.Waiter;
 import io.mooring.raft.core.ConfigChange;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.Message;
@@ -62,11 +62,11 @@ final class ProposalQueue {
   private final ReplyBatch replies;
   private final ConcurrencyLimiters limiters = new ConcurrencyLimiters();
 
-  private final ArrayDeque<Proposal> held = new ArrayDeque<>();
-  private final MemoryAccount heldMemory;
+  private final ArrayDeque<Proposal> queued = new ArrayDeque<>();
+  private final MemoryAccount queuedMemory;
 
   /** Queued membership changes, which the core accepts one at a time. */
-  private final ArrayDeque<Proposal> heldChanges = new ArrayDeque<>();
+  private final ArrayDeque<Proposal> queuedChanges = new ArrayDeque<>();
 
   private final Long2ObjectOpenHashMap<InLog> inLog = new Long2ObjectOpenHashMap<>();
   private long inLogBytes;
@@ -97,11 +97,11 @@ final class ProposalQueue {
   private static final long UNKNOWN_TERM = Long.MAX_VALUE;
 
   /** A write to which the apply thread will respond, unless its deadline passes first. */
-  private record Applying(long index, Waiting waiting) {}
+  private record Applying(long index, Waiter waiting) {}
 
   ProposalQueue(DriverConfig config, MemoryAccount inboxMemory, ReplyBatch replies) {
     this.config = config;
-    this.heldMemory = inboxMemory.subaccount(config.maxWaitingBytes());
+    this.queuedMemory = inboxMemory.subaccount(config.maxWaitingBytes());
     this.replies = replies;
     // Start at a random value, so that a late rejection meant for a previous process of this member
     // matches nothing.
@@ -115,10 +115,10 @@ final class ProposalQueue {
   /** Adds a turn's writes, rejecting those that exceed a limit. */
   void add(List<Proposal> arrived) {
     for (Proposal proposal : arrived) {
-      if (held.size() + heldChanges.size() + inLog.size() >= config.maxWaiting()) {
+      if (queued.size() + queuedChanges.size() + inLog.size() >= config.maxWaiting()) {
         reject(proposal, BackPressure.Reason.WAITING_WRITES.exception());
       } else if (tryAcquire(proposal)) {
-        (proposal.change() == null ? held : heldChanges).add(proposal);
+        (proposal.change() == null ? queued : queuedChanges).add(proposal);
       } else {
         reject(proposal, BackPressure.Reason.WRITE_MEMORY.exception());
       }
@@ -127,31 +127,31 @@ final class ProposalQueue {
   }
 
   private void publishPending() {
-    limiters.setPending(held.size() + inLog.size() + applying.size());
+    limiters.setPending(queued.size() + inLog.size() + applying.size());
   }
 
   private boolean tryAcquire(Proposal proposal) {
     if (proposal.privileged()) {
-      heldMemory.acquire(proposal.entry().length);
+      queuedMemory.acquire(proposal.entry().length);
       return true;
     }
-    return heldMemory.tryAcquireOrIfEmpty(proposal.entry().length);
+    return queuedMemory.tryAcquireOrIfEmpty(proposal.entry().length);
   }
 
   private Proposal removeFirst(ArrayDeque<Proposal> from) {
     Proposal first = from.remove();
-    heldMemory.release(first.entry().length);
+    queuedMemory.release(first.entry().length);
     return first;
   }
 
   private void addToLog(Proposal proposal, long term, long nowNs) {
-    proposal.waiting().proposed(nowNs);
+    proposal.waiter().proposed(nowNs);
     inLog.put(++sequence, new InLog(proposal, term));
     inLogBytes += proposal.entry().length;
   }
 
   private void reject(Proposal proposal, RuntimeException reason) {
-    replies.fail(proposal.waiting().reply(), reason);
+    replies.fail(proposal.waiter().reply(), reason);
   }
 
   /**
@@ -162,18 +162,18 @@ final class ProposalQueue {
     if (!changesPaused) {
       proposeChanges(raft, nowNs);
     }
-    SoftState soft = raft.softState();
-    while (!held.isEmpty() && !paused) {
-      List<ProposedEntry> entries = nextEntries(soft.role() == Role.Kind.LEADER, nowNs);
+    SoftState softState = raft.softState();
+    while (!queued.isEmpty() && !paused) {
+      List<ProposedEntry> entries = nextEntries(softState.role() == Role.Kind.LEADER, nowNs);
       if (entries.isEmpty()) {
-        if (dropClosed(held, nowNs)) {
+        if (dropClosed(queued, nowNs)) {
           continue;
         }
         return;
       }
       ProposeResult proposed = raft.propose(sequence + 1, entries);
       for (int i = 0; i < proposed.accepted(); i++) {
-        addToLog(removeFirst(held), soft.term(), nowNs);
+        addToLog(removeFirst(queued), softState.term(), nowNs);
       }
       Rejection rejection = proposed.rejection();
       if (rejection == null) {
@@ -185,8 +185,8 @@ final class ProposalQueue {
       // The core rejected only the first remaining write, but a full log would reject all the
       // others too.
       do {
-        reject(removeFirst(held), error(rejection));
-      } while (rejection == Rejection.FULL && !held.isEmpty());
+        reject(removeFirst(queued), error(rejection));
+      } while (rejection == Rejection.FULL && !queued.isEmpty());
     }
   }
 
@@ -195,13 +195,13 @@ final class ProposalQueue {
    * closed. On a leader the bytes are in the log, which has its own limit. A follower retains them
    * only for this queue, so it limits the bytes that it has forwarded but not yet seen committed.
    */
-  private List<ProposedEntry> nextEntries(boolean leads, long nowNs) {
-    List<ProposedEntry> entries = new ArrayList<>(held.size());
+  private List<ProposedEntry> nextEntries(boolean isLeader, long nowNs) {
+    List<ProposedEntry> entries = new ArrayList<>(queued.size());
     long bytes = inLogBytes;
-    for (Proposal proposal : held) {
+    for (Proposal proposal : queued) {
       bytes += proposal.entry().length;
-      boolean fits = leads || bytes <= config.maxWaitingBytes() || proposal.privileged();
-      if (!fits || proposal.waiting().isClosed(nowNs)) {
+      boolean fits = isLeader || bytes <= config.maxWaitingBytes() || proposal.privileged();
+      if (!fits || proposal.waiter().isClosed(nowNs)) {
         break;
       }
       CommandEntry.setSequence(proposal.entry(), sequence + entries.size() + 1);
@@ -215,16 +215,16 @@ final class ProposalQueue {
    * any were failed.
    */
   private boolean dropClosed(ArrayDeque<Proposal> from, long nowNs) {
-    return from.getFirst().waiting().isClosed(nowNs)
+    return from.getFirst().waiter().isClosed(nowNs)
         && from.removeIf(proposal -> failIfClosed(proposal, nowNs, beganNs -> EtcdError.TIMEOUT));
   }
 
   private void proposeChanges(Raft raft, long nowNs) {
-    while (!heldChanges.isEmpty()) {
-      if (dropClosed(heldChanges, nowNs)) {
+    while (!queuedChanges.isEmpty()) {
+      if (dropClosed(queuedChanges, nowNs)) {
         continue;
       }
-      Proposal first = heldChanges.getFirst();
+      Proposal first = queuedChanges.getFirst();
       CommandEntry.setSequence(first.entry(), sequence + 1);
       MembershipChange change = Check.present(first.change(), "not a change of members");
       Rejection rejection =
@@ -233,7 +233,7 @@ final class ProposalQueue {
       if (rejection != null && isTemporary(rejection)) {
         return;
       }
-      removeFirst(heldChanges);
+      removeFirst(queuedChanges);
       if (rejection == null) {
         addToLog(first, raft.softState().term(), nowNs);
       } else {
@@ -282,7 +282,7 @@ final class ProposalQueue {
         requeueLost();
       }
       byte[] command = CommandEntry.command(entry);
-      Waiting waiting = null;
+      Waiter waiting = null;
       if (command != null
           && CommandEntry.isFrom(command, config.core().memberId(), config.processEpoch())) {
         waiting = removeFromLog(CommandEntry.sequence(command));
@@ -296,13 +296,13 @@ final class ProposalQueue {
     return new CommittedBatch(entries, callers);
   }
 
-  private @Nullable Waiting removeFromLog(long number) {
+  private @Nullable Waiter removeFromLog(long number) {
     InLog found = inLog.remove(number);
     if (found == null) {
       return null;
     }
     inLogBytes -= found.proposal.entry().length;
-    return found.proposal.waiting();
+    return found.proposal.waiter();
   }
 
   /**
@@ -326,8 +326,8 @@ final class ProposalQueue {
     if (found != null) {
       Proposal proposal = found.proposal;
       inLogBytes -= proposal.entry().length;
-      heldMemory.acquire(proposal.entry().length);
-      (proposal.change() == null ? held : heldChanges).addFirst(proposal.copy());
+      queuedMemory.acquire(proposal.entry().length);
+      (proposal.change() == null ? queued : queuedChanges).addFirst(proposal.copy());
     }
   }
 
@@ -348,7 +348,7 @@ final class ProposalQueue {
         changesPaused |= found.proposal.change() != null;
         requeue(number);
       } else {
-        Waiting waiting = Check.present(removeFromLog(number), "no such write");
+        Waiter waiting = Check.present(removeFromLog(number), "no such write");
         replies.fail(waiting.reply(), error(rejection));
       }
     }
@@ -376,7 +376,7 @@ final class ProposalQueue {
     for (Applying first = applying.peek();
         first != null && first.index <= index;
         first = applying.peek()) {
-      Waiting done = applying.remove().waiting;
+      Waiter done = applying.remove().waiting;
       limiters.applied(
           nowNs - done.beganNs(), done.deadlineNs() - done.beganNs(), done.isAbandoned());
     }
@@ -393,15 +393,15 @@ final class ProposalQueue {
   void expire(long nowNs, boolean hasLeader, LongFunction<EtcdError> reason) {
     // As in etcd, a write that was never proposed because there was no leader fails with
     // DEADLINE_EXCEEDED, which tells the client that nothing was written.
-    LongFunction<EtcdError> heldReason =
+    LongFunction<EtcdError> queuedReason =
         hasLeader ? reason : beganNs -> EtcdError.DEADLINE_EXCEEDED;
-    held.removeIf(proposal -> failIfClosed(proposal, nowNs, heldReason));
-    heldChanges.removeIf(proposal -> failIfClosed(proposal, nowNs, heldReason));
+    queued.removeIf(proposal -> failIfClosed(proposal, nowNs, queuedReason));
+    queuedChanges.removeIf(proposal -> failIfClosed(proposal, nowNs, queuedReason));
     ObjectIterator<Long2ObjectMap.Entry<InLog>> waiting =
         inLog.long2ObjectEntrySet().fastIterator();
     while (waiting.hasNext()) {
       Proposal proposal = waiting.next().getValue().proposal;
-      if (expireProposed(proposal.waiting(), nowNs, reason)) {
+      if (expireProposed(proposal.waiter(), nowNs, reason)) {
         inLogBytes -= proposal.entry().length;
         waiting.remove();
       }
@@ -412,17 +412,17 @@ final class ProposalQueue {
 
   /** Fails a queued write and returns true if its call has closed. */
   private boolean failIfClosed(Proposal proposal, long nowNs, LongFunction<EtcdError> reason) {
-    if (!expire(proposal.waiting(), nowNs, reason)) {
-      if (!proposal.waiting().isAbandoned()) {
+    if (!expire(proposal.waiter(), nowNs, reason)) {
+      if (!proposal.waiter().isAbandoned()) {
         return false;
       }
       reject(proposal, EtcdError.REQUEST_CANCELED.exception());
     }
-    heldMemory.release(proposal.entry().length);
+    queuedMemory.release(proposal.entry().length);
     return true;
   }
 
-  private boolean expireProposed(Waiting waiting, long nowNs, LongFunction<EtcdError> reason) {
+  private boolean expireProposed(Waiter waiting, long nowNs, LongFunction<EtcdError> reason) {
     boolean expired = expire(waiting, nowNs, reason);
     if (expired) {
       limiters.expired(waiting.deadlineNs() - waiting.beganNs());
@@ -431,7 +431,7 @@ final class ProposalQueue {
   }
 
   /** Fails a write and returns true if its deadline has passed. */
-  private boolean expire(Waiting waiting, long nowNs, LongFunction<EtcdError> reason) {
+  private boolean expire(Waiter waiting, long nowNs, LongFunction<EtcdError> reason) {
     if (!waiting.isExpired(nowNs)) {
       return false;
     }
@@ -440,26 +440,26 @@ final class ProposalQueue {
   }
 
   boolean isEmpty() {
-    return held.isEmpty() && heldChanges.isEmpty() && inLog.isEmpty() && applying.isEmpty();
+    return queued.isEmpty() && queuedChanges.isEmpty() && inLog.isEmpty() && applying.isEmpty();
   }
 
   /**
    * Fails all writes because the member is stopping. Those in the log may still be applied later.
    */
   void stop() {
-    held.forEach(proposal -> stop(proposal.waiting()));
-    heldChanges.forEach(proposal -> stop(proposal.waiting()));
-    inLog.values().forEach(each -> stop(each.proposal.waiting()));
+    queued.forEach(proposal -> stop(proposal.waiter()));
+    queuedChanges.forEach(proposal -> stop(proposal.waiter()));
+    inLog.values().forEach(each -> stop(each.proposal.waiter()));
     applying.forEach(entry -> stop(entry.waiting));
-    held.clear();
-    heldChanges.clear();
-    heldMemory.release(heldMemory.usedBytes());
+    queued.clear();
+    queuedChanges.clear();
+    queuedMemory.release(queuedMemory.usedBytes());
     inLog.clear();
     inLogBytes = 0;
     applying.clear();
   }
 
-  private void stop(Waiting waiting) {
+  private void stop(Waiter waiting) {
     replies.fail(waiting.reply(), EtcdError.STOPPED.exception());
   }
 }

@@ -119,7 +119,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   /** Null until the log has been replayed. */
   private @Nullable Raft raft;
 
-  private SoftState soft = new SoftState(Role.Kind.FOLLOWER, 0, 0);
+  private SoftState softState = new SoftState(Role.Kind.FOLLOWER, 0, 0);
 
   /** How long the last log append took to become durable. */
   private long logWriteNs;
@@ -206,7 +206,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    *     clients once the future completes
    */
   public Future<View> start(Loop caller, Applier applier) {
-    inTurn(() -> replayLog(applier));
+    runOnRaftLoop(() -> replayLog(applier));
     return readWhenServing(caller);
   }
 
@@ -305,7 +305,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   @Override
   public Future<@Nullable List<byte[]>> unappliedCommands(Loop caller, long followerId, long term) {
     Promise<@Nullable List<byte[]>> promise = caller.promise();
-    inTurn(
+    runOnRaftLoop(
         () -> {
           View view = view();
           boolean usable =
@@ -332,7 +332,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   public Future<Void> transfer(Loop caller, long memberId, long deadlineNs) {
     Reply<@Nullable Void> reply = Reply.on(caller);
     long raftDeadlineNs = loop.nowNs() + remainingNs(caller, deadlineNs);
-    inTurn(
+    runOnRaftLoop(
         () -> {
           leadershipTransfers.begin(raft, memberId, raftDeadlineNs, reply);
           advance();
@@ -399,7 +399,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         index - 1,
         Math.min(index, view().appliedIndex()),
         1,
-        part -> term.complete(part == null ? 0 : part.entries().get(0).term()));
+        entriesRead ->
+            term.complete(entriesRead == null ? 0 : entriesRead.entries().get(0).term()));
     return term.future();
   }
 
@@ -433,7 +434,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    */
   public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
     Promise<Boolean> reply = caller.promise();
-    inTurn(() -> onSnapshot(snapshot, reply), () -> reply.tryComplete(false));
+    runOnRaftLoop(() -> onSnapshot(snapshot, reply), () -> reply.tryComplete(false));
     return reply.future();
   }
 
@@ -469,7 +470,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   private void report(Consumer<Raft> event) {
-    inTurn(
+    runOnRaftLoop(
         () -> {
           if (raft != null) {
             event.accept(raft);
@@ -483,27 +484,27 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * entry.
    */
   @Override
-  public void configured(long index, boolean accepted, Membership now) {
-    membership.configured(index, accepted, now);
+  public void configChangeApplied(long index, boolean accepted, Membership latest) {
+    membership.configChangeApplied(index, accepted, latest);
   }
 
   /** Called on the apply thread. */
   @Override
-  public void applied(View now) {
-    appliedView.published(now);
+  public void applied(View latest) {
+    appliedView.published(latest);
   }
 
   // Turns on the Raft event loop.
 
   private void onProposals(List<Proposal> arrived) {
     if (stopped) {
-      arrived.forEach(proposal -> reject(proposal.waiting().reply()));
+      arrived.forEach(proposal -> reject(proposal.waiter().reply()));
       replies.flush();
       return;
     }
     guarded(
         () -> {
-          proposalInbox.taken(arrived);
+          proposalInbox.releaseMemory(arrived);
           proposals.add(arrived);
           advance();
         });
@@ -574,7 +575,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     RaftStart start = finished.result(membership.afterReplay(view().membership()), view());
     Check.that(start.applied().index() == view().appliedIndex(), "replay is not finished (R26)");
     raft = new Raft(config.core(), start, new SplittableRandom(config.processEpoch()));
-    if (config.maxHeldLogBytes() > 0) {
+    if (config.maxRetainedLogBytes() > 0) {
       raft.reportLogStart(log.opened().previous().index());
     }
     replay = null;
@@ -590,14 +591,16 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private void advance() {
     Raft core = raft;
     if (core != null) {
-      View now;
+      View latest;
       do {
-        now = view();
-        runCore(core, now);
-      } while (appliedView.await(waitsForApply(core, now), core.appliedIndex()));
+        latest = view();
+        runCore(core, latest);
+      } while (appliedView.await(waitsForApply(core, latest), core.appliedIndex()));
       backlogGrace.update(
-          core.commitIndex() - now.appliedIndex(), soft.role() == Role.Kind.FOLLOWER, loop.nowNs());
-      status.publish(core, soft);
+          core.commitIndex() - latest.appliedIndex(),
+          softState.role() == Role.Kind.FOLLOWER,
+          loop.nowNs());
+      status.publish(core, softState);
     }
     if (isStopping() && proposalInbox.waiting() == 0 && proposals.isEmpty() && reads.isEmpty()) {
       finishStop();
@@ -606,17 +609,17 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     scheduleTimeoutCheck();
   }
 
-  private void runCore(Raft core, View now) {
-    if (now.appliedIndex() > core.appliedIndex() && !isFromInstallingSnapshot(now)) {
-      membership.applyChangesUpTo(core, now.appliedIndex());
-      core.applied(now.appliedIndex());
-      proposals.applied(now.appliedIndex(), loop.nowNs());
+  private void runCore(Raft core, View latest) {
+    if (latest.appliedIndex() > core.appliedIndex() && !isFromInstallingSnapshot(latest)) {
+      membership.applyChangesUpTo(core, latest.appliedIndex());
+      core.applied(latest.appliedIndex());
+      proposals.applied(latest.appliedIndex(), loop.nowNs());
     }
     Ready ready;
     do {
       updateSoftState(core.softState());
       // Requests sent over a broken connection would be lost, so they wait for the connection.
-      if (status.canReach(soft.leaderId())) {
+      if (status.canReach(softState.leaderId())) {
         long nowNs = loop.nowNs();
         proposals.propose(core, nowNs);
         reads.begin(core, nowNs);
@@ -624,13 +627,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       ready = core.ready();
       processReady(core, ready);
     } while (!ready.isEmpty());
-    reads.resolve(now);
-    lag.applied(now.appliedIndex());
+    reads.resolve(latest);
+    lag.applied(latest.appliedIndex());
   }
 
   /** Whether this loop has work to do as soon as the state machine applies more entries. */
-  private boolean waitsForApply(Raft core, View now) {
-    return !isFromInstallingSnapshot(now)
+  private boolean waitsForApply(Raft core, View latest) {
+    return !isFromInstallingSnapshot(latest)
         && (isStopping() || !reads.isEmpty() || core.waitsForApply());
   }
 
@@ -652,7 +655,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
           .apply(proposals.committed(ready.committed(), loop.nowNs(), logWriteNs));
     }
     for (ReadState read : ready.reads()) {
-      reads.confirmed(read, soft.term());
+      reads.confirmed(read, softState.term());
     }
     for (Message.ProposalsRejected rejected : ready.rejected()) {
       proposals.rejected(rejected);
@@ -667,20 +670,20 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   /** Reads older entries from disk in the background, for a lagging member. */
   private void readLog(Raft core, LogRead read) {
     if (InitialEntries.needsSnapshot(read.previousIndex(), view())) {
-      report(same -> same.logRead(read, EntryId.ZERO, List.of()));
+      report(raftCore -> raftCore.logRead(read, EntryId.ZERO, List.of()));
       return;
     }
     log.readCommitted(
         read.previousIndex(),
         read.committedIndex(),
         read.maxBytes(),
-        part ->
+        entriesRead ->
             guarded(
                 () -> {
-                  if (part == null) {
+                  if (entriesRead == null) {
                     core.logRead(read, EntryId.ZERO, List.of());
                   } else {
-                    core.logRead(read, part.previous(), part.entries());
+                    core.logRead(read, entriesRead.previous(), entriesRead.entries());
                   }
                   advance();
                 }));
@@ -690,16 +693,17 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * Handles a change of role, term or leader. Reads that were sent to the previous leader fail,
    * because its response could be stale (R13).
    */
-  private void updateSoftState(SoftState now) {
-    boolean sameLeader = now.leaderId() == soft.leaderId() && now.term() == soft.term();
-    if (!sameLeader && soft.leaderId() != 0) {
+  private void updateSoftState(SoftState latest) {
+    boolean sameLeader =
+        latest.leaderId() == softState.leaderId() && latest.term() == softState.term();
+    if (!sameLeader && softState.leaderId() != 0) {
       reads.leaderChanged();
     }
-    if (!now.equals(soft)) {
-      writeTimeoutReason.onSoftStateChange(soft, now, loop.nowNs());
-      leadershipTransfers.onLeader(now.leaderId());
+    if (!latest.equals(softState)) {
+      writeTimeoutReason.onSoftStateChange(softState, latest, loop.nowNs());
+      leadershipTransfers.onLeader(latest.leaderId());
       proposals.retry();
-      soft = now;
+      softState = latest;
     }
   }
 
@@ -714,8 +718,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     core.tick();
     proposals.retry();
     diskWatchdog.tick(core);
-    status.meter().ticked(soft.role(), core.configuration(), loop.nowNs(), config.tickNs());
-    status.publishMatches(core, soft);
+    status.meter().ticked(softState.role(), core.configuration(), loop.nowNs(), config.tickNs());
+    status.publishMatchIndexes(core, softState);
     truncation.run(core, view().engine().fallbackIndex());
     checkLag(core);
     advance();
@@ -724,11 +728,11 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private void checkLag(Raft core) {
     long nowNs = loop.nowNs();
-    if (soft.role() == Role.Kind.LEADER && core.configuration().members().size() == 1) {
+    if (softState.role() == Role.Kind.LEADER && core.configuration().members().size() == 1) {
       lag.markUpToDate(nowNs); // no client can see a newer state on another member
     }
     lag.tick(nowNs, status.leaderlessNs());
-    if (lag.takeProbe(nowNs)) {
+    if (lag.tryStartProbe(nowNs)) {
       reads.probe();
     }
   }
@@ -738,8 +742,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * needs every entry written in the meantime, or it will need another snapshot. Those entries take
    * less space than the store, as long as the transfer is faster than the write rate.
    */
-  private long maxRetainedLogBytes() {
-    long bytes = config.maxHeldLogBytes();
+  private long logRetentionLimitBytes() {
+    long bytes = config.maxRetainedLogBytes();
     return bytes > 0 && core().hasSnapshotRecipient()
         ? bytes + view().engine().state().logicalBytes()
         : bytes;
@@ -748,18 +752,18 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private void truncateLog(long index, long retainIndex) {
     // Always retain some entries: a follower does not know what the others are missing, and may
     // become their leader.
-    boolean alone = core().configuration().members().size() == 1;
+    boolean singleMember = core().configuration().members().size() == 1;
     log.truncateBefore(
         index,
         retainIndex,
-        alone ? 0 : config.core().limits().retainedBytes(),
-        maxRetainedLogBytes(),
+        singleMember ? 0 : config.core().limits().retainedBytes(),
+        logRetentionLimitBytes(),
         previous ->
             guarded(
                 () -> {
                   // During a snapshot installation, the log may have been restarted since the
                   // truncation.
-                  if (config.maxHeldLogBytes() > 0 && !core().isInstalling()) {
+                  if (config.maxRetainedLogBytes() > 0 && !core().isInstalling()) {
                     core().reportLogStart(previous);
                   }
                 }));
@@ -776,7 +780,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     guarded(
         () -> {
           long nowNs = loop.nowNs();
-          long leaderId = soft.leaderId();
+          long leaderId = softState.leaderId();
           // The reason is computed only for proposed writes, and nothing is proposed before the
           // core exists.
           proposals.expire(
@@ -791,9 +795,9 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   // Snapshots sent to other members.
 
-  private void sendSnapshots(SoftState now, List<Long> recipients) {
-    boolean leads = now.role() == Role.Kind.LEADER && now.term() == snapshotSendTerm;
-    if (snapshotSendTerm != 0 && !leads) {
+  private void sendSnapshots(SoftState latest, List<Long> recipients) {
+    boolean isStillLeader = latest.role() == Role.Kind.LEADER && latest.term() == snapshotSendTerm;
+    if (snapshotSendTerm != 0 && !isStillLeader) {
       snapshotSendTerm = 0;
       snapshots.cancelSends();
     }
@@ -802,8 +806,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
           "sending a Raft snapshot to member {}: it needs entries that are no longer in the Raft"
               + " log",
           Long.toHexString(member));
-      snapshotSendTerm = now.term();
-      snapshots.send(member, now.term());
+      snapshotSendTerm = latest.term();
+      snapshots.send(member, latest.term());
     }
   }
 
@@ -913,7 +917,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   public Future<Void> stop(Loop caller, long graceNs) {
     stopRequested = true;
     Promise<Void> promise = caller.promise();
-    inTurn(
+    runOnRaftLoop(
         () -> {
           stopPromises.add(promise);
           loop.timer(graceNs, () -> guarded(this::finishStop));
@@ -962,7 +966,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   /** Runs a task on the Raft event loop, unless the driver has stopped by then. Any thread. */
-  private void inTurn(Runnable task) {
+  private void runOnRaftLoop(Runnable task) {
     loop.execute(() -> guarded(task));
   }
 
@@ -970,7 +974,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * Runs {@code task} on the Raft event loop, or {@code ifStopped} if the driver has stopped by
    * then.
    */
-  private void inTurn(Runnable task, Runnable ifStopped) {
+  private void runOnRaftLoop(Runnable task, Runnable ifStopped) {
     loop.execute(
         () -> {
           if (stopped) {

@@ -19,11 +19,11 @@ final class RaftStatusPublisher implements MemberLinks {
   private final LongSupplier clockNs;
   private final RaftMeter meter = new RaftMeter();
   private final TermHistory terms;
-  private final HardState atStart;
+  private final HardState hardStateAtStartup;
 
   private volatile RaftStatus status;
   private volatile long leaderLostNs;
-  private volatile boolean voted;
+  private volatile boolean votedSinceStartup;
   private volatile Map<Long, Long> matchIndexes = Map.of();
 
   /**
@@ -38,7 +38,7 @@ final class RaftStatusPublisher implements MemberLinks {
     this.terms = new TermHistory(clockNs);
     this.leaderLostNs = clockNs.getAsLong();
     SegmentLog log = recovery.log().opened();
-    this.atStart = log.hardState();
+    this.hardStateAtStartup = log.hardState();
     this.status =
         new RaftStatus(
             log.hardState().term(),
@@ -86,7 +86,7 @@ final class RaftStatusPublisher implements MemberLinks {
   /** See {@link RaftDriver#othersCanServe}. */
   boolean othersCanServe(Collection<Long> voters) {
     long connected = voters.stream().filter(id -> id != memberId && connectedNs(id) >= 0).count();
-    return status.leaderId() != 0 && !voted && connected > voters.size() / 2;
+    return status.leaderId() != 0 && !votedSinceStartup && connected > voters.size() / 2;
   }
 
   /**
@@ -97,39 +97,40 @@ final class RaftStatusPublisher implements MemberLinks {
   }
 
   /** Publishes the state after a turn. Called on the Raft event loop. */
-  void publish(Raft core, SoftState soft) {
-    boolean change = soft.leaderId() != 0 && soft.leaderId() != status.leaderId();
-    if (soft.leaderId() == 0 && status.leaderId() != 0) {
+  void publish(Raft core, SoftState softState) {
+    boolean leaderChanged = softState.leaderId() != 0 && softState.leaderId() != status.leaderId();
+    if (softState.leaderId() == 0 && status.leaderId() != 0) {
       leaderLostNs =
           clockNs.getAsLong(); // must be set before the status, which readers check first
     }
-    if (soft.leaderId() != 0 && (change || soft.term() != status.term())) {
-      voted |= core.hardState().vote() != 0 && !core.hardState().equals(atStart);
-      terms.leaderFound(soft.term(), soft.leaderId(), leaderlessNs());
+    if (softState.leaderId() != 0 && (leaderChanged || softState.term() != status.term())) {
+      votedSinceStartup |=
+          core.hardState().vote() != 0 && !core.hardState().equals(hardStateAtStartup);
+      terms.leaderFound(softState.term(), softState.leaderId(), leaderlessNs());
     }
     status =
         new RaftStatus(
-            soft.term(),
-            soft.leaderId(),
+            softState.term(),
+            softState.leaderId(),
             core.lastIndex(),
             core.commitIndex(),
             core.appliedIndex(),
-            status.leaderChanges() + (change ? 1 : 0));
+            status.leaderChanges() + (leaderChanged ? 1 : 0));
   }
 
   /**
    * Publishes the members' match indexes, which only a leader knows. Called on the Raft event loop
    * once per tick.
    */
-  void publishMatches(Raft core, SoftState soft) {
-    if (soft.role() != Role.Kind.LEADER) {
+  void publishMatchIndexes(Raft core, SoftState softState) {
+    if (softState.role() != Role.Kind.LEADER) {
       matchIndexes = Map.of();
       return;
     }
-    Map<Long, Long> now = new HashMap<>();
+    Map<Long, Long> updated = new HashMap<>();
     for (long member : core.configuration().members()) {
-      now.put(member, core.matchIndex(member));
+      updated.put(member, core.matchIndex(member));
     }
-    matchIndexes = now;
+    matchIndexes = updated;
   }
 }

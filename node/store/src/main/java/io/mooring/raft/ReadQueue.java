@@ -47,10 +47,10 @@ final class ReadQueue {
   private final ArrayDeque<Confirmed> confirmed = new ArrayDeque<>();
 
   private long lastContext;
-  private boolean probeWanted;
+  private boolean probeRequested;
 
   /** The number of reads in all three stages. */
-  private int unanswered;
+  private int pendingCount;
 
   /**
    * A request for a view.
@@ -104,8 +104,8 @@ final class ReadQueue {
   /** Adds a turn's reads, rejecting those that exceed the limit. */
   void add(List<Read> arrived) {
     for (Read read : arrived) {
-      if (unanswered < config.maxWaiting()) {
-        unanswered++;
+      if (pendingCount < config.maxWaiting()) {
+        pendingCount++;
         waiting.add(read);
       } else {
         replies.fail(read.reply, BackPressure.Reason.READ_INDEX.exception());
@@ -115,7 +115,7 @@ final class ReadQueue {
 
   /** Requests a round even if no read is waiting. */
   void probe() {
-    probeWanted = true;
+    probeRequested = true;
   }
 
   /**
@@ -127,14 +127,14 @@ final class ReadQueue {
     boolean due =
         hasUnconfirmedReads()
             ? nowNs - rounds.getLast().beganNs >= RETRY_NS
-            : probeWanted || !waiting.isEmpty();
+            : probeRequested || !waiting.isEmpty();
     if (due && raft.readIndex(++lastContext) == null) {
       if (rounds.size() == MAX_ROUNDS) {
         waiting.addAll(rounds.remove().reads);
       }
       rounds.add(new Round(lastContext, nowNs, waiting));
       waiting = new ArrayList<>();
-      probeWanted = false;
+      probeRequested = false;
     }
   }
 
@@ -155,7 +155,7 @@ final class ReadQueue {
     if (hasUnconfirmedReads()) {
       meter.failedReads.increment();
     }
-    probeWanted |= !rounds.isEmpty();
+    probeRequested |= !rounds.isEmpty();
     rounds.forEach(lost -> fail(lost.reads, EtcdError.LEADER_CHANGED));
     rounds.clear();
   }
@@ -175,7 +175,7 @@ final class ReadQueue {
       if (round.context == response.context() && !rounds.isEmpty() && !round.reads.isEmpty()) {
         meter.slowReads.increment(); // the round had already been retried
       }
-      round.reads.removeIf(this::skipsApply);
+      round.reads.removeIf(this::confirmIfNotWaitingForApply);
       if (!round.reads.isEmpty()) {
         confirmed.add(new Confirmed(response.index(), term, round.reads));
       }
@@ -193,7 +193,7 @@ final class ReadQueue {
   }
 
   /** Moves a read to the front of the confirmed queue and returns true if it accepts any view. */
-  private boolean skipsApply(Read read) {
+  private boolean confirmIfNotWaitingForApply(Read read) {
     if (!read.waitsForApply) {
       confirmed.addFirst(new Confirmed(0, 0, new ArrayList<>(List.of(read))));
     }
@@ -205,7 +205,7 @@ final class ReadQueue {
     for (Confirmed first = confirmed.peek();
         first != null && first.isVisibleIn(view);
         first = confirmed.peek()) {
-      unanswered -= first.reads.size();
+      pendingCount -= first.reads.size();
       for (Read read : confirmed.remove().reads) {
         replies.succeed(read.reply, view);
       }
@@ -240,7 +240,7 @@ final class ReadQueue {
         read -> {
           boolean expired = read.isExpired(nowNs);
           if (expired) {
-            unanswered--;
+            pendingCount--;
             replies.fail(read.reply, read.timeoutError.exception());
           }
           return expired;
@@ -249,7 +249,7 @@ final class ReadQueue {
   }
 
   boolean isEmpty() {
-    return unanswered == 0;
+    return pendingCount == 0;
   }
 
   /** Fails all reads because the member is stopping. */
@@ -262,7 +262,7 @@ final class ReadQueue {
   }
 
   private void fail(List<Read> reads, EtcdError error) {
-    unanswered -= reads.size();
+    pendingCount -= reads.size();
     reads.forEach(read -> replies.fail(read.reply, error.exception()));
     reads.clear();
   }

@@ -34,14 +34,14 @@ public record Recovery(LogWriter log, View view, @Nullable Configuration joining
     EntryId last = log.last();
     EntryId applied = new EntryId(engine.appliedIndex(), engine.appliedTerm());
     if (log.commitIndex() > last.index()) {
-      throw LogException.damaged(
+      throw LogException.dataLoss(
           "Raft log lost entries: index "
               + log.commitIndex()
               + " was committed, but the log ends at "
               + last);
     }
     if (applied.index() > last.index()) {
-      throw LogException.damaged(
+      throw LogException.dataLoss(
           "Raft log lost entries: the storage engine has applied "
               + applied
               + ", but the log ends at "
@@ -57,7 +57,7 @@ public record Recovery(LogWriter log, View view, @Nullable Configuration joining
           null);
     }
     if (!applied.equals(log.anchor())) {
-      throw LogException.damaged(
+      throw LogException.dataLoss(
           "the storage engine has applied "
               + applied
               + ", but the Raft log has "

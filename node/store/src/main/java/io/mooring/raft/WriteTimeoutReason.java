@@ -34,9 +34,9 @@ final class WriteTimeoutReason {
   }
 
   /** Records when this member becomes the leader. */
-  void onSoftStateChange(SoftState before, SoftState now, long nowNs) {
-    boolean leads = now.role() == Role.Kind.LEADER;
-    if (leads && (before.role() != Role.Kind.LEADER || before.term() != now.term())) {
+  void onSoftStateChange(SoftState before, SoftState after, long nowNs) {
+    boolean isLeader = after.role() == Role.Kind.LEADER;
+    if (isLeader && (before.role() != Role.Kind.LEADER || before.term() != after.term())) {
       elected = true;
       electedNs = nowNs;
     }

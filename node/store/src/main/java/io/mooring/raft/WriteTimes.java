@@ -13,7 +13,7 @@ public abstract class WriteTimes {
 
   private long waitedNs = NOT_YET;
   private long consensusNs = NOT_YET;
-  private long loggedNs = NOT_YET;
+  private long localLogWriteNs = NOT_YET;
 
   /** Records that the write was appended to the log or forwarded to the leader. */
   final void proposed(long sinceArrivalNs) {
@@ -27,7 +27,7 @@ public abstract class WriteTimes {
    */
   final void committed(long sinceArrivalNs, long logWriteNs) {
     consensusNs = sinceArrivalNs - waitedNs;
-    loggedNs = logWriteNs;
+    localLogWriteNs = logWriteNs;
   }
 
   /**
@@ -47,7 +47,7 @@ public abstract class WriteTimes {
     return waiting
         + ms(consensusNs)
         + " ms in consensus (local log: "
-        + ms(loggedNs)
+        + ms(localLogWriteNs)
         + " ms), "
         + ms(Math.max(0, tookNs - waitedNs - consensusNs))
         + " ms until applied";
@@ -67,8 +67,8 @@ public abstract class WriteTimes {
    * Duration of this member's last log write at the time of the commit; negative if there was no
    * commit.
    */
-  public final long loggedNs() {
-    return loggedNs;
+  public final long localLogWriteNs() {
+    return localLogWriteNs;
   }
 
   private static long ms(long ns) {

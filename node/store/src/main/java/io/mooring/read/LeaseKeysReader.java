@@ -28,7 +28,7 @@ public final class LeaseKeysReader implements LeaseKeys {
    * Called on a reader thread.
    */
   @FunctionalInterface
-  public interface KindOfKey {
+  public interface KeyClassifier {
     Kind of(Snapshot store, ByteString key);
   }
 
@@ -36,7 +36,7 @@ public final class LeaseKeysReader implements LeaseKeys {
   private final ReaderPool readers;
   private final Supplier<View> view;
   private final List<GuardedPrefix> prefixes;
-  private final KindOfKey kindOfKey;
+  private final KeyClassifier classifier;
 
   /** Creates a reader whose futures complete on {@code loop}, the lease event loop. */
   public LeaseKeysReader(
@@ -44,12 +44,12 @@ public final class LeaseKeysReader implements LeaseKeys {
       ReaderPool readers,
       Supplier<View> view,
       List<GuardedPrefix> prefixes,
-      KindOfKey kindOfKey) {
+      KeyClassifier classifier) {
     this.loop = loop;
     this.readers = readers;
     this.view = view;
     this.prefixes = prefixes;
-    this.kindOfKey = kindOfKey;
+    this.classifier = classifier;
   }
 
   @Override
@@ -76,7 +76,7 @@ public final class LeaseKeysReader implements LeaseKeys {
         LeaseRows.attachments(snapshot, leaseId, LeaseRows.emptyValue(), null)) {
       while (rows.next()) {
         ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
-        kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : kindOfKey.of(snapshot, key));
+        kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : classifier.of(snapshot, key));
         for (GuardedPrefix rule : prefixes) {
           ByteString prefix = rule.groupOf(key);
           if (prefix != null) {
@@ -111,14 +111,14 @@ public final class LeaseKeysReader implements LeaseKeys {
 
   private static long count(Snapshot snapshot, Group group) {
     byte[] from = group.prefix().toByteArray();
-    return snapshot.count(from, end(from), Long.MAX_VALUE);
+    return snapshot.count(from, prefixEnd(from), Long.MAX_VALUE);
   }
 
   /**
    * Returns the first key after all keys with a prefix. The last byte cannot be 0xff, because a
    * prefix ends with a slash or with UTF-8 text.
    */
-  private static byte[] end(byte[] prefix) {
+  private static byte[] prefixEnd(byte[] prefix) {
     byte[] end = prefix.clone();
     end[end.length - 1]++;
     return end;

@@ -145,7 +145,7 @@ public final class LeaseReader {
    * @return false if the budget is insufficient, in which case the caller must close the buffer
    */
   public static boolean reserveIds(View view, ReplyBuffer reply) {
-    return reply.reserveOrFirst(view.leases().size() * LISTED_LEASE_BYTES);
+    return reply.reserveOrIfEmpty(view.leases().size() * LISTED_LEASE_BYTES);
   }
 
   /**

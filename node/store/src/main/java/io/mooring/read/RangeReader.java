@@ -173,7 +173,7 @@ public final class RangeReader {
     if (query.keys().point()) {
       return readPoint(request);
     }
-    return view.engine().heapResident() ? readOnLoop(request) : readStore(request);
+    return view.engine().heapResident() ? readOnLoop(request) : queueStoreRead(request);
   }
 
   private Future<ReplyBuffer> readPoint(Request request) {
@@ -185,13 +185,13 @@ public final class RangeReader {
           ? encodePoint(request, peek)
           : readAfterCompaction(request);
     }
-    return readStore(request);
+    return queueStoreRead(request);
   }
 
   /**
    * Queues a read for a reader thread, batched with the other reads from this event loop iteration.
    */
-  private Future<ReplyBuffer> readStore(Request request) {
+  private Future<ReplyBuffer> queueStoreRead(Request request) {
     Promise<ReplyBuffer> promise = loop.promise();
     if (reads.isEmpty()) {
       loop.execute(this::submitReads);
@@ -229,23 +229,24 @@ public final class RangeReader {
 
   /** Submits single-key reads to the cold reader threads, and returns the remaining reads. */
   private List<StoreRead> submitColdPoints(List<StoreRead> all) {
-    List<StoreRead> kept = new ArrayList<>();
+    List<StoreRead> remaining = new ArrayList<>();
     List<StoreRead> points = new ArrayList<>();
     for (StoreRead read : all) {
-      (read.request.query().keys().point() ? points : kept).add(read);
+      (read.request.query().keys().point() ? points : remaining).add(read);
     }
     for (int from = 0; from < points.size(); from += COLD_TASK_KEYS) {
-      List<StoreRead> some = points.subList(from, Math.min(points.size(), from + COLD_TASK_KEYS));
-      if (!readers.offerCold(new ReadTask(some))) {
-        kept.addAll(some);
+      List<StoreRead> taskReads =
+          points.subList(from, Math.min(points.size(), from + COLD_TASK_KEYS));
+      if (!readers.offerCold(new ReadTask(taskReads))) {
+        remaining.addAll(taskReads);
       }
     }
-    return kept;
+    return remaining;
   }
 
-  private void submit(List<StoreRead> some) {
-    if (!readers.offer(new ReadTask(some))) {
-      some.forEach(read -> read.promise.fail(BackPressure.Reason.READERS.exception()));
+  private void submit(List<StoreRead> taskReads) {
+    if (!readers.offer(new ReadTask(taskReads))) {
+      taskReads.forEach(read -> read.promise.fail(BackPressure.Reason.READERS.exception()));
     }
   }
 

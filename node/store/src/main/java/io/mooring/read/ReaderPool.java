@@ -36,7 +36,7 @@ public interface ReaderPool {
    * Reports a failed read, which stops the member if the failure shows that its store is corrupt.
    * May be called on any thread.
    */
-  default void failed(MvccEngine engine, Throwable cause) {}
+  default void reportFailure(MvccEngine engine, Throwable cause) {}
 
   /**
    * Queues work that returns a result. May be called on any thread.
@@ -65,7 +65,7 @@ public interface ReaderPool {
             : queueFull.exception());
   }
 
-  /** A pool that forwards the failures reported to {@link #failed}. */
+  /** A pool that forwards the failures reported to {@link #reportFailure}. */
   interface Reporting extends ReaderPool {
 
     /** Sets the handler for failed reads. */

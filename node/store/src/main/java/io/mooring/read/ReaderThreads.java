@@ -28,7 +28,7 @@ public final class ReaderThreads implements ReaderPool.Reporting, AutoCloseable 
    * Reads are not charged to the memory account until the queue reaches this length, so ordinary
    * reads never touch the account.
    */
-  static final int FREE_READS = 128;
+  static final int UNCHARGED_READS = 128;
 
   /** The maximum number of cold single-key reads that wait for the disk concurrently. */
   static final int COLD_THREADS = 16;
@@ -41,7 +41,7 @@ public final class ReaderThreads implements ReaderPool.Reporting, AutoCloseable 
   /** Has threads only while the store is cold. */
   private final ThreadPoolExecutor coldPool;
 
-  private volatile BiConsumer<MvccEngine, Throwable> failures = (engine, cause) -> {};
+  private volatile BiConsumer<MvccEngine, Throwable> failureHandler = (engine, cause) -> {};
 
   /**
    * Starts the threads.
@@ -79,7 +79,7 @@ public final class ReaderThreads implements ReaderPool.Reporting, AutoCloseable 
   }
 
   private boolean offer(ThreadPoolExecutor threads, Runnable task) {
-    long bytes = threads.getQueue().size() < FREE_READS ? 0 : WAITING_READ_BYTES;
+    long bytes = threads.getQueue().size() < UNCHARGED_READS ? 0 : WAITING_READ_BYTES;
     if (bytes > 0 && !memory.tryAcquire(bytes)) {
       return false;
     }
@@ -104,12 +104,12 @@ public final class ReaderThreads implements ReaderPool.Reporting, AutoCloseable 
 
   @Override
   public void reportFailuresTo(BiConsumer<MvccEngine, Throwable> receiver) {
-    failures = receiver;
+    failureHandler = receiver;
   }
 
   @Override
-  public void failed(MvccEngine engine, Throwable cause) {
-    failures.accept(engine, cause);
+  public void reportFailure(MvccEngine engine, Throwable cause) {
+    failureHandler.accept(engine, cause);
   }
 
   /** Returns the number of queued tasks, for metrics. */

@@ -55,7 +55,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   /**
    * Responses up to this size are covered by their call's memory, so they never touch the account.
    */
-  public static final int FREE_BYTES = 4 << 10;
+  public static final int UNCHARGED_BYTES = 4 << 10;
 
   /** The fraction of the account that reads may use. */
   static final double READS_FRACTION = 15.0 / 16;
@@ -167,7 +167,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    */
   boolean reserve(long totalBytes) {
     long missingBytes = totalBytes - reservedBytes;
-    if (budget == null || totalBytes <= FREE_BYTES || missingBytes <= 0) {
+    if (budget == null || totalBytes <= UNCHARGED_BYTES || missingBytes <= 0) {
       return true;
     }
     boolean reserved =
@@ -183,9 +183,9 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    * response that cannot be split and whose size is bounded by other means. This must be the
    * buffer's first reservation.
    */
-  boolean reserveOrFirst(long totalBytes) {
+  boolean reserveOrIfEmpty(long totalBytes) {
     if (budget != null
-        && totalBytes > FREE_BYTES
+        && totalBytes > UNCHARGED_BYTES
         && budget.usedBytes() == 0
         && budget.tryAcquireOrIfEmpty(totalBytes)) {
       client = null; // may exceed the client's share, so charge the member
@@ -211,7 +211,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   public void reserveAlways() {
     Check.that(client == null, "the reply to a read can be refused");
     long missingBytes = bytes.size() - reservedBytes;
-    if (budget != null && bytes.size() > FREE_BYTES && missingBytes > 0) {
+    if (budget != null && bytes.size() > UNCHARGED_BYTES && missingBytes > 0) {
       budget.acquire(missingBytes);
       reservedBytes = bytes.size();
     }

@@ -44,7 +44,7 @@ public final class StreamedRange implements AutoCloseable {
   private static final long PIN_MARGIN_NS = 5_000_000_000L;
 
   private static final long FIRST_CHUNK_KEYS = 10;
-  private static final int FIRST_BYTES = 4 << 10;
+  private static final int INITIAL_BUFFER_BYTES = 4 << 10;
 
   /** The memory for one part of a sorted range: about 40,000 keys, or fewer with values. */
   private static final long SORTED_PART_BYTES = 8 << 20;
@@ -59,7 +59,7 @@ public final class StreamedRange implements AutoCloseable {
   private final HeaderWriter headers;
 
   /** Null for a range that needs no sorting. */
-  private final @Nullable PartitionedSort sorted;
+  private final @Nullable PartitionedSort partitionedSort;
 
   /** The bytes of the response budget that a sorted range's current part holds between chunks. */
   private final AtomicLong heldBytes = new AtomicLong();
@@ -89,8 +89,8 @@ public final class StreamedRange implements AutoCloseable {
     this.budget = budget;
     this.headers = headers;
     this.nextKey = query.keys().from();
-    this.sorted =
-        query.sorted() && !query.countOnly()
+    this.partitionedSort =
+        query.needsSort() && !query.countOnly()
             ? new PartitionedSort(query, atRevision, SORTED_PART_BYTES)
             : null;
   }
@@ -110,7 +110,8 @@ public final class StreamedRange implements AutoCloseable {
     if (!pinned) {
       pin.close();
     }
-    ReplyBuffer reply = ReplyBuffer.forRead(new WireBuffer(FIRST_BYTES), budget, request.client());
+    ReplyBuffer reply =
+        ReplyBuffer.forRead(new WireBuffer(INITIAL_BUFFER_BYTES), budget, request.client());
     try (Snapshot snapshot = request.view().engine().snapshot()) {
       boolean compacted = snapshot.state().compactRevision() > atRevision;
       if (compacted && (!pinned || pin.broken())) {
@@ -145,8 +146,8 @@ public final class StreamedRange implements AutoCloseable {
   }
 
   private Chunk read(Snapshot snapshot, ReplyBuffer reply) {
-    if (sorted != null) {
-      return readSorted(sorted, snapshot, reply);
+    if (partitionedSort != null) {
+      return readSorted(partitionedSort, snapshot, reply);
     }
     return query.countOnly() || query.keys().point()
         ? lastChunk(reply, query.run(snapshot, atRevision, reply))
@@ -191,7 +192,7 @@ public final class StreamedRange implements AutoCloseable {
       return chunk(reply, false);
     }
     KeyRange keys = query.keys();
-    boolean allSent = !result.more() && !query.filtered();
+    boolean allSent = !result.more() && !query.hasFilter();
     long count = allSent ? sentKeyCount : snapshot.count(keys.from(), keys.to(), atRevision);
     return lastChunk(reply, new RangeResult(count, result.more()));
   }

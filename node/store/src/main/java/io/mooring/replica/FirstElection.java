@@ -30,14 +30,14 @@ final class FirstElection {
   private final Loop loop;
   private final List<Member> initialMembers;
   private final long startedNs;
-  private long campaignLeftNs;
+  private long remainingCampaignNs;
 
   private FirstElection(RaftDriver raft, Loop loop, List<Member> initialMembers, long timeoutNs) {
     this.raft = raft;
     this.loop = loop;
     this.initialMembers = initialMembers;
     this.startedNs = loop.nowNs();
-    this.campaignLeftNs = timeoutNs;
+    this.remainingCampaignNs = timeoutNs;
   }
 
   /**
@@ -55,7 +55,7 @@ final class FirstElection {
   }
 
   private void attempt() {
-    if (raft.status().term() > InitialEntries.FIRST_TERM || campaignLeftNs <= 0) {
+    if (raft.status().term() > InitialEntries.FIRST_TERM || remainingCampaignNs <= 0) {
       return;
     }
     long pauseNs = Math.max(MIN_RETRY_DELAY_NS, (loop.nowNs() - startedNs) / RETRY_DELAY_DIVISOR);
@@ -66,7 +66,7 @@ final class FirstElection {
             .count();
     if (1 + connected > initialMembers.size() / 2) {
       raft.campaignIn(InitialEntries.FIRST_TERM);
-      campaignLeftNs -= pauseNs;
+      remainingCampaignNs -= pauseNs;
     }
     loop.timer(pauseNs, this::attempt);
   }

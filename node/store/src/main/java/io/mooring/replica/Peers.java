@@ -13,7 +13,8 @@ import io.mooring.snapshot.SnapshotService;
 import java.util.List;
 
 /** The network between a replica and the other members. */
-public interface Peers extends RaftTransport, SnapshotService.Carrier, StateComparison.CompareRpcs {
+public interface Peers
+    extends RaftTransport, SnapshotService.RaftConnector, StateComparison.CompareRpcs {
 
   /**
    * Sets the receivers for messages and snapshots from other members. Called once, before Raft

@@ -81,7 +81,8 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
     whileServing.add(new Task(leases::start, leases::stop));
 
     ReplicaConfig.Retention retention = config.retention();
-    HistoryAge reach = new HistoryAge(loop, clock, raft::view, restored.environment.warnings());
+    HistoryAge historyAge =
+        new HistoryAge(loop, clock, raft::view, restored.environment.warnings());
     HistoryBudget budget =
         new HistoryBudget(
             loop, readers, raft::view, capacity::storeLimit, apply.meter().putBytes::sum);
@@ -91,24 +92,24 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
             ? AutoCompaction.periodic(loop, clock, raft, admission, memberId, retention.ageNs())
             : AutoCompaction.byRevision(
                 loop, clock, raft, admission, memberId, retention.revisions());
-    compaction.reportingTo(reach);
+    compaction.reportingTo(historyAge);
     if (samples != null) {
       compaction.savingTo(samples);
     }
     if (retention.bySpace()) {
       compaction.withBudget(budget);
       pins.withSpaceLimit(() -> raft.view().compactRevision(), capacity::ownHeadroomBytes);
-      DiskSpaceReclaimer release =
+      DiskSpaceReclaimer reclaimer =
           new DiskSpaceReclaimer(loop, readers, raft::view, disk::spareBytes, disk::freeBytes);
-      whileServing.add(new Task(release::start, release::stop));
+      whileServing.add(new Task(reclaimer::start, reclaimer::stop));
     }
     history =
         new HistoryStats(
             retention.bySpace(),
-            reach::seconds,
+            historyAge::seconds,
             budget::historyShare,
             compaction::spaceCompactions);
-    whileServing.add(new Task(reach::start, reach::stop));
+    whileServing.add(new Task(historyAge::start, historyAge::stop));
     whileServing.add(new Task(compaction::start, compaction::stop));
     whileServing.add(new Task(pins::start, pins::stop));
 
@@ -138,7 +139,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
       int percent,
       int minLeases,
       List<GuardedPrefix> prefixes,
-      LeaseKeysReader.KindOfKey kindOfKey) {
+      LeaseKeysReader.KeyClassifier kindOfKey) {
     LeaseKeys keys = new LeaseKeysReader(loop, readers, replica.raft()::view, prefixes, kindOfKey);
     leases.enableGuard(new ExpiryGuardSettings(percent, minLeases, keys, replica.outages()));
   }
@@ -168,7 +169,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
    *     been applied
    */
   public Future<Boolean> settled(Loop caller) {
-    return leases.settled(caller).compose(leads -> compaction.runDueCheck(caller).map(leads));
+    return leases.settled(caller).compose(isLeader -> compaction.runDueCheck(caller).map(isLeader));
   }
 
   public LeaseExpiry leases() {

@@ -104,8 +104,8 @@ public final class RestoredReplica {
 
   private final class ApplyProgress implements AppliedListener {
     @Override
-    public void configured(long index, boolean accepted, Membership now) {
-      replica().raft().configured(index, accepted, now);
+    public void configChangeApplied(long index, boolean accepted, Membership membership) {
+      replica().raft().configChangeApplied(index, accepted, membership);
     }
 
     @Override

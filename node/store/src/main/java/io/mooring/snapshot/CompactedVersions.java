@@ -28,7 +28,7 @@ final class CompactedVersions implements AutoCloseable {
   private final long compactRevision;
   private final boolean asSeeds;
   private final CopyTarget target;
-  private final RevisionSorter keys;
+  private final RevisionSorter sorter;
   private byte[] fromKey = {};
 
   /** Positioned at the next key to copy. Null until all keys have been collected. */
@@ -43,7 +43,7 @@ final class CompactedVersions implements AutoCloseable {
     this.compactRevision = compactRevision;
     this.asSeeds = asSeeds;
     this.target = target;
-    this.keys = new RevisionSorter(SORT_BYTES, directory, /* reservedDiskBytes= */ 0);
+    this.sorter = new RevisionSorter(SORT_BYTES, directory, /* reservedDiskBytes= */ 0);
   }
 
   /** Runs one step. Returns whether more steps remain. */
@@ -58,7 +58,7 @@ final class CompactedVersions implements AutoCloseable {
     if (asSeeds) {
       target.commit(compactRevision, compactRevision);
     } else if (!more) {
-      sorted = keys.cursor();
+      sorted = sorter.cursor();
       return sorted.next();
     }
     return more;
@@ -82,7 +82,7 @@ final class CompactedVersions implements AutoCloseable {
 
   private void collect(VersionCursor at) {
     if (!asSeeds) {
-      keys.add(at.modRevision(), at.modSub(), at.key());
+      sorter.add(at.modRevision(), at.modSub(), at.key());
       return;
     }
     byte[] key = Buffers.toArray(at.key());
@@ -116,6 +116,6 @@ final class CompactedVersions implements AutoCloseable {
 
   @Override
   public void close() {
-    keys.close();
+    sorter.close();
   }
 }

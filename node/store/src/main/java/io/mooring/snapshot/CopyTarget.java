@@ -18,7 +18,7 @@ final class CopyTarget {
 
   private static final long BATCH_BYTES = 2 << 20;
   private static final int RECORD_BYTES = 64;
-  private static final byte[] FIRST = {};
+  private static final byte[] FIRST_KEY = {};
 
   private final MvccEngine engine;
   private @Nullable WriteBatch batch;
@@ -61,9 +61,9 @@ final class CopyTarget {
    */
   void copyRemainingState(Snapshot source) {
     EngineState state = source.state();
-    try (Snapshot own = engine.snapshot()) {
+    try (Snapshot destination = engine.snapshot()) {
       for (Table table : Table.values()) {
-        copyDifferences(table, source, own);
+        copyDifferences(table, source, destination);
       }
     }
     long keyCount =
@@ -84,25 +84,25 @@ final class CopyTarget {
    * Updates a small table to match the source by comparing all rows, because small tables have no
    * history to replay.
    */
-  private void copyDifferences(Table table, Snapshot source, Snapshot own) {
-    try (TableCursor wanted = source.tableScan(table, FIRST, null);
-        TableCursor copied = own.tableScan(table, FIRST, null)) {
-      boolean hasWanted = wanted.next();
-      boolean hasCopied = copied.next();
-      while (hasWanted || hasCopied) {
+  private void copyDifferences(Table table, Snapshot source, Snapshot destination) {
+    try (TableCursor sourceRows = source.tableScan(table, FIRST_KEY, null);
+        TableCursor destinationRows = destination.tableScan(table, FIRST_KEY, null)) {
+      boolean hasSourceRow = sourceRows.next();
+      boolean hasDestinationRow = destinationRows.next();
+      while (hasSourceRow || hasDestinationRow) {
         // An exhausted cursor sorts after every key.
         int order =
-            hasWanted && hasCopied
-                ? Arrays.compareUnsigned(wanted.key(), copied.key())
-                : Boolean.compare(hasCopied, hasWanted);
+            hasSourceRow && hasDestinationRow
+                ? Arrays.compareUnsigned(sourceRows.key(), destinationRows.key())
+                : Boolean.compare(hasDestinationRow, hasSourceRow);
         if (order > 0) {
-          batchFor(copied.key().length).tableDelete(table, copied.key());
-        } else if (order < 0 || !Arrays.equals(wanted.value(), copied.value())) {
-          batchFor((long) wanted.key().length + wanted.value().length)
-              .tablePut(table, wanted.key(), wanted.value());
+          batchFor(destinationRows.key().length).tableDelete(table, destinationRows.key());
+        } else if (order < 0 || !Arrays.equals(sourceRows.value(), destinationRows.value())) {
+          batchFor((long) sourceRows.key().length + sourceRows.value().length)
+              .tablePut(table, sourceRows.key(), sourceRows.value());
         }
-        hasWanted = order <= 0 ? wanted.next() : hasWanted;
-        hasCopied = order >= 0 ? copied.next() : hasCopied;
+        hasSourceRow = order <= 0 ? sourceRows.next() : hasSourceRow;
+        hasDestinationRow = order >= 0 ? destinationRows.next() : hasDestinationRow;
         if (isBatchFull()) {
           commit(source.state().revision(), source.state().compactRevision());
         }

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * and verified before Raft is told about the snapshot, and is deleted unless Raft installs it. A
  * load is aborted if there is not enough disk space; see {@link SnapshotSpace}.
  *
- * <p>If a stream breaks, the partially loaded engine is kept for {@link #SUSPENDED_NS}, and a
+ * <p>If a stream breaks, the partially loaded engine is kept for {@link #RESUME_TIMEOUT_NS}, and a
  * stream with the same transfer ID resumes it. Any other snapshot replaces it immediately, because
  * another leader's state is from a different point in time and its chunks would not fit. A restart
  * also deletes it.
@@ -36,9 +36,9 @@ final class IncomingSnapshot implements SnapshotSink {
   private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshot.class);
 
   /** Twice as long as a sender keeps trying to resume. */
-  static final long SUSPENDED_NS = TimeUnit.MINUTES.toNanos(2);
+  static final long RESUME_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(2);
 
-  private final Loop work;
+  private final Loop transferLoop;
   private final Engines engines;
   private final SnapshotSpace space;
   private final Installer installer;
@@ -58,10 +58,8 @@ final class IncomingSnapshot implements SnapshotSink {
 
   /** Provides the engine for a snapshot. */
   interface Engines {
-    /**
-     * Opens an empty engine for at least {@code leastBytes} of data. Called on the transfer loop.
-     */
-    StandbyEngine open(long leastBytes) throws IOException;
+    /** Opens an empty engine for at least {@code minBytes} of data. Called on the transfer loop. */
+    StandbyEngine open(long minBytes) throws IOException;
   }
 
   /** Passes a complete snapshot to Raft, which decides whether to install it. */
@@ -76,8 +74,12 @@ final class IncomingSnapshot implements SnapshotSink {
   }
 
   IncomingSnapshot(
-      Loop work, Engines engines, SnapshotSpace space, Installer installer, InstallMeter meter) {
-    this.work = work;
+      Loop transferLoop,
+      Engines engines,
+      SnapshotSpace space,
+      Installer installer,
+      InstallMeter meter) {
+    this.transferLoop = transferLoop;
     this.engines = engines;
     this.space = space;
     this.installer = installer;
@@ -87,17 +89,19 @@ final class IncomingSnapshot implements SnapshotSink {
   @Override
   public @Nullable Incoming begin(Loop caller, Header header) {
     offeredIndex = header.snapshot().metadata().last().index();
-    Stream before = current;
+    Stream previous = current;
     // The sender may notice a broken stream first, so the previous stream may not be suspended yet.
-    if (before != null && before.state != State.INSTALLING && before.load.isResumedBy(header)) {
-      current = new Stream(caller, before.load, header.firstChunk());
+    if (previous != null
+        && previous.state != State.INSTALLING
+        && previous.load.isResumedBy(header)) {
+      current = new Stream(caller, previous.load, header.firstChunk());
       return current;
     }
-    if (header.firstChunk() != 0 || (before != null && before.state != State.SUSPENDED)) {
+    if (header.firstChunk() != 0 || (previous != null && previous.state != State.SUSPENDED)) {
       return null;
     }
-    if (before != null) {
-      before.discard();
+    if (previous != null) {
+      previous.discard();
     }
     current = new Stream(caller, new Load(header), 0);
     return current;
@@ -163,7 +167,7 @@ final class IncomingSnapshot implements SnapshotSink {
       }
       long number = nextChunk++;
       Promise<Boolean> promise = caller.promise();
-      work.execute(() -> advance(number, bytes, promise));
+      transferLoop.execute(() -> advance(number, bytes, promise));
       return promise.future();
     }
 
@@ -175,7 +179,7 @@ final class IncomingSnapshot implements SnapshotSink {
       try {
         boolean last = load.accept(number, bytes);
         if (last && load.verifyStep()) {
-          work.execute(() -> advance(number, bytes, promise));
+          transferLoop.execute(() -> advance(number, bytes, promise));
         } else {
           promise.tryComplete(last);
         }
@@ -202,7 +206,7 @@ final class IncomingSnapshot implements SnapshotSink {
     public void suspend() {
       if (isReceiving()) {
         state = State.SUSPENDED;
-        caller.timer(SUSPENDED_NS, this::discard);
+        caller.timer(RESUME_TIMEOUT_NS, this::discard);
       }
     }
 
@@ -220,7 +224,7 @@ final class IncomingSnapshot implements SnapshotSink {
     private void discard() {
       if (current == this) {
         current = null;
-        work.execute(load::delete);
+        transferLoop.execute(load::delete);
       }
     }
   }
@@ -276,19 +280,19 @@ final class IncomingSnapshot implements SnapshotSink {
     }
 
     private void load(byte[] chunk) throws IOException {
-      TransferReader into = reader == null ? open() : reader;
+      TransferReader activeReader = reader == null ? open() : reader;
       MvccEngine engine = Check.present(standby, "no engine was opened").engine();
-      into.accept(chunk);
+      activeReader.accept(chunk);
       loadedChunks++;
       space.check(engine, false);
-      if (into.complete()) {
-        sync(engine, into.finish());
+      if (activeReader.complete()) {
+        sync(engine, activeReader.finish());
         space.check(engine, true);
       }
     }
 
     private TransferReader open() throws IOException {
-      startedNs = work.nowNs();
+      startedNs = transferLoop.nowNs();
       space.admit(header.minBytes());
       standby = engines.open(header.minBytes());
       loading = this;
@@ -301,13 +305,13 @@ final class IncomingSnapshot implements SnapshotSink {
       if (!received.equals(last())) {
         throw new IOException("the received state is at " + received + ", expected " + last());
       }
-      long syncNs = work.nowNs();
+      long syncNs = transferLoop.nowNs();
       long durableIndex = engine.sync();
       Check.that(
           durableIndex == received.index(), "a loaded snapshot is not durable (R24)", durableIndex);
-      meter.syncsNs.record(work.nowNs() - syncNs);
+      meter.syncsNs.record(transferLoop.nowNs() - syncNs);
       verifier = new StoreVerifier(engine);
-      meter.savesNs.record(work.nowNs() - startedNs);
+      meter.savesNs.record(transferLoop.nowNs() - startedNs);
       durable = true;
     }
 

@@ -53,30 +53,30 @@ final class OutgoingSnapshot implements SnapshotSource {
   private static final String OWNER = "transfer to a member";
   private static final String RELEASED = "the snapshot was released";
 
-  private final Loop work;
+  private final Loop transferLoop;
   private final Executor readers;
   private final ApplyDriver apply;
   private final long bytesPerSecond;
   private final Runnable onRejection;
-  private final MemoryAccount readAhead;
+  private final MemoryAccount readAheadMemory;
 
   /** When the rate limit allows the next chunk of any transfer. Confined to the transfer loop. */
   private long nextChunkNs;
 
   OutgoingSnapshot(
-      Loop work,
+      Loop transferLoop,
       Executor readers,
       ApplyDriver apply,
       long bytesPerSecond,
-      MemoryAccount readAhead,
+      MemoryAccount readAheadMemory,
       Runnable onRejection) {
-    this.work = work;
+    this.transferLoop = transferLoop;
     this.readers = readers;
     this.apply = apply;
     this.bytesPerSecond = bytesPerSecond;
-    this.readAhead = readAhead;
+    this.readAheadMemory = readAheadMemory;
     this.onRejection = onRejection;
-    this.nextChunkNs = work.nowNs();
+    this.nextChunkNs = transferLoop.nowNs();
   }
 
   @Override
@@ -86,7 +86,7 @@ final class OutgoingSnapshot implements SnapshotSource {
 
   /** Charges a chunk to the rate limit, and returns how long it must wait. */
   private long chargeRateLimit(int chunkBytes) {
-    long nowNs = work.nowNs();
+    long nowNs = transferLoop.nowNs();
     long waitNs = Math.max(-BURST_NS, nextChunkNs - nowNs);
     long costNs =
         TimeUnit.SECONDS.toNanos(Math.max(MIN_CHARGED_BYTES, chunkBytes)) / bytesPerSecond;
@@ -97,38 +97,39 @@ final class OutgoingSnapshot implements SnapshotSource {
   @Override
   public Future<Outgoing> open(Loop caller) {
     Promise<Outgoing> promise = caller.promise();
-    freeze(caller, promise);
+    takeAndPinSnapshot(caller, promise);
     return promise.future();
   }
 
-  private void freeze(Loop caller, Promise<Outgoing> promise) {
+  private void takeAndPinSnapshot(Loop caller, Promise<Outgoing> promise) {
     apply
-        .takeSnapshot(work)
+        .takeSnapshot(transferLoop)
         .onFailure(promise::tryFail)
-        .onSuccess(frozen -> pin(caller, frozen, promise));
+        .onSuccess(viewSnapshot -> pin(caller, viewSnapshot, promise));
   }
 
-  private void pin(Loop caller, ViewSnapshot frozen, Promise<Outgoing> promise) {
-    View view = frozen.view();
+  private void pin(Loop caller, ViewSnapshot viewSnapshot, Promise<Outgoing> promise) {
+    View view = viewSnapshot.view();
     if (view.membership().voters().isEmpty()) {
-      frozen.close();
+      viewSnapshot.close();
       promise.tryFail("cluster membership is not known yet");
       return;
     }
     long oldestRevision = Math.max(1, view.compactRevision());
-    Pin pin = apply.pins().tryPin(view.engine(), oldestRevision, OWNER, work.nowNs() + PIN_NS);
+    Pin pin =
+        apply.pins().tryPin(view.engine(), oldestRevision, OWNER, transferLoop.nowNs() + PIN_NS);
     if (pin == null) { // a compaction intervened, so retry
-      frozen.close();
-      freeze(caller, promise);
+      viewSnapshot.close();
+      takeAndPinSnapshot(caller, promise);
     } else {
-      promise.tryComplete(new Reader(caller, frozen, pin));
+      promise.tryComplete(new Reader(caller, viewSnapshot, pin));
     }
   }
 
   /** One transfer. Its mutable fields are confined to the transfer loop. */
   private final class Reader implements Outgoing {
     private final SnapshotMetadata metadata;
-    private final long leastBytes;
+    private final long minBytes;
     private final Loop caller;
 
     private final ReadAhead ranges;
@@ -138,8 +139,8 @@ final class OutgoingSnapshot implements SnapshotSource {
     private boolean endSent;
     private boolean closed;
 
-    Reader(Loop caller, ViewSnapshot frozen, Pin pin) {
-      View view = frozen.view();
+    Reader(Loop caller, ViewSnapshot viewSnapshot, Pin pin) {
+      View view = viewSnapshot.view();
       Membership members = view.membership();
       this.caller = caller;
 
@@ -148,10 +149,11 @@ final class OutgoingSnapshot implements SnapshotSource {
               new EntryId(view.appliedIndex(), view.appliedTerm()),
               new Configuration(members.voters(), List.of(), members.learners()));
       // A lower bound, because each record adds a few bytes to the data.
-      this.leastBytes = frozen.snapshot().state().logicalBytes();
-      this.ranges = new ReadAhead(work, readers, frozen.snapshot(), pin, readAhead);
-      this.deadlineNs = work.nowNs() + PIN_NS;
-      work.timer(PIN_NS, this::checkDeadline);
+      this.minBytes = viewSnapshot.snapshot().state().logicalBytes();
+      this.ranges =
+          new ReadAhead(transferLoop, readers, viewSnapshot.snapshot(), pin, readAheadMemory);
+      this.deadlineNs = transferLoop.nowNs() + PIN_NS;
+      transferLoop.timer(PIN_NS, this::checkDeadline);
     }
 
     @Override
@@ -161,13 +163,13 @@ final class OutgoingSnapshot implements SnapshotSource {
 
     @Override
     public long minBytes() {
-      return leastBytes;
+      return minBytes;
     }
 
     @Override
     public Future<byte @Nullable []> next() {
       Promise<byte @Nullable []> promise = caller.promise();
-      work.execute(
+      transferLoop.execute(
           () ->
               nextChunk()
                   .onSuccess(chunk -> deliver(chunk, promise))
@@ -183,7 +185,7 @@ final class OutgoingSnapshot implements SnapshotSource {
       if (closed) {
         return Future.failedFuture(RELEASED);
       }
-      deadlineNs = work.nowNs() + PIN_NS;
+      deadlineNs = transferLoop.nowNs() + PIN_NS;
 
       if (!headerSent) {
         headerSent = true;
@@ -200,7 +202,7 @@ final class OutgoingSnapshot implements SnapshotSource {
     private void deliver(byte @Nullable [] chunk, Promise<byte @Nullable []> promise) {
       long delayNs = chunk == null ? 0 : chargeRateLimit(chunk.length);
       if (delayNs > 0) {
-        work.timer(delayNs, () -> promise.tryComplete(chunk));
+        transferLoop.timer(delayNs, () -> promise.tryComplete(chunk));
       } else {
         promise.tryComplete(chunk);
       }
@@ -208,15 +210,15 @@ final class OutgoingSnapshot implements SnapshotSource {
 
     @Override
     public void close() {
-      work.execute(this::release);
+      transferLoop.execute(this::release);
     }
 
     private void checkDeadline() {
-      long leftNs = deadlineNs - work.nowNs();
+      long leftNs = deadlineNs - transferLoop.nowNs();
       if (leftNs <= 0) {
         release(); // the next chunk request will fail
       } else if (!closed) {
-        work.timer(leftNs, this::checkDeadline);
+        transferLoop.timer(leftNs, this::checkDeadline);
       }
     }
 

@@ -40,13 +40,13 @@ final class ReadAhead {
   /** The target size of a range. In a 100 GB store, ranges grow to several megabytes. */
   static final long RANGE_BYTES = 1 << 20;
 
-  private final Loop work;
+  private final Loop transferLoop;
   private final Executor readers;
   private final MovingPin pin;
 
   private final MemoryAccount memory;
 
-  private final ArrayDeque<RecordRange> pending;
+  private final ArrayDeque<RecordRange> unstartedRanges;
   private final ArrayDeque<RangeRead> started = new ArrayDeque<>();
   private @Nullable Promise<@Nullable RecordBuffer> pendingRequest;
 
@@ -64,13 +64,13 @@ final class ReadAhead {
    * @param memory accounts for the buffered records of all transfers. Each range may exceed its
    *     share by one chunk
    */
-  ReadAhead(Loop work, Executor readers, Snapshot state, Pin pin, MemoryAccount memory) {
-    this.work = work;
+  ReadAhead(Loop transferLoop, Executor readers, Snapshot state, Pin pin, MemoryAccount memory) {
+    this.transferLoop = transferLoop;
     this.readers = readers;
     this.pin = new MovingPin(pin);
     this.memory = memory;
-    this.pending = new ArrayDeque<>(RecordRange.all(state, RANGE_BYTES));
-    started.add(new RangeRead(pending.remove(), state));
+    this.unstartedRanges = new ArrayDeque<>(RecordRange.all(state, RANGE_BYTES));
+    started.add(new RangeRead(unstartedRanges.remove(), state));
   }
 
   /**
@@ -83,10 +83,10 @@ final class ReadAhead {
     if (stopReason != null) {
       return Future.failedFuture(stopReason);
     }
-    Promise<@Nullable RecordBuffer> promise = work.promise();
+    Promise<@Nullable RecordBuffer> promise = transferLoop.promise();
     pendingRequest = promise;
     long neededRevision = started.isEmpty() ? 0 : started.element().range.oldestRevision();
-    pin.advance(neededRevision, work.nowNs() + OutgoingSnapshot.PIN_NS);
+    pin.advance(neededRevision, transferLoop.nowNs() + OutgoingSnapshot.PIN_NS);
     advance();
     return promise.future();
   }
@@ -98,9 +98,9 @@ final class ReadAhead {
     }
     stopReason = reason;
     started.forEach(RangeRead::release);
-    started.forEach(reading -> reading.account(-reading.waitingBytes));
+    started.forEach(reading -> reading.adjustBufferedBytes(-reading.bufferedBytes));
     started.clear();
-    pending.clear();
+    unstartedRanges.clear();
     unpinIfIdle();
     if (pendingRequest != null) {
       pendingRequest.tryFail(reason);
@@ -121,8 +121,8 @@ final class ReadAhead {
     while (!started.isEmpty() && started.element().isDelivered()) {
       started.remove();
     }
-    while (started.size() < SnapshotService.PARALLEL_RANGES && !pending.isEmpty()) {
-      started.add(new RangeRead(pending.remove(), null));
+    while (started.size() < SnapshotService.PARALLEL_RANGES && !unstartedRanges.isEmpty()) {
+      started.add(new RangeRead(unstartedRanges.remove(), null));
     }
     Promise<@Nullable RecordBuffer> promise = pendingRequest;
     RecordBuffer records = promise == null || started.isEmpty() ? null : started.element().take();
@@ -136,8 +136,8 @@ final class ReadAhead {
   /** A range that has been started but not fully delivered. */
   private final class RangeRead {
     private final RecordRange range;
-    private final ArrayDeque<RecordBuffer> waiting = new ArrayDeque<>();
-    private long waitingBytes;
+    private final ArrayDeque<RecordBuffer> buffered = new ArrayDeque<>();
+    private long bufferedBytes;
 
     /**
      * For the first range, the original snapshot, which it needs until it has been read. Otherwise
@@ -156,28 +156,28 @@ final class ReadAhead {
     }
 
     boolean isDelivered() {
-      return complete && waiting.isEmpty();
+      return complete && buffered.isEmpty();
     }
 
     @Nullable RecordBuffer take() {
-      RecordBuffer records = waiting.poll();
-      account(records == null ? 0 : -records.heapBytes());
+      RecordBuffer records = buffered.poll();
+      adjustBufferedBytes(records == null ? 0 : -records.heapBytes());
       return records;
     }
 
-    void account(long bytes) {
-      waitingBytes += bytes;
+    void adjustBufferedBytes(long bytes) {
+      bufferedBytes += bytes;
       memory.acquire(bytes);
     }
 
     private boolean hasCapacity() {
       long capacityBytes = memory.capacityBytes();
-      return waitingBytes < capacityBytes / SnapshotService.PARALLEL_RANGES
+      return bufferedBytes < capacityBytes / SnapshotService.PARALLEL_RANGES
           && memory.usedBytes() < capacityBytes;
     }
 
     void scheduleRead() {
-      if (!inFlight && !complete && (waiting.isEmpty() || hasCapacity())) {
+      if (!inFlight && !complete && (buffered.isEmpty() || hasCapacity())) {
         inFlight = true;
         readsInFlight++;
         readers.execute(this::read);
@@ -189,12 +189,12 @@ final class ReadAhead {
       RecordBuffer records = new RecordBuffer(CHUNK_BYTES);
       try {
         boolean last = readInto(records);
-        work.execute(() -> finished(records, last));
+        transferLoop.execute(() -> finished(records, last));
       } catch (RuntimeException e) {
         if (!(e instanceof EngineException) && !pin.broken()) {
           throw e;
         }
-        work.execute(() -> failed(e));
+        transferLoop.execute(() -> failed(e));
       }
     }
 
@@ -213,8 +213,8 @@ final class ReadAhead {
       if (pin.broken()) { // compaction may have removed data that belongs in these records
         stop(new CancellationException("the pin of the snapshot has expired"));
       } else if (stopReason == null) {
-        waiting.add(records);
-        account(records.heapBytes());
+        buffered.add(records);
+        adjustBufferedBytes(records.heapBytes());
         advance();
       }
     }

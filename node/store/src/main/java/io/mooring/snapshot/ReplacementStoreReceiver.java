@@ -24,9 +24,9 @@ public final class ReplacementStoreReceiver {
     boolean install(EntryId last);
   }
 
-  private final Loop work;
+  private final Loop transferLoop;
   private final EngineDirectories directories;
-  private final SnapshotService.Opener opener;
+  private final SnapshotService.EngineOpener opener;
   private final Installer installer;
   private final IncomingSnapshot incoming;
   private boolean stopped;
@@ -38,20 +38,22 @@ public final class ReplacementStoreReceiver {
    * @param marginBytes the disk space that the new store must leave free
    */
   public ReplacementStoreReceiver(
-      Loop work,
+      Loop transferLoop,
       EngineDirectories directories,
-      SnapshotService.Opener opener,
+      SnapshotService.EngineOpener opener,
       long oldBytes,
       long marginBytes,
       Installer installer) {
-    this.work = work;
+    this.transferLoop = transferLoop;
     this.directories = directories;
     this.opener = opener;
     this.installer = installer;
     SnapshotSpace space =
-        new SnapshotSpace(work, directories::freeBytes, () -> oldBytes, () -> marginBytes, () -> 0);
+        new SnapshotSpace(
+            transferLoop, directories::freeBytes, () -> oldBytes, () -> marginBytes, () -> 0);
     this.incoming =
-        new IncomingSnapshot(work, this::openStandby, space, this::received, new InstallMeter());
+        new IncomingSnapshot(
+            transferLoop, this::openStandby, space, this::received, new InstallMeter());
   }
 
   /** Returns the sink that receives snapshots from other members. */
@@ -61,8 +63,8 @@ public final class ReplacementStoreReceiver {
 
   /** Deletes any incomplete store, and rejects further snapshots. May be called on any thread. */
   public Future<Void> stop() {
-    Promise<Void> done = work.promise();
-    work.execute(
+    Promise<Void> done = transferLoop.promise();
+    transferLoop.execute(
         () -> {
           stopped = true;
           incoming.stop();
@@ -71,17 +73,17 @@ public final class ReplacementStoreReceiver {
     return done.future();
   }
 
-  private StandbyEngine openStandby(long leastBytes) throws IOException {
+  private StandbyEngine openStandby(long minBytes) throws IOException {
     if (stopped) {
       throw new IOException("this member no longer needs a replacement store");
     }
     // The engine is closed before it goes live, so the member needs none of its events.
-    return StandbyEngine.open(directories, opener, failure -> {}, leastBytes);
+    return StandbyEngine.open(directories, opener, failure -> {}, minBytes);
   }
 
   private Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
     Promise<Boolean> installed = caller.promise();
-    work.execute(
+    transferLoop.execute(
         () -> {
           try {
             installed.complete(install(snapshot.metadata()));

@@ -48,18 +48,18 @@ public final class SnapshotService implements SnapshotTransport {
   /** How long a replaced engine stays readable. */
   static final long RETIRED_ENGINE_NS = TimeUnit.SECONDS.toNanos(10);
 
-  private final Loop work;
+  private final Loop transferLoop;
   private final ApplyDriver apply;
   private final EngineDirectories directories;
-  private final Opener opener;
+  private final EngineOpener opener;
   private final EngineListener memberListener;
-  private final Carrier carrier;
+  private final RaftConnector connector;
   private final OutgoingSnapshot outgoing;
   private final IncomingSnapshot incoming;
   private final InstallMeter meter = new InstallMeter();
   private final SnapshotSpace space;
   private final StoreRewriter rewriter;
-  private final LongPredicate admitted;
+  private final LongPredicate canSendTo;
 
   /** True from the start of an installation until the replaced engine has been deleted. */
   private volatile boolean swapping;
@@ -77,7 +77,7 @@ public final class SnapshotService implements SnapshotTransport {
   private boolean stopped;
 
   /** Opens engines of the type that this member uses. */
-  public interface Opener {
+  public interface EngineOpener {
     /**
      * Opens an engine in an empty directory, sized for about {@code storeBytes} of data. Blocks.
      */
@@ -85,7 +85,7 @@ public final class SnapshotService implements SnapshotTransport {
   }
 
   /** Connects this service to the peer network and to Raft, both of which are created later. */
-  public interface Carrier {
+  public interface RaftConnector {
 
     /** Sends a snapshot to a member, and notifies Raft when the transfer ends. */
     void send(long memberId, long term, SnapshotSource source);
@@ -117,7 +117,7 @@ public final class SnapshotService implements SnapshotTransport {
    */
   public record LoadSettings(
       EngineDirectories directories,
-      Opener opener,
+      EngineOpener opener,
       EngineListener listener,
       StandbySpace.Disk disk,
       LongSupplier marginBytes) {}
@@ -125,28 +125,28 @@ public final class SnapshotService implements SnapshotTransport {
   /**
    * Creates the service.
    *
-   * @param work the transfer loop, whose tasks may block for a long time
+   * @param transferLoop the transfer loop, whose tasks may block for a long time
    * @param apply writes to the live engine
    * @param verifyLive verifies this member's store after a snapshot or copy of it has been rejected
    */
   public SnapshotService(
-      Loop work,
+      Loop transferLoop,
       ApplyDriver apply,
       SendSettings sending,
       LoadSettings loading,
       Runnable verifyLive,
-      Carrier carrier) {
-    this.work = work;
+      RaftConnector connector) {
+    this.transferLoop = transferLoop;
     this.apply = apply;
     this.live = apply.view().engine();
     this.directories = loading.directories();
     this.opener = loading.opener();
     this.memberListener = loading.listener();
-    this.admitted = sending.maySendTo();
-    this.carrier = carrier;
+    this.canSendTo = sending.maySendTo();
+    this.connector = connector;
     this.outgoing =
         new OutgoingSnapshot(
-            work,
+            transferLoop,
             sending.readers(),
             apply,
             sending.bytesPerSecond(),
@@ -154,13 +154,14 @@ public final class SnapshotService implements SnapshotTransport {
             verifyLive);
     this.space =
         new SnapshotSpace(
-            work,
+            transferLoop,
             loading.disk(),
             () -> live.stats().diskBytes(),
             loading.marginBytes(),
             () -> live.stats().heapBytes());
-    this.incoming = new IncomingSnapshot(work, this::openStandby, space, carrier::received, meter);
-    this.rewriter = new StoreRewriter(work, apply, this, directories, space, verifyLive);
+    this.incoming =
+        new IncomingSnapshot(transferLoop, this::openStandby, space, connector::received, meter);
+    this.rewriter = new StoreRewriter(transferLoop, apply, this, directories, space, verifyLive);
   }
 
   /**
@@ -194,13 +195,13 @@ public final class SnapshotService implements SnapshotTransport {
 
   @Override
   public void send(long memberId, long term) {
-    carrier.send(
+    connector.send(
         memberId,
         term,
         new SnapshotSource() {
           @Override
           public Future<Outgoing> open(Loop caller) {
-            return admitted.test(memberId)
+            return canSendTo.test(memberId)
                 ? outgoing.open(caller)
                 : Future.failedFuture(
                     "this member has an unresolved state hash mismatch; see"
@@ -216,13 +217,13 @@ public final class SnapshotService implements SnapshotTransport {
 
   @Override
   public void cancelSends() {
-    carrier.cancelSends();
+    connector.cancelSends();
   }
 
   @Override
   public Future<Void> load(Loop caller, SnapshotMetadata metadata) {
     Promise<Void> promise = caller.promise();
-    work.execute(
+    transferLoop.execute(
         () -> {
           try {
             Check.that(
@@ -238,12 +239,12 @@ public final class SnapshotService implements SnapshotTransport {
     return promise.future();
   }
 
-  private StandbyEngine openStandby(long leastBytes) throws IOException {
+  private StandbyEngine openStandby(long minBytes) throws IOException {
     if (stopped || loaded != null) {
       throw new IOException(
           stopped ? "this member is shutting down" : "this member is replacing its store");
     }
-    return StandbyEngine.open(directories, opener, memberListener, leastBytes);
+    return StandbyEngine.open(directories, opener, memberListener, minBytes);
   }
 
   private StandbyEngine validateAndMarkComplete(SnapshotMetadata metadata) throws IOException {
@@ -271,7 +272,7 @@ public final class SnapshotService implements SnapshotTransport {
   @Override
   public Future<View> install(Loop caller, SnapshotMetadata metadata) {
     Promise<View> promise = caller.promise();
-    work.execute(
+    transferLoop.execute(
         () -> {
           try {
             StandbyEngine next = Check.present(loaded, "no snapshot is loaded (R24)");
@@ -280,7 +281,7 @@ public final class SnapshotService implements SnapshotTransport {
             becameLive(next);
             long retainNs = space.isLowOnSpace(next.engine()) ? 0 : RETIRED_ENGINE_NS;
             apply
-                .replaceEngine(work, next.engine())
+                .replaceEngine(transferLoop, next.engine())
                 .onSuccess(
                     view -> {
                       loaded = null;
@@ -357,7 +358,7 @@ public final class SnapshotService implements SnapshotTransport {
           promise.tryComplete();
         };
     // A copy step may still be running on the delete thread.
-    apply.deleteLoop().execute(() -> work.execute(close));
+    apply.deleteLoop().execute(() -> transferLoop.execute(close));
     return promise.future();
   }
 
@@ -384,7 +385,7 @@ public final class SnapshotService implements SnapshotTransport {
 
   private void retire(StandbyEngine replaced, long retainNs) {
     retired.add(replaced);
-    work.timer(retainNs, () -> deleteRetired(replaced));
+    transferLoop.timer(retainNs, () -> deleteRetired(replaced));
   }
 
   void deleteRetired(StandbyEngine replaced) {

@@ -36,7 +36,7 @@ final class SnapshotSpace {
   /** The heap used by one load batch in the worst case, which is with the smallest keys. */
   private static final long BATCH_HEAP_BYTES = 10 * MEBIBYTE;
 
-  private final Loop work;
+  private final Loop transferLoop;
   private final StandbySpace space;
   private final LongSupplier liveHeapBytes;
 
@@ -52,10 +52,12 @@ final class SnapshotSpace {
   private double failedHeapRatio;
 
   /** Usable disk bytes per byte of keys and values when the current load began. */
-  private double admittedRatio;
+  private double admittedDiskRatio;
 
-  /** The {@link #admittedRatio} of the last load that ran out of disk space, or 0 if none has. */
-  private double failedRatio;
+  /**
+   * The {@link #admittedDiskRatio} of the last load that ran out of disk space, or 0 if none has.
+   */
+  private double failedDiskRatio;
 
   private long failedNs;
 
@@ -67,37 +69,38 @@ final class SnapshotSpace {
    * @param liveHeapBytes the size of the live store, if it is on the heap
    */
   SnapshotSpace(
-      Loop work,
+      Loop transferLoop,
       StandbySpace.Disk disk,
       LongSupplier liveBytes,
       LongSupplier marginBytes,
       LongSupplier liveHeapBytes) {
     this.liveHeapBytes = liveHeapBytes;
-    this.work = work;
+    this.transferLoop = transferLoop;
     this.space = new StandbySpace(disk, liveBytes, marginBytes);
   }
 
   /**
    * Admits a load.
    *
-   * @param leastBytes the size of its keys and values
+   * @param minBytes the size of its keys and values
    * @throws IOException if it cannot fit
    */
-  void admit(long leastBytes) throws IOException {
+  void admit(long minBytes) throws IOException {
     long usableBytes = space.usableBytes();
-    boolean failedLately = work.nowNs() - failedNs < RETRY_NS;
+    boolean failedRecently = transferLoop.nowNs() - failedNs < RETRY_NS;
     loadedHeapBytes = 0;
-    admittedBytes = Math.max(1, leastBytes);
-    long heapBytes = failedLately ? (long) (failedHeapRatio * admittedBytes) : 0;
+    admittedBytes = Math.max(1, minBytes);
+    long heapBytes = failedRecently ? (long) (failedHeapRatio * admittedBytes) : 0;
     if (heapBytes > 0 && !fitsInHeap(heapBytes)) {
       throw heapTooSmall(heapBytes);
     }
-    double ratio = Math.max(1, failedLately ? failedRatio * RETRY_FACTOR : 0);
-    long neededBytes = (long) (ratio * Math.max(1, leastBytes));
+    double ratio = Math.max(1, failedRecently ? failedDiskRatio * RETRY_FACTOR : 0);
+    long neededBytes = (long) (ratio * Math.max(1, minBytes));
     if (usableBytes < neededBytes) {
-      throw tooFull("free at least " + mebibytes(neededBytes - usableBytes) + " MiB more");
+      throw notEnoughDiskSpace(
+          "free at least " + mebibytes(neededBytes - usableBytes) + " MiB more");
     }
-    admittedRatio = (double) usableBytes / Math.max(1, leastBytes);
+    admittedDiskRatio = (double) usableBytes / Math.max(1, minBytes);
   }
 
   /**
@@ -134,7 +137,7 @@ final class SnapshotSpace {
         loadedBytes == 0
             ? Math.max(1, (double) loadedHeapBytes / admittedBytes)
             : (double) loadedHeapBytes / loadedBytes;
-    failedNs = work.nowNs();
+    failedNs = transferLoop.nowNs();
     return heapTooSmall((long) (failedHeapRatio * admittedBytes));
   }
 
@@ -157,9 +160,9 @@ final class SnapshotSpace {
    * it.
    */
   IOException diskExhausted(@Nullable String detail) {
-    failedRatio = admittedRatio;
-    failedNs = work.nowNs();
-    return tooFull(detail);
+    failedDiskRatio = admittedDiskRatio;
+    failedNs = transferLoop.nowNs();
+    return notEnoughDiskSpace(detail);
   }
 
   StandbySpace disk() {
@@ -175,7 +178,7 @@ final class SnapshotSpace {
     return (bytes + MEBIBYTE - 1) / MEBIBYTE;
   }
 
-  private static IOException tooFull(@Nullable String detail) {
+  private static IOException notEnoughDiskSpace(@Nullable String detail) {
     return new IOException(
         "not enough disk space for the Raft snapshot: "
             + detail

@@ -32,16 +32,16 @@ final class StandbyEngine {
   /**
    * Opens an empty engine in the next engine directory.
    *
-   * @param member receives the engine's events once it is live
+   * @param memberListener receives the engine's events once it is live
    */
   static StandbyEngine open(
       EngineDirectories directories,
-      SnapshotService.Opener opener,
-      EngineListener member,
+      SnapshotService.EngineOpener opener,
+      EngineListener memberListener,
       long storeBytes)
       throws IOException {
     Path directory = directories.prepareNext();
-    StandbyListener listener = new StandbyListener(member);
+    StandbyListener listener = new StandbyListener(memberListener);
     try {
       return new StandbyEngine(
           directories, directory, opener.open(directory, listener, storeBytes), listener);

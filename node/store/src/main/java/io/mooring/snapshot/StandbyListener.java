@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  * only its load or verification, and does not stop the member.
  */
 public final class StandbyListener implements EngineListener {
-  private final EngineListener member;
+  private final EngineListener memberListener;
   private final AtomicReference<@Nullable EngineException> unreported = new AtomicReference<>();
   private volatile boolean live;
 
-  public StandbyListener(EngineListener member) {
-    this.member = member;
+  public StandbyListener(EngineListener memberListener) {
+    this.memberListener = memberListener;
   }
 
   /** Starts forwarding, beginning with any failure that has already occurred. */
@@ -32,28 +32,28 @@ public final class StandbyListener implements EngineListener {
   private void reportFailure() {
     EngineException failure = unreported.getAndSet(null);
     if (failure != null) {
-      member.failed(failure);
+      memberListener.failed(failure);
     }
   }
 
   @Override
   public void durable(long appliedIndex) {
     if (live) {
-      member.durable(appliedIndex);
+      memberListener.durable(appliedIndex);
     }
   }
 
   @Override
   public void reclaimed(long revision) {
     if (live) {
-      member.reclaimed(revision);
+      memberListener.reclaimed(revision);
     }
   }
 
   @Override
   public void wrote(long tookNs) {
     if (live) {
-      member.wrote(tookNs);
+      memberListener.wrote(tookNs);
     }
   }
 

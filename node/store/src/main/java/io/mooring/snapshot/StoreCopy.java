@@ -96,7 +96,8 @@ final class StoreCopy implements AutoCloseable {
   static void checkMinimumSpace(MvccEngine from, StandbySpace space) throws IOException {
     long missingBytes = from.state().logicalBytes() - space.usableBytes();
     if (missingBytes > 0) {
-      throw tooFull("at least " + (missingBytes + MEBIBYTE - 1) / MEBIBYTE + " MiB more");
+      throw notEnoughDiskSpace(
+          "at least " + (missingBytes + MEBIBYTE - 1) / MEBIBYTE + " MiB more");
     }
   }
 
@@ -147,12 +148,12 @@ final class StoreCopy implements AutoCloseable {
    * merged it into its files. For a large revision, {@code defragment} therefore forces that merge
    * in the source before the step, and in the copy after it.
    */
-  private boolean readChanges(Predicate<Snapshot> part) {
+  private boolean readChanges(Predicate<Snapshot> copyStep) {
     if (!atLargeRevision) {
-      return read(part);
+      return read(copyStep);
     }
     from.defragment();
-    boolean more = read(part);
+    boolean more = read(copyStep);
     to.defragment();
     atLargeRevision = false;
     return more;
@@ -162,10 +163,10 @@ final class StoreCopy implements AutoCloseable {
    * Runs a step on a new engine snapshot. If the pin has broken, the read may have missed data, so
    * its result or exception is replaced with an error that reports the lost history.
    */
-  private boolean read(Predicate<Snapshot> part) {
+  private boolean read(Predicate<Snapshot> copyStep) {
     try (Snapshot source = from.snapshot()) {
       checkPin();
-      return part.test(source);
+      return copyStep.test(source);
     } finally {
       target.discard();
       checkPin();
@@ -263,11 +264,11 @@ final class StoreCopy implements AutoCloseable {
     }
     to.defragment(); // the engine overestimates the rows that it has not merged yet
     if (!space.hasRoomFor(to, durable)) {
-      throw tooFull("more");
+      throw notEnoughDiskSpace("more");
     }
   }
 
-  private static EngineException tooFull(String amount) {
+  private static EngineException notEnoughDiskSpace(String amount) {
     return new EngineException(
         EngineException.Kind.FULL,
         "not enough disk space: defragmentation writes a second copy of the store, which needs "

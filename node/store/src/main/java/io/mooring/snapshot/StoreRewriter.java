@@ -26,7 +26,7 @@ public final class StoreRewriter {
    * How long a replaced engine stays readable, unless it is pinned. It is short because the caller
    * is waiting for the disk space.
    */
-  private static final long COPIED_ENGINE_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long REPLACED_ENGINE_RETENTION_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** The polling interval for a replaced engine's pins, and for its deletion. */
   private static final long RETIRED_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -39,24 +39,24 @@ public final class StoreRewriter {
 
   private static final Logger LOG = LoggerFactory.getLogger(StoreRewriter.class);
 
-  private final Loop work;
+  private final Loop transferLoop;
   private final ApplyDriver apply;
-  private final SnapshotService engines;
+  private final SnapshotService snapshots;
   private final EngineDirectories directories;
   private final SnapshotSpace space;
   private final Runnable verifyLive;
   private volatile boolean cancelled;
 
   StoreRewriter(
-      Loop work,
+      Loop transferLoop,
       ApplyDriver apply,
-      SnapshotService engines,
+      SnapshotService snapshots,
       EngineDirectories directories,
       SnapshotSpace space,
       Runnable verifyLive) {
-    this.work = work;
+    this.transferLoop = transferLoop;
     this.apply = apply;
-    this.engines = engines;
+    this.snapshots = snapshots;
     this.directories = directories;
     this.space = space;
     this.verifyLive = verifyLive;
@@ -72,13 +72,13 @@ public final class StoreRewriter {
    */
   public Future<Void> rewrite(Loop caller) {
     Promise<Void> promise = caller.promise();
-    work.execute(() -> beginRewrite(promise));
+    transferLoop.execute(() -> beginRewrite(promise));
     return promise.future();
   }
 
   private void beginRewrite(Promise<Void> promise) {
     try {
-      new Rewrite(promise, engines.beginCopy()).scheduleStep();
+      new Rewrite(promise, snapshots.beginCopy()).scheduleStep();
     } catch (IOException | RuntimeException e) {
       failRewrite(promise, e);
     }
@@ -97,15 +97,15 @@ public final class StoreRewriter {
    */
   public Future<Void> awaitRetiredDeletion(Loop caller) {
     Promise<Void> promise = caller.promise();
-    work.execute(() -> awaitDeletion(promise, work.nowNs() + DELETION_WAIT_NS));
+    transferLoop.execute(() -> awaitDeletion(promise, transferLoop.nowNs() + DELETION_WAIT_NS));
     return promise.future();
   }
 
   private void awaitDeletion(Promise<Void> promise, long deadlineNs) {
-    if (engines.retired().isEmpty() || work.nowNs() - deadlineNs >= 0) {
+    if (snapshots.retired().isEmpty() || transferLoop.nowNs() - deadlineNs >= 0) {
       promise.complete();
     } else {
-      work.timer(RETIRED_CHECK_NS, () -> awaitDeletion(promise, deadlineNs));
+      transferLoop.timer(RETIRED_CHECK_NS, () -> awaitDeletion(promise, deadlineNs));
     }
   }
 
@@ -117,7 +117,7 @@ public final class StoreRewriter {
     private final Promise<Void> promise;
     private final StandbyEngine next;
     private final StoreCopy copy;
-    private final long beganNs = work.nowNs();
+    private final long beganNs = transferLoop.nowNs();
 
     private long pauseNs;
 
@@ -130,12 +130,12 @@ public final class StoreRewriter {
       this.next = next;
       this.copy =
           new StoreCopy(
-              engines.live(),
+              snapshots.live(),
               next.engine(),
               next.directory(),
               space.disk(),
               apply.pins(),
-              work::nowNs);
+              transferLoop::nowNs);
     }
 
     /**
@@ -143,7 +143,7 @@ public final class StoreRewriter {
      * progress.
      */
     void scheduleStep() {
-      (copy.isAtLargeRevision() ? apply.deleteLoop() : work).execute(this::step);
+      (copy.isAtLargeRevision() ? apply.deleteLoop() : transferLoop).execute(this::step);
     }
 
     private void step() {
@@ -154,18 +154,18 @@ public final class StoreRewriter {
         if (copy.step()) {
           scheduleStep();
         } else {
-          work.execute(
-              () -> apply.copyEngine(work, this::finishAndSwitch).onSuccess(view -> end()));
+          transferLoop.execute(
+              () -> apply.copyEngine(transferLoop, this::finishAndSwitch).onSuccess(view -> end()));
         }
       } catch (IOException | RuntimeException e) {
         failure = e;
-        work.execute(this::end);
+        transferLoop.execute(this::end);
       }
     }
 
     /** Finishes the copy, and returns the engine to continue with. Runs on the apply thread. */
     private MvccEngine finishAndSwitch(MvccEngine from) {
-      long pausedNs = work.nowNs();
+      long pausedNs = transferLoop.nowNs();
       try {
         copy.finish();
       } catch (IOException | RuntimeException e) {
@@ -184,7 +184,7 @@ public final class StoreRewriter {
       try {
         directories.markCopyComplete();
         replaced = next.replace(from);
-        pauseNs = work.nowNs() - pausedNs;
+        pauseNs = transferLoop.nowNs() - pausedNs;
         return next.engine();
       } catch (IOException e) {
         throw new UncheckedIOException(e); // only a restart can determine which store is live
@@ -194,15 +194,16 @@ public final class StoreRewriter {
     private void end() {
       copy.close();
       StandbyEngine old = replaced;
-      engines.endCopy(next, old);
+      snapshots.endCopy(next, old);
       if (old != null) {
         LOG.info(
             "defragmented the store from {} to {} bytes in {} ms, with a pause of {} ms",
             old.engine().stats().diskBytes(),
             next.engine().stats().diskBytes(),
-            TimeUnit.NANOSECONDS.toMillis(work.nowNs() - beganNs),
+            TimeUnit.NANOSECONDS.toMillis(transferLoop.nowNs() - beganNs),
             TimeUnit.NANOSECONDS.toMillis(pauseNs));
-        work.timer(isShortOfSpace() ? 0 : COPIED_ENGINE_NS, () -> deleteWhenUnpinned(old));
+        transferLoop.timer(
+            isShortOfSpace() ? 0 : REPLACED_ENGINE_RETENTION_NS, () -> deleteWhenUnpinned(old));
       }
       if (failure == null) {
         promise.complete();
@@ -222,8 +223,8 @@ public final class StoreRewriter {
       verifyLive.run();
     }
     boolean rejected =
-        cause instanceof EngineException known
-            && (known.kind() == Kind.FULL || known.kind() == Kind.CLOSED);
+        cause instanceof EngineException engineFailure
+            && (engineFailure.kind() == Kind.FULL || engineFailure.kind() == Kind.CLOSED);
     promise.fail(
         rejected
             ? cause
@@ -238,18 +239,18 @@ public final class StoreRewriter {
    * allows.
    */
   private void deleteWhenUnpinned(StandbyEngine old) {
-    if (engines.retired().contains(old)
+    if (snapshots.retired().contains(old)
         && apply.pins().isPinned(old.engine())
         && !isShortOfSpace()) {
-      work.timer(RETIRED_CHECK_NS, () -> deleteWhenUnpinned(old));
+      transferLoop.timer(RETIRED_CHECK_NS, () -> deleteWhenUnpinned(old));
     } else {
-      engines.deleteRetired(old);
+      snapshots.deleteRetired(old);
     }
   }
 
   private boolean isShortOfSpace() {
     try {
-      return space.isLowOnSpace(engines.live());
+      return space.isLowOnSpace(snapshots.live());
     } catch (IOException unknown) {
       return true;
     }

@@ -47,7 +47,7 @@ final class ContentCheck {
 
   private static final int SLICE_BYTES = 1 << 20;
   private static final Table[] TABLES = Table.values();
-  private static final byte[] FIRST = {};
+  private static final byte[] EMPTY_KEY = {};
 
   private enum Phase {
     TABLES,
@@ -58,15 +58,15 @@ final class ContentCheck {
   }
 
   private final EngineState state;
-  private final long oldest;
-  private final StateHash.@Nullable Sums stored;
+  private final long oldestRevision;
+  private final StateHash.@Nullable Sums storedSums;
   private final boolean mayBeRestored;
   private final Digest digest = new Digest();
 
   // Where the next slice begins.
   private Phase phase = Phase.TABLES;
   private int tableIndex;
-  private byte[] fromKey = FIRST;
+  private byte[] fromKey = EMPTY_KEY;
   private Revision fromChange;
 
   private int sliceRecords;
@@ -99,12 +99,12 @@ final class ContentCheck {
    */
   ContentCheck(Snapshot snapshot, long compactRevision) {
     state = snapshot.state();
-    oldest = Math.max(1, compactRevision);
-    fromChange = new Revision(oldest, 0);
+    oldestRevision = Math.max(1, compactRevision);
+    fromChange = new Revision(oldestRevision, 0);
     if (state.appliedIndex() > 0 && !StateHash.isStored(snapshot)) {
       throw StoreCorruption.exception("its state hash is missing");
     }
-    stored = StateHash.storedSums(snapshot);
+    storedSums = StateHash.storedSums(snapshot);
     mayBeRestored = snapshot.tableGet(Table.META, AuthTable.stateKey()) != null;
   }
 
@@ -121,19 +121,20 @@ final class ContentCheck {
    * preceding revision.
    */
   long oldestNeeded() {
-    return Math.max(oldest, fromChange.main() - 1);
+    return Math.max(oldestRevision, fromChange.main() - 1);
   }
 
   /** Checks the next slice, and returns whether more remain. */
   boolean step(Snapshot snapshot) {
     sliceRecords = 0;
     sliceBytes = 0;
-    boolean hasOldKeys = oldest > 1 && oldest < state.revision();
+    boolean hasOldKeys = oldestRevision > 1 && oldestRevision < state.revision();
     Phase afterTables = hasOldKeys ? Phase.OLDEST_KEYS : Phase.CHANGES;
     phase =
         switch (phase) {
           case TABLES -> readTables(snapshot) ? afterTables : phase;
-          case OLDEST_KEYS -> readKeys(snapshot, oldest, this::addOldKey) ? Phase.CHANGES : phase;
+          case OLDEST_KEYS ->
+              readKeys(snapshot, oldestRevision, this::addOldKey) ? Phase.CHANGES : phase;
           case CHANGES -> readChanges(snapshot) ? Phase.LIVE_KEYS : phase;
           case LIVE_KEYS ->
               readKeys(snapshot, state.revision(), this::addLiveKey) ? Phase.DONE : phase;
@@ -151,74 +152,74 @@ final class ContentCheck {
   private boolean readTables(Snapshot snapshot) {
     for (; tableIndex < TABLES.length; tableIndex++) {
       Table table = TABLES[tableIndex];
-      try (TableCursor at = snapshot.tableScan(table, fromKey, null)) {
-        while (at.next()) {
-          advancePast(at.key());
-          addRow(table, at);
-          if (fillsSlice(at.key().length + at.value().length)) {
+      try (TableCursor cursor = snapshot.tableScan(table, fromKey, null)) {
+        while (cursor.next()) {
+          advancePast(cursor.key());
+          addRow(table, cursor);
+          if (fillsSlice(cursor.key().length + cursor.value().length)) {
             return false;
           }
         }
       }
-      fromKey = FIRST;
+      fromKey = EMPTY_KEY;
     }
     return true;
   }
 
-  private void addRow(Table table, TableCursor at) {
-    rowSum += StateHash.rowTerm(digest, table, at);
+  private void addRow(Table table, TableCursor cursor) {
+    rowSum += StateHash.rowContribution(digest, table, cursor);
     if (table == Table.LEASE_KEY) {
-      leaseBalance -= digest.of(at.key());
+      leaseBalance -= digest.of(cursor.key());
       unattachedKeys--;
     }
   }
 
   private boolean readKeys(
       Snapshot snapshot, long revision, BiConsumer<byte[], VersionCursor> sink) {
-    try (VersionCursor at = snapshot.range(fromKey, null, revision)) {
-      for (Step step = at.step(); step != Step.END; step = at.step()) {
-        byte[] key = Buffers.toArray(at.key());
+    try (VersionCursor cursor = snapshot.range(fromKey, null, revision)) {
+      for (Step step = cursor.step(); step != Step.END; step = cursor.step()) {
+        byte[] key = Buffers.toArray(cursor.key());
         advancePast(key);
         int bytes = key.length;
         if (step == Step.VERSION) {
           // Read the payload first. Until then, an engine may infer an old version's metadata from
           // its successor.
-          bytes += at.payload().remaining();
-          sink.accept(key, at);
+          bytes += cursor.payload().remaining();
+          sink.accept(key, cursor);
         }
         if (fillsSlice(bytes)) {
           return false;
         }
       }
     }
-    fromKey = FIRST;
+    fromKey = EMPTY_KEY;
     return true;
   }
 
-  private void addOldKey(byte[] key, VersionCursor at) {
-    historyBalance += versionDigest(digest.of(key), at.createRevision(), at.version());
+  private void addOldKey(byte[] key, VersionCursor cursor) {
+    historyBalance += versionDigest(digest.of(key), cursor.createRevision(), cursor.version());
   }
 
-  private void addLiveKey(byte[] key, VersionCursor at) {
+  private void addLiveKey(byte[] key, VersionCursor cursor) {
     long keyDigest = digest.of(key);
-    liveSum += StateHash.liveTerm(keyDigest, at);
+    liveSum += StateHash.liveContribution(keyDigest, cursor);
     liveKeys++;
-    historyBalance -= versionDigest(keyDigest, at.createRevision(), at.version());
-    if (at.leaseId() != 0) {
-      leaseBalance += digest.of(LeaseRows.attachment(at.leaseId(), key));
+    historyBalance -= versionDigest(keyDigest, cursor.createRevision(), cursor.version());
+    if (cursor.leaseId() != 0) {
+      leaseBalance += digest.of(LeaseRows.attachment(cursor.leaseId(), key));
       unattachedKeys++;
     }
   }
 
   private boolean readChanges(Snapshot snapshot) {
-    try (ChangeCursor at =
-        GapCheckingCursor.of(snapshot, fromChange, state.revision(), () -> oldest)) {
-      while (at.next()) {
-        byte[] key = Buffers.toArray(at.key());
-        int bytes = key.length + at.payload().remaining();
-        fromChange = new Revision(at.modRevision(), at.modSub() + 1);
-        if (at.modRevision() > oldest) {
-          addChange(snapshot, key, at);
+    try (ChangeCursor cursor =
+        GapCheckingCursor.of(snapshot, fromChange, state.revision(), () -> oldestRevision)) {
+      while (cursor.next()) {
+        byte[] key = Buffers.toArray(cursor.key());
+        int bytes = key.length + cursor.payload().remaining();
+        fromChange = new Revision(cursor.modRevision(), cursor.modSub() + 1);
+        if (cursor.modRevision() > oldestRevision) {
+          addChange(snapshot, key, cursor);
         }
         if (fillsSlice(bytes)) {
           return false;
@@ -228,25 +229,25 @@ final class ContentCheck {
     return true;
   }
 
-  private void addChange(Snapshot snapshot, byte[] key, ChangeCursor at) {
-    if (at.modSub() == 0) {
+  private void addChange(Snapshot snapshot, byte[] key, ChangeCursor cursor) {
+    if (cursor.modSub() == 0) {
       puts.clear();
       putDigests = new HashMap<>();
     }
-    if (at.tombstone()) {
+    if (cursor.tombstone()) {
       puts.forEach(put -> putDigests.put(put.key, put.digest));
       puts.clear();
       Long justPut = putDigests.remove(ByteBuffer.wrap(key));
       historyBalance -=
-          justPut != null ? justPut : deletedVersionDigest(snapshot, key, at.modRevision());
+          justPut != null ? justPut : deletedVersionDigest(snapshot, key, cursor.modRevision());
       return;
     }
     long keyDigest = digest.of(key);
-    long written = versionDigest(keyDigest, at.createRevision(), at.version());
+    long written = versionDigest(keyDigest, cursor.createRevision(), cursor.version());
     puts.add(new Put(ByteBuffer.wrap(key), written));
     historyBalance += written;
-    if (at.version() > 1) {
-      historyBalance -= versionDigest(keyDigest, at.createRevision(), at.version() - 1);
+    if (cursor.version() > 1) {
+      historyBalance -= versionDigest(keyDigest, cursor.createRevision(), cursor.version() - 1);
     }
   }
 
@@ -264,13 +265,13 @@ final class ContentCheck {
       throw StoreCorruption.exception(
           "it has %s keys, expected %s".formatted(liveKeys, state.keyCount()));
     }
-    if (stored != null && liveSum != stored.live()) {
+    if (storedSums != null && liveSum != storedSums.live()) {
       throw StoreCorruption.exception("its keys do not match the stored checksum");
     }
     compareRows(rowSum);
-    if (oldest < state.revision() && historyBalance != 0) {
+    if (oldestRevision < state.revision() && historyBalance != 0) {
       throw StoreCorruption.exception(
-          "its history from revision " + oldest + " does not match its current keys");
+          "its history from revision " + oldestRevision + " does not match its current keys");
     }
     // An etcd backup may contain keys whose lease no longer exists. Such keys get no LEASE_KEY row,
     // even if that lease ID is granted again. The only sign that a store was restored is that a
@@ -281,7 +282,7 @@ final class ContentCheck {
   }
 
   void compareRows(long sum) {
-    if (stored != null && sum != stored.rows()) {
+    if (storedSums != null && sum != storedSums.rows()) {
       throw StoreCorruption.exception(
           "its leases, members, users and alarms do not match the stored checksum");
     }

@@ -20,16 +20,17 @@ public final class GapCheckingCursor implements ChangeCursor {
 
   private final ChangeCursor changes;
   private final long toMain;
-  private final LongSupplier oldest;
+  private final LongSupplier oldestRevision;
 
   // The next change must have this revision, or be the first change of the next main revision.
   private long main;
   private int sub;
 
-  private GapCheckingCursor(ChangeCursor changes, Revision from, long toMain, LongSupplier oldest) {
+  private GapCheckingCursor(
+      ChangeCursor changes, Revision from, long toMain, LongSupplier oldestRevision) {
     this.changes = changes;
     this.toMain = toMain;
-    this.oldest = oldest;
+    this.oldestRevision = oldestRevision;
     this.main = from.main();
     this.sub = from.sub();
   }
@@ -39,25 +40,25 @@ public final class GapCheckingCursor implements ChangeCursor {
    * created by {@link StoreCorruption}.
    *
    * @param toMain must not exceed the reader's revision
-   * @param oldest returns the compact revision, or a lower revision whose pin is intact. It is
-   *     evaluated when a gap is found, because a pin may break during the read
+   * @param oldestRevision returns the compact revision, or a lower revision whose pin is intact. It
+   *     is evaluated when a gap is found, because a pin may break during the read
    */
   public static ChangeCursor of(
-      VersionReader reader, Revision from, long toMain, LongSupplier oldest) {
-    return new GapCheckingCursor(reader.changes(from, toMain), from, toMain, oldest);
+      VersionReader reader, Revision from, long toMain, LongSupplier oldestRevision) {
+    return new GapCheckingCursor(reader.changes(from, toMain), from, toMain, oldestRevision);
   }
 
   @Override
   public boolean next() {
     if (!changes.next()) {
-      if (lastMain() < toMain && gapsThrough() < toMain) {
+      if (lastMain() < toMain && gapsAllowedThrough() < toMain) {
         throw StoreCorruption.exception("its history is missing the revisions after " + lastMain());
       }
       return false;
     }
     long foundMain = changes.modRevision();
     int foundSub = changes.modSub();
-    if (!mayFollow(foundMain, foundSub)) {
+    if (!isValidSuccessor(foundMain, foundSub)) {
       throw StoreCorruption.exception(
           "its history continues at revision %s.%s instead of %s.%s"
               .formatted(foundMain, foundSub, main, sub));
@@ -67,12 +68,12 @@ public final class GapCheckingCursor implements ChangeCursor {
     return true;
   }
 
-  private boolean mayFollow(long foundMain, int foundSub) {
+  private boolean isValidSuccessor(long foundMain, int foundSub) {
     if (foundMain == main) {
-      return foundSub == sub || (foundSub > sub && main <= gapsThrough());
+      return foundSub == sub || (foundSub > sub && main <= gapsAllowedThrough());
     }
     long lastSkipped = foundSub == 0 ? foundMain - 1 : foundMain;
-    return foundMain > main && (lastSkipped == lastMain() || lastSkipped <= gapsThrough());
+    return foundMain > main && (lastSkipped == lastMain() || lastSkipped <= gapsAllowedThrough());
   }
 
   /** Returns the highest main revision for which no more changes are required. */
@@ -80,8 +81,8 @@ public final class GapCheckingCursor implements ChangeCursor {
     return sub == 0 ? main - 1 : main;
   }
 
-  private long gapsThrough() {
-    return Math.max(1, oldest.getAsLong());
+  private long gapsAllowedThrough() {
+    return Math.max(1, oldestRevision.getAsLong());
   }
 
   @Override

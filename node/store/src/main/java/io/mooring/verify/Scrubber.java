@@ -48,23 +48,23 @@ public final class Scrubber {
   private static final long MAX_PAUSE_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Loop loop;
-  private final Supplier<MvccEngine> live;
+  private final Supplier<MvccEngine> liveEngine;
   private final PinRegistry pins;
   private final LongSupplier unixMs;
   private final FatalHandler fatal;
 
   /**
    * The callers that are waiting for the current pass. Those that arrived after it started are in
-   * {@link #waiting}.
+   * {@link #nextPassCallers}.
    */
   private final List<Promise<Void>> currentCallers = new ArrayList<>();
 
-  private final List<Promise<Void>> waiting = new ArrayList<>();
+  private final List<Promise<Void>> nextPassCallers = new ArrayList<>();
 
   private Runnable onPassCompleted = () -> {};
   private @Nullable StoreVerifier pass;
   private long beganNs;
-  private Loop.Timer next = () -> {};
+  private Loop.Timer stepTimer = () -> {};
 
   /** Why the scrubber has stopped; null until then. */
   private @Nullable Throwable stopCause;
@@ -75,16 +75,16 @@ public final class Scrubber {
    * Creates an idle scrubber.
    *
    * @param loop a loop whose tasks may block
-   * @param live returns the engine of the latest view
+   * @param liveEngine returns the engine of the latest view
    */
   public Scrubber(
       Loop loop,
-      Supplier<MvccEngine> live,
+      Supplier<MvccEngine> liveEngine,
       PinRegistry pins,
       LongSupplier unixMs,
       FatalHandler fatal) {
     this.loop = loop;
-    this.live = live;
+    this.liveEngine = liveEngine;
     this.pins = pins;
     this.unixMs = unixMs;
     this.fatal = fatal;
@@ -104,7 +104,7 @@ public final class Scrubber {
     loop.execute(
         () -> {
           onPassCompleted = afterPass;
-          if (pass == null && waiting.isEmpty()) {
+          if (pass == null && nextPassCallers.isEmpty()) {
             schedule(verified ? INTERVAL_NS : 0);
           }
         });
@@ -125,7 +125,7 @@ public final class Scrubber {
             promise.fail(stopCause);
             return;
           }
-          waiting.add(promise);
+          nextPassCallers.add(promise);
           if (currentCallers.isEmpty()) {
             closePass();
             schedule(0);
@@ -149,7 +149,7 @@ public final class Scrubber {
    * live one.
    */
   public void readFailed(MvccEngine engine, Throwable cause) {
-    if (StoreCorruption.findInCauses(cause) != null && engine.base() == live.get().base()) {
+    if (StoreCorruption.findInCauses(cause) != null && engine.base() == liveEngine.get().base()) {
       fatal.fatal("reading the store", cause);
     }
   }
@@ -168,17 +168,17 @@ public final class Scrubber {
   }
 
   private void schedule(long delayNs) {
-    next.cancel();
+    stepTimer.cancel();
     if (stopCause == null) {
-      next = loop.timer(delayNs, this::step);
+      stepTimer = loop.timer(delayNs, this::step);
     }
   }
 
   private void step() {
-    StoreVerifier verifier = pass != null && pass.isForEngine(live.get()) ? pass : begin();
+    StoreVerifier verifier = pass != null && pass.isForEngine(liveEngine.get()) ? pass : begin();
     long stepBeganNs = loop.nowNs();
     try {
-      if (verifier.step() || !verifier.isForEngine(live.get())) {
+      if (verifier.step() || !verifier.isForEngine(liveEngine.get())) {
         schedule(pauseNs(verifier, loop.nowNs() - stepBeganNs));
       } else {
         complete();
@@ -190,10 +190,10 @@ public final class Scrubber {
 
   private StoreVerifier begin() {
     closePass();
-    currentCallers.addAll(waiting);
-    waiting.clear();
+    currentCallers.addAll(nextPassCallers);
+    nextPassCallers.clear();
     beganNs = loop.nowNs();
-    pass = new StoreVerifier(live.get(), pins, loop::nowNs);
+    pass = new StoreVerifier(liveEngine.get(), pins, loop::nowNs);
     return pass;
   }
 
@@ -209,12 +209,12 @@ public final class Scrubber {
     lastCompletedUnixMs = unixMs.getAsLong();
     currentCallers.forEach(Promise::complete);
     currentCallers.clear();
-    schedule(waiting.isEmpty() ? INTERVAL_NS : 0);
+    schedule(nextPassCallers.isEmpty() ? INTERVAL_NS : 0);
   }
 
   private void failed(StoreVerifier verifier, RuntimeException cause) {
     closePass();
-    if (!verifier.isForEngine(live.get())) {
+    if (!verifier.isForEngine(liveEngine.get())) {
       schedule(0);
     } else if (StoreCorruption.findInCauses(cause) != null) {
       fatal.fatal("verification", cause);
@@ -227,10 +227,10 @@ public final class Scrubber {
 
   private void terminate(Throwable reason) {
     stopCause = reason;
-    next.cancel();
+    stepTimer.cancel();
     closePass();
     currentCallers.forEach(promise -> promise.tryFail(reason));
-    waiting.forEach(promise -> promise.tryFail(reason));
+    nextPassCallers.forEach(promise -> promise.tryFail(reason));
   }
 
   private void closePass() {

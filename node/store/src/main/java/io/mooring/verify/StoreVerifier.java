@@ -28,9 +28,9 @@ public final class StoreVerifier implements AutoCloseable {
   private final LongSupplier nowNs;
 
   /** Null once the file check has finished. */
-  private @Nullable FileCheck files;
+  private @Nullable FileCheck fileCheck;
 
-  private @Nullable ContentCheck content;
+  private @Nullable ContentCheck contentCheck;
   private @Nullable MovingPin pin;
   private @Nullable Snapshot snapshot;
 
@@ -44,7 +44,7 @@ public final class StoreVerifier implements AutoCloseable {
     this.engine = engine.base();
     this.pins = pins;
     this.nowNs = nowNs;
-    this.files = this.engine.checkFiles();
+    this.fileCheck = this.engine.checkFiles();
   }
 
   /** Creates a verifier for a store that has no writer and therefore needs no pin. */
@@ -103,40 +103,40 @@ public final class StoreVerifier implements AutoCloseable {
    *     proves corruption
    */
   public boolean step() {
-    if (files != null) {
-      files = files.step() ? files : null;
+    if (fileCheck != null) {
+      fileCheck = fileCheck.step() ? fileCheck : null;
       return true;
     }
     if (snapshot == null) {
       snapshot = engine.snapshot();
     }
     long deadlineNs = nowNs.getAsLong() + PIN_NS;
-    if (content == null) {
+    if (contentCheck == null) {
       long compactRevision = snapshot.state().compactRevision();
-      content = new ContentCheck(snapshot, compactRevision);
+      contentCheck = new ContentCheck(snapshot, compactRevision);
       PinRegistry.Pin first =
           pins.tryPin(engine, Math.max(1, compactRevision), "verification", deadlineNs);
       pin = first == null ? null : new MovingPin(first);
     }
     if (pin != null) {
-      pin.advance(content.oldestNeeded(), deadlineNs);
+      pin.advance(contentCheck.oldestNeeded(), deadlineNs);
     }
     if (pin == null || pin.broken()) {
       close(); // the history may be gone, so the next step restarts from a newer state
       return true;
     }
-    boolean more = checkSlice(content, snapshot, pin);
-    if (!content.needsFirstSnapshot()) {
+    boolean more = checkSlice(contentCheck, snapshot, pin);
+    if (!contentCheck.needsFirstSnapshot()) {
       closeSnapshot();
     }
     return more;
   }
 
-  private static boolean checkSlice(ContentCheck check, Snapshot from, MovingPin held) {
+  private static boolean checkSlice(ContentCheck check, Snapshot from, MovingPin historyPin) {
     try {
       return check.step(from);
     } catch (RuntimeException e) {
-      if (held.broken()) {
+      if (historyPin.broken()) {
         return true; // not proof of corruption; the next step restarts
       }
       throw e;
@@ -159,7 +159,7 @@ public final class StoreVerifier implements AutoCloseable {
       pin.close();
     }
     pin = null;
-    content = null;
+    contentCheck = null;
   }
 
   private void closeSnapshot() {

@@ -192,11 +192,11 @@ final class CatchUp {
       return;
     }
     MvccEngine engine = hub.latestView().engine();
-    PinRegistry.Pin own = pin.newPin(engine, group.nextRevision, hub.loop().nowNs());
-    HistoryReader reader = new HistoryReader(engine, limits, own, group, hub.revision());
-    if (!readers.offer(() -> read(reader, own, group))) {
-      if (own != null) {
-        own.close();
+    PinRegistry.Pin readPin = pin.newPin(engine, group.nextRevision, hub.loop().nowNs());
+    HistoryReader reader = new HistoryReader(engine, limits, readPin, group, hub.revision());
+    if (!readers.offer(() -> read(reader, readPin, group))) {
+      if (readPin != null) {
+        readPin.close();
       }
       retryLater(group);
     }
@@ -221,12 +221,12 @@ final class CatchUp {
   }
 
   /** Runs on a reader thread. */
-  private void read(HistoryReader reader, PinRegistry.@Nullable Pin own, Group group) {
-    try (own) {
+  private void read(HistoryReader reader, PinRegistry.@Nullable Pin readPin, Group group) {
+    try (readPin) {
       Slice slice = reader.read();
       hub.loop().execute(() -> new Delivery(group, slice).run());
     } catch (Throwable fault) {
-      readers.failed(reader.engine(), fault);
+      readers.reportFailure(reader.engine(), fault);
       // The group must become idle again after any failure, even an Error.
       hub.loop().execute(() -> readFailed(group, fault));
     }
@@ -364,36 +364,36 @@ final class CatchUp {
    * Advances a busy group past a large revision. Watchers that want any of its events leave the
    * group to receive them separately.
    */
-  private final class Measurement implements LargeRevisionReads.Read<RevisionShares> {
+  private final class LargeRevisionMeasurement implements LargeRevisionReads.Read<RevisionShares> {
 
     private final Group group;
     private final long revision;
     private final List<Watcher> watchers = new ArrayList<>();
-    private final PinRegistry.@Nullable Pin own;
+    private final PinRegistry.@Nullable Pin readPin;
 
-    Measurement(Group group) {
+    LargeRevisionMeasurement(Group group) {
       this.group = group;
       revision = group.nextRevision;
       group.members.visitAll(watchers::add);
       watchers.removeIf(watcher -> watcher.minRevision() > revision);
-      own = pin.newPin(hub.latestView().engine(), revision, hub.loop().nowNs());
+      readPin = pin.newPin(hub.latestView().engine(), revision, hub.loop().nowNs());
     }
 
     @Override
-    public boolean wanted() {
+    public boolean isNeeded() {
       return !group.isEmpty();
     }
 
     @Override
     public RevisionShares read(MvccEngine engine) {
-      return RevisionShares.measure(engine, own, revision, watchers);
+      return RevisionShares.measure(engine, readPin, revision, watchers);
     }
 
     @Override
-    public void done(RevisionShares measured) {
+    public void onResult(RevisionShares measured) {
       cancelCompacted(group, measured.horizon());
       long untilNs = hub.loop().nowNs() + CatchUpPin.MAX_STALL_NS;
-      try (own) {
+      try (readPin) {
         for (RevisionShares.Share share : measured.shares()) {
           Watcher watcher = share.watcher;
           if (watcher.isIn(group)) {
@@ -402,7 +402,10 @@ final class CatchUp {
             watcher
                 .session()
                 .sendLarge(
-                    share, own == null ? null : CatchUpPin.above(own, own.revision(), untilNs));
+                    share,
+                    readPin == null
+                        ? null
+                        : CatchUpPin.tryPinAbove(readPin, readPin.revision(), untilNs));
           }
         }
       }
@@ -412,8 +415,8 @@ final class CatchUp {
     }
 
     @Override
-    public void dropped() {
-      try (own) {
+    public void onDropped() {
+      try (readPin) {
         deliveryEnded(group);
       }
     }
@@ -484,8 +487,8 @@ final class CatchUp {
           "a slice begins above its group (W3)",
           group.nextRevision);
       while (group.nextRevision > slice.to()) {
-        if (slice.largeNext()) {
-          hub.revisionReads().submit(new Measurement(group));
+        if (slice.nextRevisionIsLarge()) {
+          hub.revisionReads().submit(new LargeRevisionMeasurement(group));
           return false;
         }
         if (slice.to() == hub.revision()) {

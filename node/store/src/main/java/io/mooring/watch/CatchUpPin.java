@@ -42,10 +42,10 @@ final class CatchUpPin {
    * @param lowest the lowest revision whose events a watcher still needs, or {@link #NO_POSITION}
    */
   void moveTo(MvccEngine engine, long lowest, long nowNs) {
-    PinRegistry.Pin held = pin;
-    if (lowest == position && (held == null || held.isOf(engine))) {
-      if (held != null && nowNs - deadlineNs >= 0) {
-        held.close();
+    PinRegistry.Pin current = pin;
+    if (lowest == position && (current == null || current.isOf(engine))) {
+      if (current != null && nowNs - deadlineNs >= 0) {
+        current.close();
         pin = null;
       }
       return;
@@ -53,8 +53,8 @@ final class CatchUpPin {
     position = lowest;
     deadlineNs = nowNs + MAX_STALL_NS;
     pin = lowest == NO_POSITION ? null : newPin(engine, lowest, nowNs);
-    if (held != null) {
-      held.close();
+    if (current != null) {
+      current.close();
     }
   }
 
@@ -66,23 +66,27 @@ final class CatchUpPin {
    */
   PinRegistry.@Nullable Pin newPin(MvccEngine engine, long from, long nowNs) {
     long untilNs = nowNs + MAX_STALL_NS;
-    long wanted = HistoryHorizon.stateBefore(from);
-    PinRegistry.Pin held = pin != null && pin.isOf(engine) ? pin : null;
+    long targetRevision = HistoryHorizon.stateBefore(from);
+    PinRegistry.Pin current = pin != null && pin.isOf(engine) ? pin : null;
     // The old pin's revisions may already be compacted, so only that pin can guarantee that they
     // are still readable.
     PinRegistry.Pin next =
-        held != null && held.revision() <= wanted ? above(held, wanted, untilNs) : null;
+        current != null && current.revision() <= targetRevision
+            ? tryPinAbove(current, targetRevision, untilNs)
+            : null;
     if (next == null) {
-      next = pins.tryPin(engine, wanted, OWNER, untilNs);
+      next = pins.tryPin(engine, targetRevision, OWNER, untilNs);
     }
     if (next == null) {
       next = pins.tryPin(engine, from, OWNER, untilNs);
     }
-    return next == null && held != null ? above(held, held.revision(), untilNs) : next;
+    return next == null && current != null
+        ? tryPinAbove(current, current.revision(), untilNs)
+        : next;
   }
 
   /** Pins a revision that an open pin already protects. Returns null if that pin is broken. */
-  static PinRegistry.@Nullable Pin above(PinRegistry.Pin open, long revision, long untilNs) {
+  static PinRegistry.@Nullable Pin tryPinAbove(PinRegistry.Pin open, long revision, long untilNs) {
     PinRegistry.Pin next = open.above(revision, untilNs);
     // Check after pinning, which guarantees that one of the two pins was intact at all times.
     if (open.broken()) {

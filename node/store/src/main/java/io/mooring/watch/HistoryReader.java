@@ -42,17 +42,18 @@ final class HistoryReader {
    * An immutable span of history, containing all events of interest in a range of whole revisions.
    *
    * @param from the first revision covered
-   * @param to the last revision covered; at least {@code from} unless {@code largeNext} is set
+   * @param to the last revision covered; at least {@code from} unless {@code nextRevisionIsLarge}
+   *     is set
    * @param horizon determines for which watchers the events are complete
    * @param revisions the revisions that have events, in ascending order
-   * @param largeNext whether the revision after {@code to} is too large for a slice
+   * @param nextRevisionIsLarge whether the revision after {@code to} is too large for a slice
    */
   record Slice(
       long from,
       long to,
       HistoryHorizon horizon,
       List<RevisionEvents> revisions,
-      boolean largeNext) {
+      boolean nextRevisionIsLarge) {
 
     /**
      * Returns this slice truncated before the element of {@link #revisions} at {@code index}, which

@@ -45,7 +45,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
   private final Watcher watcher;
   private final PinRegistry.@Nullable Pin pin;
   private final long headerRevision;
-  private final boolean fragments;
+  private final boolean fragmented;
 
   /** A part's events stay below this size, unless the part has only one event. */
   private final long partBytes;
@@ -72,8 +72,8 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
     headerRevision = hub.revision();
     nextSub = share.firstSub;
     int headBytes = responses.headBytes(headerRevision, watcher.id());
-    fragments = outbox.needsFragments(watcher, share.eventCount, headBytes + share.bytes);
-    partBytes = fragments ? outbox.fragmentEventBytes(headBytes) : hub.limits().sliceBytes();
+    fragmented = outbox.needsFragments(watcher, share.eventCount, headBytes + share.bytes);
+    partBytes = fragmented ? outbox.fragmentEventBytes(headBytes) : hub.limits().sliceBytes();
   }
 
   /** Reads the next part, unless one is being read or the stream is full. */
@@ -85,7 +85,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
   }
 
   @Override
-  public boolean wanted() {
+  public boolean isNeeded() {
     return !ended;
   }
 
@@ -138,7 +138,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
   }
 
   @Override
-  public void done(Part part) {
+  public void onResult(Part part) {
     reading = false;
     WireBuffer events = part.events();
     if (ended) {
@@ -162,8 +162,8 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
         "a revision differs from its measurement (P12)",
         afterBytes,
         share.bytes);
-    boolean ownResponse = fragments || (sentBytes == 0 && last);
-    boolean written = ownResponse ? writeResponse(events, last) : writePiece(events);
+    boolean isWholeResponse = fragmented || (sentBytes == 0 && last);
+    boolean written = isWholeResponse ? writeResponse(events, last) : writePiece(events);
     if (!written || ended) {
       return;
     }
@@ -186,7 +186,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
   private boolean writeResponse(WireBuffer events, boolean last) {
     WireBuffer response = responses.eventsHead(headerRevision, watcher.id(), !last);
     response.take(events);
-    boolean admitted = outbox.stream().admits(response.size());
+    boolean admitted = outbox.stream().hasMemoryFor(response.size());
     if (admitted) {
       outbox.stream().write(response);
     }
@@ -225,7 +225,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
   }
 
   private void onCompacted(long compactRevision) {
-    if (fragments && sentBytes > 0) {
+    if (fragmented && sentBytes > 0) {
       if (watcher.state() == Watcher.State.SENDING) {
         watcher.session().cancelCompacted(watcher, compactRevision);
       }

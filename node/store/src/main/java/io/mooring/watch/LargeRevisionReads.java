@@ -20,16 +20,17 @@ final class LargeRevisionReads {
   interface Read<T> {
 
     /** Returns whether any watcher is still waiting for the result. */
-    boolean wanted();
+    boolean isNeeded();
 
     T read(MvccEngine engine);
 
-    void done(T result);
+    void onResult(T result);
 
     /**
-     * Called instead of {@link #done} if the read is no longer {@link #wanted} when it is dequeued.
+     * Called instead of {@link #onResult} if the read is no longer {@link #isNeeded} when it is
+     * dequeued.
      */
-    default void dropped() {}
+    default void onDropped() {}
   }
 
   private final WatchHub hub;
@@ -60,8 +61,8 @@ final class LargeRevisionReads {
         && !waiting.isEmpty()) {
       Read<?> read = waiting.remove();
       MvccEngine engine = hub.latestView().engine();
-      if (!read.wanted()) {
-        hub.loop().execute(read::dropped);
+      if (!read.isNeeded()) {
+        hub.loop().execute(read::onDropped);
       } else if (readers.offer(() -> run(read, engine))) {
         running++;
       } else {
@@ -76,20 +77,20 @@ final class LargeRevisionReads {
       T result = read.read(engine);
       hub.loop().execute(() -> succeeded(read, result));
     } catch (Throwable fault) {
-      readers.failed(engine, fault);
+      readers.reportFailure(engine, fault);
       hub.loop().execute(() -> failed(read, fault));
     }
   }
 
   private <T> void succeeded(Read<T> read, T result) {
     running--;
-    read.done(result);
+    read.onResult(result);
     startReads();
   }
 
   private void failed(Read<?> read, Throwable fault) {
     running--;
-    if (read.wanted()) {
+    if (read.isNeeded()) {
       LOG.warn("failed to read a large revision for watchers; retrying", fault);
     }
     retryLater(read);

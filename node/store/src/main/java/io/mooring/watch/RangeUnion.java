@@ -25,11 +25,11 @@ final class RangeUnion {
 
   /** Returns whether the union contains a key. Does not change the buffer's position. */
   boolean contains(ByteBuffer key) {
-    KeyRangeSet known = union;
-    if (known == null) {
-      known = KeyRangeSet.of(ranges);
-      union = known;
+    KeyRangeSet cached = union;
+    if (cached == null) {
+      cached = KeyRangeSet.of(ranges);
+      union = cached;
     }
-    return known.contains(key);
+    return cached.contains(key);
   }
 }

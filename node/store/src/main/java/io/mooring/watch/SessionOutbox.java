@@ -22,7 +22,7 @@ final class SessionOutbox {
   private final WatchStream stream;
   private final WatchResponses responses;
   private final Runnable onRelease;
-  private final ArrayDeque<LargeResponse> large = new ArrayDeque<>(0);
+  private final ArrayDeque<LargeResponse> largeResponses = new ArrayDeque<>(0);
   private final ArrayDeque<WireBuffer> deferred = new ArrayDeque<>(0);
   private boolean streamReserved;
 
@@ -79,7 +79,7 @@ final class SessionOutbox {
     for (int i = 0; i < count; i++) {
       bytes += events.get(i).encodedBytes(prevKv);
     }
-    if (!stream.admits(bytes)) {
+    if (!stream.hasMemoryFor(bytes)) {
       return false;
     }
     watcher.eventsSent(events.get(count - 1).revision());
@@ -116,11 +116,11 @@ final class SessionOutbox {
       int bytes = events.get(first).encodedBytes(prevKv);
       int end = first + 1;
       while (end < events.size()) {
-        int more = events.get(end).encodedBytes(prevKv);
-        if ((long) bytes + more >= eventBytesLimit) {
+        int nextEventBytes = events.get(end).encodedBytes(prevKv);
+        if ((long) bytes + nextEventBytes >= eventBytesLimit) {
           break;
         }
-        bytes += more;
+        bytes += nextEventBytes;
         end++;
       }
       stream.write(
@@ -131,14 +131,14 @@ final class SessionOutbox {
 
   /** Queues a large response. */
   void add(LargeResponse response) {
-    large.add(response);
+    largeResponses.add(response);
     resume();
   }
 
   /** Resumes the first queued large response, if there is one. */
   void resume() {
-    if (!large.isEmpty()) {
-      large.element().resume();
+    if (!largeResponses.isEmpty()) {
+      largeResponses.element().resume();
     }
   }
 
@@ -149,7 +149,7 @@ final class SessionOutbox {
 
   /** Removes the first queued large response, and releases the stream. */
   void largeResponseEnded() {
-    large.remove();
+    largeResponses.remove();
     streamReserved = false;
     while (!deferred.isEmpty()) {
       stream.write(deferred.remove());
@@ -160,8 +160,8 @@ final class SessionOutbox {
   /** Drops everything that is queued, because the stream has closed. */
   void close() {
     deferred.clear();
-    while (!large.isEmpty()) {
-      large.remove().close();
+    while (!largeResponses.isEmpty()) {
+      largeResponses.remove().close();
     }
   }
 }

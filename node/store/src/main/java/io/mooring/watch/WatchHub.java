@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class WatchHub implements EventSink {
 
   /** 2^64 divided by the golden ratio. Its multiples are spread evenly over the range of a long. */
-  private static final long SPREAD_STEP = 0x9e3779b97f4a7c15L;
+  private static final long JITTER_STEP = 0x9e3779b97f4a7c15L;
 
   private final Loop loop;
   private final Supplier<View> latestView;
@@ -68,7 +68,7 @@ public final class WatchHub implements EventSink {
   private int backlogPosition;
 
   /** The number of events in the current revision that watchers want, counted once per watcher. */
-  private int wantedEvents;
+  private int matchedEventCount;
 
   /**
    * Whether the matched events are too many or too large to deliver directly, so that their
@@ -127,7 +127,7 @@ public final class WatchHub implements EventSink {
     Check.that(loop.isCurrent(), "a hub was used outside of its loop");
     // Add jitter, so that streams that open together do not all send progress notifications at the
     // same time.
-    long spread = openedStreams++ * SPREAD_STEP & Long.MAX_VALUE;
+    long spread = openedStreams++ * JITTER_STEP & Long.MAX_VALUE;
     long extraNs = spread % Math.max(1, limits.progressNotifyNs() / 10);
     if (streamCount.incrementAndGet() == 1) {
       // This order misses no event: after the increment, offer() queues batches again, and the view
@@ -255,7 +255,7 @@ public final class WatchHub implements EventSink {
       }
       if (backlogPosition == batch.revisions().size()) {
         skipTo(batch.view().revision());
-        countDequeued(batch);
+        releaseDequeued(batch);
         backlog.removeFirst();
         backlogPosition = 0;
       }
@@ -277,14 +277,14 @@ public final class WatchHub implements EventSink {
     if (synced.size() == 0) {
       return 0;
     }
-    wantedEvents = 0;
+    matchedEventCount = 0;
     oversized |=
         events.events().size() > 1 && RecentEvents.sizeBytes(events) > limits.revisionBytes();
     for (ChangeEvent change : events.events()) {
       SharedEvent event = new SharedEvent(revision, change);
       synced.visit(change.key(), watcher -> match(watcher, event));
     }
-    return wantedEvents;
+    return matchedEventCount;
   }
 
   /**
@@ -331,7 +331,7 @@ public final class WatchHub implements EventSink {
       return; // only the first event is needed, to know where catch-up starts
     }
     if (event.revision() >= watcher.minRevision() && watcher.wants(event.change())) {
-      oversized |= ++wantedEvents > limits.maxPendingEvents();
+      oversized |= ++matchedEventCount > limits.maxPendingEvents();
       if (watcher.addPending(event)) {
         matched.add(watcher);
       }
@@ -376,7 +376,7 @@ public final class WatchHub implements EventSink {
   private void recoverDropped() {
     batchDropped.set(false);
     for (EventBatch batch : backlog) {
-      countDequeued(batch);
+      releaseDequeued(batch);
     }
     backlog.clear(); // the latest view includes all of these batches
     backlogPosition = 0;
@@ -396,7 +396,7 @@ public final class WatchHub implements EventSink {
     }
   }
 
-  private void countDequeued(EventBatch batch) {
+  private void releaseDequeued(EventBatch batch) {
     queueMemory.release(sizeBytes(batch));
     queuedEvents.addAndGet(-eventCount(batch));
   }

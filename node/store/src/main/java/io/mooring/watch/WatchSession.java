@@ -60,15 +60,15 @@ public final class WatchSession {
    *
    * @return false if the client cannot get memory for the watcher, in which case nothing is written
    */
-  public boolean tryCreate(WatchSpec spec, ClientIdentity holder) {
+  public boolean tryCreate(WatchSpec spec, ClientIdentity identity) {
     Check.that(!closed, "a watcher was created on a closed stream");
     String rejection = validate(spec);
     if (rejection != null) {
       reject(rejection);
       return true;
     }
-    if (!holder.tryAcquire(hub.limits().watcherMemory(), spec.heapBytes())) {
-      holder.recordRejection(BackPressure.Reason.WATCHERS);
+    if (!identity.tryAcquire(hub.limits().watcherMemory(), spec.heapBytes())) {
+      identity.recordRejection(BackPressure.Reason.WATCHERS);
       return false;
     }
     long id = spec.watchId() == 0 ? nextFreeId() : spec.watchId();
@@ -77,7 +77,7 @@ public final class WatchSession {
     }
     long current = hub.currentRevision();
     long start = spec.startRevision();
-    Watcher watcher = new Watcher(this, id, spec, holder, start == 0 ? current + 1 : start);
+    Watcher watcher = new Watcher(this, id, spec, identity, start == 0 ? current + 1 : start);
     watcher.setResumeRevision(start == 0 ? current : start);
     watchers.put(id, watcher);
     hub.watcherCreated(watcher);

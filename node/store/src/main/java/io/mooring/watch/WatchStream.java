@@ -15,7 +15,7 @@ public interface WatchStream {
    * Returns whether the member has memory for a response with events. If not, the stream stays
    * {@link #full} until memory is available.
    */
-  default boolean admits(long responseBytes) {
+  default boolean hasMemoryFor(long responseBytes) {
     return true;
   }
 
@@ -41,7 +41,7 @@ public interface WatchStream {
     /**
      * Writes the next bytes.
      *
-     * @return false if they were dropped for lack of memory, as in {@link #admits}
+     * @return false if they were dropped for lack of memory, as in {@link #hasMemoryFor}
      */
     boolean tryWrite(WireBuffer part);
 

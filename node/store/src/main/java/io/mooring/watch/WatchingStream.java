@@ -24,7 +24,7 @@ public record WatchingStream(
    * hub's event loop.
    */
   public static List<WatchingStream> of(
-      WatchHub hub, List<KeyRange> keys, Predicate<KeyRange> other) {
+      WatchHub hub, List<KeyRange> keys, Predicate<KeyRange> otherFilter) {
     Check.that(hub.loop().isCurrent(), "a hub was used outside of its loop");
     List<WatchingStream> found = new ArrayList<>();
     int examined = 0;
@@ -38,17 +38,18 @@ public record WatchingStream(
             ranges(session, range -> !range.point() && keys.stream().anyMatch(range::overlaps));
         if (!watched.isEmpty()) {
           found.add(
-              new WatchingStream(client.address(), client.user(), watched, ranges(session, other)));
+              new WatchingStream(
+                  client.address(), client.user(), watched, ranges(session, otherFilter)));
         }
       }
     }
     return found;
   }
 
-  private static List<KeyRange> ranges(WatchSession session, Predicate<KeyRange> wanted) {
+  private static List<KeyRange> ranges(WatchSession session, Predicate<KeyRange> rangeFilter) {
     List<KeyRange> ranges = new ArrayList<>(0);
     for (Watcher watcher : session.watchers()) {
-      if (wanted.test(watcher.spec().range())) {
+      if (rangeFilter.test(watcher.spec().range())) {
         ranges.add(watcher.spec().range());
       }
     }

@@ -98,7 +98,7 @@ abstract class AdmissionFixture implements FakeConsensus {
 
   /** Lets so much time pass without a report that the other member counts as away. */
   void outliveReports() {
-    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
+    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME_MEASUREMENTS; i++) {
       capacity.recordDiskMeasurement(ClusterCapacity.UNLIMITED, false, 0);
     }
   }

@@ -239,7 +239,7 @@ class DiskAdmissionTest extends AdmissionFixture {
     assertRefused(Commands.deletePrefix("k/1"), "compact to the latest revision and retry");
     otherReports(SPACE_BYTES);
     assertApplied(Commands.deletePrefix("k/1"));
-    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
+    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME_MEASUREMENTS; i++) {
       measured(ClusterCapacity.UNLIMITED);
     }
     assertApplied(Commands.deletePrefix("k/"));

@@ -60,7 +60,7 @@ class StoreLimitTest extends AdmissionFixture {
     assertThat(capacity.storeLimit(0).bytes()).isEqualTo(160 * MIB);
     report(100 * MIB, 50 * MIB);
     assertThat(capacity.storeLimit(0).bytes()).isEqualTo(50 * MIB);
-    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
+    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME_MEASUREMENTS; i++) {
       capacity.recordDiskMeasurement(UNLIMITED, false, 0);
     }
     assertThat(capacity.storeLimit(0).bytes()).isEqualTo(100 * MIB);

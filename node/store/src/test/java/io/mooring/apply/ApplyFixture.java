@@ -85,7 +85,7 @@ public final class ApplyFixture {
     AppliedListener listener =
         new AppliedListener() {
           @Override
-          public void configured(long index, boolean accepted, Membership now) {
+          public void configChangeApplied(long index, boolean accepted, Membership now) {
             configured.add(index + " " + accepted + " " + now.voters() + " " + now.learners());
           }
 

@@ -41,7 +41,7 @@ class DeadlineQueueTest {
           case 3 -> {
             if (slot >= 0) {
               long due = base + random.nextInt(1000);
-              queue.dueAt(slot, due);
+              queue.setDueTime(slot, due);
               model.computeIfPresent(id, (i, m) -> new Model(m.ttl, m.deadline, due));
             }
           }
@@ -89,7 +89,7 @@ class DeadlineQueueTest {
     LongArrayList pairs = new LongArrayList();
     int next = 0;
     while (next != DeadlineQueue.NOT_FOUND) {
-      next = queue.remaining(next, 7, nowNs, pairs);
+      next = queue.readRemaining(next, 7, nowNs, pairs);
     }
     Map<Long, Long> remaining = new TreeMap<>();
     for (int i = 0; i < pairs.size(); i += 2) {

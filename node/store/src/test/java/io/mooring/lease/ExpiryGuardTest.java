@@ -141,7 +141,7 @@ class ExpiryGuardTest {
     run(NONE, 100);
     assertThat(world.expired).isEmpty();
     assertThat(leases().meter().held()).isZero();
-    assertThat(leases().meter().saved.sum()).isEqualTo(2 * INSTANCES);
+    assertThat(leases().meter().renewedWhileDeferred.sum()).isEqualTo(2 * INSTANCES);
   }
 
   @ParameterizedTest

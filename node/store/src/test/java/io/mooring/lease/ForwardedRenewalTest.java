@@ -31,8 +31,8 @@ class ForwardedRenewalTest {
     leader =
         world.member(
                 ConfigBuilder.from(LeaseWorld.timing())
-                    .with(LeaseTiming::checkpointNs, 4 * SECOND)
-                    .with(LeaseTiming::checkpointTtlSeconds, 120)
+                    .with(LeaseTiming::maxCheckpointIntervalNs, 4 * SECOND)
+                    .with(LeaseTiming::minCheckpointTtlSeconds, 120)
                     .build())
             .expiry;
     world.lead(1);

@@ -135,9 +135,9 @@ class LeaseExpirySimTest {
           ConfigBuilder.from(LeaseTiming.of(SECOND))
               .with(LeaseTiming::batchLeases, 1 + random.nextInt(5))
               .with(LeaseTiming::proposalsInFlight, 1 + random.nextInt(3))
-              .with(LeaseTiming::checkpointNs, (2 + random.nextInt(20)) * SECOND)
+              .with(LeaseTiming::maxCheckpointIntervalNs, (2 + random.nextInt(20)) * SECOND)
               .with(LeaseTiming::checkpointLeases, 1 + random.nextInt(5))
-              .with(LeaseTiming::checkpointTtlSeconds, random.nextInt(60))
+              .with(LeaseTiming::minCheckpointTtlSeconds, random.nextInt(60))
               .with(LeaseTiming::leasesPerTask, 1 + random.nextInt(4))
               .with(LeaseTiming::maxWaiting, random.nextBoolean() ? 1000 : 2 + random.nextInt(4))
               .build();

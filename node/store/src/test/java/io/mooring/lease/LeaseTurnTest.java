@@ -55,7 +55,7 @@ class LeaseTurnTest {
     assertThat(member.expiry.size()).isEqualTo(LEASES);
     // Those that wait for a checkpoint are looked at again, but not in every tick.
     assertThat(member.expiry.meter().checked.sum()).isLessThan(LEASES + 200_000);
-    int wanted = ttlSeconds >= timing.checkpointTtlSeconds() ? 1 : 0;
+    int wanted = ttlSeconds >= timing.minCheckpointTtlSeconds() ? 1 : 0;
     assertThat(world.proposals)
         .hasSizeGreaterThanOrEqualTo(wanted)
         .hasSizeLessThan(50 * wanted + 1);
@@ -92,7 +92,7 @@ class LeaseTurnTest {
     assertThat(member.expiry.meter().held()).isEqualTo(HELD_LEASES);
     assertThat(world.proposals).isEmpty();
 
-    Future<long[]> remaining = member.expiry.remaining(world.client);
+    Future<long[]> remaining = member.expiry.remainingTimes(world.client);
     int tasks = 0;
     while (!remaining.isComplete()) {
       world.sim.step();

@@ -168,7 +168,7 @@ public final class LeaseWorld {
     return ConfigBuilder.from(LeaseTiming.of(SECOND))
         .with(LeaseTiming::batchLeases, 50)
         .with(LeaseTiming::checkpointLeases, 100)
-        .with(LeaseTiming::checkpointTtlSeconds, 3)
+        .with(LeaseTiming::minCheckpointTtlSeconds, 3)
         .with(LeaseTiming::leasesPerTask, 10)
         .with(LeaseTiming::maxWaiting, 1000)
         .build();

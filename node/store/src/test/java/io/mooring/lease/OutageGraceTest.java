@@ -122,7 +122,7 @@ class OutageGraceTest {
     assertThat(leases().meter().held()).isEqualTo(2);
     renew(INSTANCE, OTHER_INSTANCE);
     assertThat(leases().meter().held()).isZero();
-    assertThat(leases().meter().saved.sum()).isEqualTo(2);
+    assertThat(leases().meter().renewedWhileDeferred.sum()).isEqualTo(2);
   }
 
   @Test
@@ -240,25 +240,25 @@ class OutageGraceTest {
     OutageHistory follower = world.members.get(1).outages;
     world.unreachable.add(3L);
     run(50);
-    assertThat(follower.sinceReturnNs(60 * SECOND)).isEqualTo(Long.MAX_VALUE);
+    assertThat(follower.sinceClientsBackNs(60 * SECOND)).isEqualTo(Long.MAX_VALUE);
     run(20);
     world.unreachable.clear();
     run(60);
-    assertThat(follower.sinceReturnNs(60 * SECOND)).isZero();
+    assertThat(follower.sinceClientsBackNs(60 * SECOND)).isZero();
     run(30);
-    assertThat(follower.sinceReturnNs(60 * SECOND)).isBetween(19 * SECOND, 21 * SECOND);
+    assertThat(follower.sinceClientsBackNs(60 * SECOND)).isBetween(19 * SECOND, 21 * SECOND);
   }
 
   @Test
   void aLongPauseIsAnOutageWhoseClientsTakeAsLongToReturn() {
     OutageHistory follower = world.members.get(1).outages;
     follower.paused(SECOND);
-    assertThat(follower.sinceReturnNs(SECOND)).isEqualTo(Long.MAX_VALUE);
+    assertThat(follower.sinceClientsBackNs(SECOND)).isEqualTo(Long.MAX_VALUE);
 
     follower.paused(20 * SECOND);
-    assertThat(follower.sinceReturnNs(20 * SECOND)).isZero();
+    assertThat(follower.sinceClientsBackNs(20 * SECOND)).isZero();
 
     run(30);
-    assertThat(follower.sinceReturnNs(20 * SECOND)).isBetween(9 * SECOND, 11 * SECOND);
+    assertThat(follower.sinceClientsBackNs(20 * SECOND)).isBetween(9 * SECOND, 11 * SECOND);
   }
 }

@@ -37,8 +37,8 @@ class RenewalTest {
         world.member(
             ConfigBuilder.from(LeaseWorld.timing())
                 .with(LeaseTiming::tickNs, tickNs)
-                .with(LeaseTiming::checkpointNs, 4 * SECOND)
-                .with(LeaseTiming::checkpointTtlSeconds, 120)
+                .with(LeaseTiming::maxCheckpointIntervalNs, 4 * SECOND)
+                .with(LeaseTiming::minCheckpointTtlSeconds, 120)
                 .build());
     world.lead(1);
     world.sim.advance(20 * SECOND);

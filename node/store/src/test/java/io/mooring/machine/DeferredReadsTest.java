@@ -63,7 +63,7 @@ class DeferredReadsTest {
           deferredCount++;
           PinRegistry.Pin pin =
               second.pins.tryPin(second.engine, reads.lowestRevision(), "test", Long.MAX_VALUE);
-          waiting.add(new Waiting(outcome.pinned(Check.present(pin, as)), expected, as));
+          waiting.add(new Waiting(outcome.withPin(Check.present(pin, as)), expected, as));
         }
         second.commit();
         assertThat(third.apply(command).rejection()).as(as).isEqualTo(expected.rejection());

@@ -48,7 +48,7 @@ class ReaderThreadsTest {
         accepted++;
       }
       disk.complete(null);
-      assertThat(accepted).isEqualTo(ReaderThreads.FREE_READS + 3);
+      assertThat(accepted).isEqualTo(ReaderThreads.UNCHARGED_READS + 3);
     }
     assertThat(memory.usedBytes()).isZero();
   }
@@ -78,7 +78,7 @@ class ReaderThreadsTest {
         ran.acquire(accepted);
 
         assertThat(refusal).isSameAs(Reason.READERS.exception());
-        assertThat(accepted).isEqualTo(ReaderThreads.FREE_READS + 3);
+        assertThat(accepted).isEqualTo(ReaderThreads.UNCHARGED_READS + 3);
       }
     }
   }

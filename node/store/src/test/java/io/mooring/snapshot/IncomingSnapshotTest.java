@@ -61,7 +61,7 @@ class IncomingSnapshotTest implements EngineDirectories {
         new Message.InstallSnapshot(
             1, 2, 1, new SnapshotMetadata(new EntryId(2, 1), Configuration.of(1)));
     caller = sender.scheduler.loop("peer");
-    SnapshotService.Opener opener =
+    SnapshotService.EngineOpener opener =
         (in, listener, bytes) ->
             new MemoryEngineProvider().open(EngineConfig.of(in, listener, sender.pins));
     Loop transfer = sender.scheduler.loop("transfer");
@@ -111,7 +111,7 @@ class IncomingSnapshotTest implements EngineDirectories {
     send(ID, 0, 3).suspend();
     send(ID, 1, chunks.size()).suspend();
     Incoming third = send(ID, 2, chunks.size());
-    sender.scheduler.advance(2 * IncomingSnapshot.SUSPENDED_NS);
+    sender.scheduler.advance(2 * IncomingSnapshot.RESUME_TIMEOUT_NS);
     assertThat(removed).isEmpty();
     assertThat(third.install().result()).isFalse();
     sender.scheduler.runReady();
@@ -164,7 +164,7 @@ class IncomingSnapshotTest implements EngineDirectories {
   @Test
   void aSnapshotThatIsNotResumedIsDeleted() {
     send(ID, 0, 3).suspend();
-    sender.scheduler.advance(IncomingSnapshot.SUSPENDED_NS + 1);
+    sender.scheduler.advance(IncomingSnapshot.RESUME_TIMEOUT_NS + 1);
     assertThat(removed).hasSize(1);
     assertThat(begin(ID, 3)).isNull();
   }

@@ -67,7 +67,7 @@ class LargeRevisionReadsTest {
     }
 
     @Override
-    public void failed(MvccEngine engine, Throwable cause) {
+    public void reportFailure(MvccEngine engine, Throwable cause) {
       events.add("failed: " + cause.getMessage());
     }
   }
@@ -77,7 +77,7 @@ class LargeRevisionReadsTest {
     private int attempts;
 
     @Override
-    public boolean wanted() {
+    public boolean isNeeded() {
       return wanted;
     }
 
@@ -90,12 +90,12 @@ class LargeRevisionReadsTest {
     }
 
     @Override
-    public void done(Integer attempt) {
+    public void onResult(Integer attempt) {
       events.add("done at attempt " + attempt);
     }
 
     @Override
-    public void dropped() {
+    public void onDropped() {
       events.add("dropped");
     }
   }

@@ -146,10 +146,10 @@ final class FileSpace {
    * Returns the sizes as of the last commit. Event loops call this, so it must not access the disk.
    */
   Sizes sizes() {
-    Pages now = pages;
-    long fileBytes = now.fileBytes;
-    long scatteredBytes = Math.max(0, fileBytes - now.usedBytes - now.contiguousBytes);
-    return new Sizes(fileBytes, now.usedBytes, 0, 0, scatteredBytes, maxBytes(fileBytes));
+    Pages current = pages;
+    long fileBytes = current.fileBytes;
+    long scatteredBytes = Math.max(0, fileBytes - current.usedBytes - current.contiguousBytes);
+    return new Sizes(fileBytes, current.usedBytes, 0, 0, scatteredBytes, maxBytes(fileBytes));
   }
 
   /**

@@ -37,8 +37,8 @@ final class LeafPage {
      *     LMDB page cannot span several OS pages
      */
     Geometry(long pageBytes) {
-      long machine = PageManager.getInstance().pageSize();
-      boolean fits = Long.bitCount(pageBytes) == 1 && pageBytes <= machine;
+      long osPageBytes = PageManager.getInstance().pageSize();
+      boolean fits = Long.bitCount(pageBytes) == 1 && pageBytes <= osPageBytes;
       this.pageBytes = fits ? (int) pageBytes : 0;
     }
   }
@@ -102,12 +102,12 @@ final class LeafPage {
         || MEMORY.getDirectBufferAddress(rowValue) != keyAddress + rowKey.remaining()) {
       return false;
     }
-    int found = (window.getChar(pageAt + LOWER_AT) - HEADER_BYTES) / OFFSET_BYTES;
-    int wanted = (int) (keyAddress - start) - NODE_HEADER_BYTES;
-    for (int i = 0; i < found; i++) {
-      if (offset(i) == wanted) {
+    int rowCount = (window.getChar(pageAt + LOWER_AT) - HEADER_BYTES) / OFFSET_BYTES;
+    int nodeOffset = (int) (keyAddress - start) - NODE_HEADER_BYTES;
+    for (int i = 0; i < rowCount; i++) {
+      if (offset(i) == nodeOffset) {
         index = i;
-        rows = found;
+        rows = rowCount;
         return true;
       }
     }

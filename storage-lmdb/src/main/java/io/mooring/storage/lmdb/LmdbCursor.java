@@ -26,12 +26,12 @@ final class LmdbCursor implements StoreCursor {
   private final Cursor<ByteBuffer> root;
 
   /**
-   * The root cursor's page, valid if {@link #pageKnown} is set. If {@link #pageAheadOfCursor} is
+   * The root cursor's page, valid if {@link #pageEntered} is set. If {@link #pageAheadOfCursor} is
    * set, its position is ahead of the cursor's.
    */
   private final LeafPage page;
 
-  private boolean pageKnown;
+  private boolean pageEntered;
   private boolean pageAheadOfCursor;
   private final boolean shortKeys;
   private @Nullable Cursor<ByteBuffer> nodes;
@@ -53,7 +53,7 @@ final class LmdbCursor implements StoreCursor {
     view.checkOpen();
     positioned = true;
     path.clear();
-    pageKnown = false;
+    pageEntered = false;
     pageAheadOfCursor = false;
     try {
       boolean plain = shortKeys || from.length <= LongKeys.PLAIN_BYTES;
@@ -72,17 +72,17 @@ final class LmdbCursor implements StoreCursor {
     long node = LongKeys.ROOT;
     int offset = 0;
     while (true) {
-      boolean onward = from.length - offset > LongKeys.PLAIN_BYTES;
-      ByteBuffer wanted = LongKeys.fragmentKey(transaction, node, from, offset, onward);
-      int wantedBytes = wanted.remaining();
+      boolean continues = from.length - offset > LongKeys.PLAIN_BYTES;
+      ByteBuffer seekKey = LongKeys.fragmentKey(transaction, node, from, offset, continues);
+      int seekKeyBytes = seekKey.remaining();
       Cursor<ByteBuffer> cursor = node == LongKeys.ROOT ? root : nodes();
-      if (!cursor.get(wanted, GetOp.MDB_SET_RANGE)) {
+      if (!cursor.get(seekKey, GetOp.MDB_SET_RANGE)) {
         return advanceToCompleteKey(false);
       }
       boolean exact =
-          onward
-              && cursor.key().remaining() == wantedBytes
-              && cursor.key().mismatch(wanted.rewind()) < 0;
+          continues
+              && cursor.key().remaining() == seekKeyBytes
+              && cursor.key().mismatch(seekKey.rewind()) < 0;
       if (!exact) {
         return advanceToCompleteKey(true);
       }
@@ -117,9 +117,9 @@ final class LmdbCursor implements StoreCursor {
    * otherwise.
    */
   private boolean nextInRoot() {
-    if (!pageKnown) {
+    if (!pageEntered) {
       page.enter(root.key(), root.val());
-      pageKnown = true;
+      pageEntered = true;
     }
     if (page.next()) {
       pageAheadOfCursor = true;
@@ -137,8 +137,8 @@ final class LmdbCursor implements StoreCursor {
   private void syncRootCursor() {
     if (pageAheadOfCursor) {
       pageAheadOfCursor = false;
-      ByteBuffer shown = transaction.emptyKey().put(page.key()).flip();
-      if (!root.get(shown, GetOp.MDB_SET_RANGE)) {
+      ByteBuffer currentKey = transaction.emptyKey().put(page.key()).flip();
+      if (!root.get(currentKey, GetOp.MDB_SET_RANGE)) {
         throw LmdbErrors.corrupt("a row of a page is not in its database");
       }
     }

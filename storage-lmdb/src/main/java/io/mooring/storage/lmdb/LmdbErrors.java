@@ -29,14 +29,14 @@ final class LmdbErrors {
     if (cause instanceof EngineException known) {
       return known;
     }
-    String where = "LMDB in " + directory + ": ";
+    String messagePrefix = "LMDB in " + directory + ": ";
     if (isDeviceFull(directory, cause)) {
       return new EngineException(
           Kind.FULL,
-          where + "No space left on device; free disk space and restart the member",
+          messagePrefix + "No space left on device; free disk space and restart the member",
           cause);
     }
-    return new EngineException(kind(cause), where + advice(cause), cause);
+    return new EngineException(kind(cause), messagePrefix + messageWithAdvice(cause), cause);
   }
 
   /** LMDB reports a short write on a full device as EIO, the same as for a failed device. */
@@ -83,7 +83,7 @@ final class LmdbErrors {
     return Kind.IO;
   }
 
-  private static String advice(RuntimeException cause) {
+  private static String messageWithAdvice(RuntimeException cause) {
     if (cause instanceof Env.MapFullException) {
       return "the store has filled its memory map; restart the member, then delete keys and"
           + " compact, or increase the map-bytes engine option";

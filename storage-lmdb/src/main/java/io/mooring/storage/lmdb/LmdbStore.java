@@ -87,8 +87,8 @@ final class LmdbStore implements OrderedStore {
     databases = new LmdbDatabases(env);
     space = new FileSpace(directory, env.stat().pageSize, limitBytes, mapBytes);
     env.readerCheck();
-    try (Txn<ByteBuffer> now = env.txnRead()) {
-      space.onCommit(databases.usage(now), 0, 0);
+    try (Txn<ByteBuffer> readTxn = env.txnRead()) {
+      space.onCommit(databases.usage(readTxn), 0, 0);
     }
   }
 
@@ -163,24 +163,24 @@ final class LmdbStore implements OrderedStore {
    * different one.
    */
   private static File encodePathForBinding(Path directory) {
-    byte[] wanted = directory.toAbsolutePath().toString().getBytes(OperatingSystem.PATH_CHARSET);
-    String spelled = new String(wanted, Charset.defaultCharset());
-    if (!Arrays.equals(spelled.getBytes(Charset.defaultCharset()), wanted)) {
+    byte[] pathBytes = directory.toAbsolutePath().toString().getBytes(OperatingSystem.PATH_CHARSET);
+    String reencoded = new String(pathBytes, Charset.defaultCharset());
+    if (!Arrays.equals(reencoded.getBytes(Charset.defaultCharset()), pathBytes)) {
       String advice = "; use an ASCII-only path, or the JVM option -Dfile.encoding=";
       throw new EngineException(
           EngineException.Kind.IO,
           "LMDB cannot encode the path " + directory + advice + OperatingSystem.PATH_CHARSET,
           null);
     }
-    return new File(spelled);
+    return new File(reencoded);
   }
 
-  private static void logMap(long wantedBytes, long limitBytes, long mapBytes) {
-    if (limitBytes < wantedBytes) {
+  private static void logMap(long requestedBytes, long limitBytes, long mapBytes) {
+    if (limitBytes < requestedBytes) {
       LOG.warn(
           "cannot reserve {} MiB of address space (engine option map-bytes), so the store is"
               + " limited to {} MiB; to allow more, increase the virtual memory limit (ulimit -v)",
-          wantedBytes >> 20,
+          requestedBytes >> 20,
           limitBytes >> 20);
     }
     if (mapBytes > limitBytes) {

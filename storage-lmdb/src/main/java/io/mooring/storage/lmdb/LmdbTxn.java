@@ -28,11 +28,11 @@ final class LmdbTxn implements StoreTxn {
   @Override
   public void put(Space space, byte[] key, ByteBuffer value) {
     try {
-      ByteBuffer whole = recordValue(value);
+      ByteBuffer valueBuffer = recordValue(value);
       if (key.length > LongKeys.PLAIN_BYTES) {
-        LongKeys.put(transaction, space, key, whole);
+        LongKeys.put(transaction, space, key, valueBuffer);
       } else {
-        cursor(space).put(transaction.key(key), whole);
+        cursor(space).put(transaction.key(key), valueBuffer);
       }
     } catch (RuntimeException e) {
       throw LmdbErrors.of(store.directory(), e);
@@ -42,8 +42,8 @@ final class LmdbTxn implements StoreTxn {
   @Override
   public void append(Space space, byte[] key, ByteBuffer value) {
     try {
-      ByteBuffer whole = recordValue(value);
-      cursor(space).put(transaction.key(key), whole, PutFlags.MDB_APPEND);
+      ByteBuffer valueBuffer = recordValue(value);
+      cursor(space).put(transaction.key(key), valueBuffer, PutFlags.MDB_APPEND);
     } catch (RuntimeException e) {
       throw LmdbErrors.of(store.directory(), e);
     }

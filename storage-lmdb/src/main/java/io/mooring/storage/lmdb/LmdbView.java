@@ -49,7 +49,7 @@ final class LmdbView implements StoreView {
   }
 
   /** Returns the LMDB transaction ID of the commit that this view reads. */
-  long commit() {
+  long commitId() {
     return transaction.txn.getId();
   }
 

@@ -41,19 +41,19 @@ final class PageCheck implements FileCheck {
   private static final int ORDER_FLAGS = 0x7e;
 
   private static final int INTEGER_KEYS = 0x08;
-  private static final byte[] FIRST = {};
+  private static final byte[] EMPTY_KEY = {};
 
   private final Path data;
   private final @Nullable LmdbStore openStore;
 
   // Where the next step resumes. Tree 0 is the free page tree, and the named databases follow.
   private int treeIndex;
-  private byte[] from = FIRST;
+  private byte[] resumeKey = EMPTY_KEY;
 
   private @Nullable Meta firstMeta;
 
   /** The pages found so far, whether in use or free. Null once the commit has changed. */
-  private @Nullable BitSet seen = new BitSet();
+  private @Nullable BitSet referencedPages = new BitSet();
 
   private long treeRows;
 
@@ -87,15 +87,15 @@ final class PageCheck implements FileCheck {
    */
   private boolean stepOnOpenStore(LmdbStore store, LmdbDataFile file) throws IOException {
     try (LmdbView view = store.view()) {
-      Meta meta = file.meta(view.commit());
+      Meta meta = file.meta(view.commitId());
       try (LmdbView later = store.view()) {
-        if (later.commit() != view.commit()) {
+        if (later.commitId() != view.commitId()) {
           return true;
         }
       }
-      if (meta.commit() != view.commit()) {
+      if (meta.commit() != view.commitId()) {
         throw file.corrupt(
-            view.commit() % LmdbDataFile.META_PAGES, "does not belong to the latest commit");
+            view.commitId() % LmdbDataFile.META_PAGES, "does not belong to the latest commit");
       }
       return new Step(file, meta).run();
     }
@@ -116,7 +116,7 @@ final class PageCheck implements FileCheck {
     boolean run() throws IOException {
       List<Tree> trees = trees();
       if (meta.lastPage() >= Integer.MAX_VALUE || (firstMeta != null && !firstMeta.equals(meta))) {
-        seen = null;
+        referencedPages = null;
       }
       if (firstMeta == null && meta.main().root() != LmdbDataFile.NO_PAGE) {
         markReferenced(meta.main().root());
@@ -125,14 +125,14 @@ final class PageCheck implements FileCheck {
       for (; treeIndex < trees.size(); treeIndex++) {
         Tree tree = trees.get(treeIndex);
         checkTreeDescriptor(tree, inFreePageTree());
-        if (tree.depth() > 0 && !walk(tree.root(), tree.depth(), FIRST, null)) {
+        if (tree.depth() > 0 && !walk(tree.root(), tree.depth(), EMPTY_KEY, null)) {
           return true;
         }
-        if (seen != null && treeRows != tree.rows()) {
+        if (referencedPages != null && treeRows != tree.rows()) {
           throw file.corrupt(
               tree.root(), "leads to %s rows instead of %s".formatted(treeRows, tree.rows()));
         }
-        from = FIRST;
+        resumeKey = EMPTY_KEY;
         treeRows = 0;
       }
       return false;
@@ -188,7 +188,7 @@ final class PageCheck implements FileCheck {
       boolean leaf = depth == 1;
       ByteBuffer page = file.page(meta, number, leaf ? LmdbPageFormat.LEAF : LmdbPageFormat.BRANCH);
       pagesRead++;
-      if (Arrays.compareUnsigned(low, from) >= 0) {
+      if (Arrays.compareUnsigned(low, resumeKey) >= 0) {
         markReferenced(number);
       }
       byte[][] keys = orderedKeys(page, leaf, low, high);
@@ -198,9 +198,9 @@ final class PageCheck implements FileCheck {
         if (leaf) {
           checkValue(page, node);
         } else if (row > 0 && pagesRead >= STEP_PAGES) {
-          from = keys[row];
+          resumeKey = keys[row];
           return false;
-        } else if (isBelow(from, end)
+        } else if (isBelow(resumeKey, end)
             && !walk(LmdbPageFormat.child(page, node), depth - 1, keys[row], end)) {
           return false;
         }
@@ -269,11 +269,11 @@ final class PageCheck implements FileCheck {
     }
 
     private void markReferenced(long number) {
-      if (seen != null) {
-        if (seen.get((int) number)) {
+      if (referencedPages != null) {
+        if (referencedPages.get((int) number)) {
           throw file.corrupt(number, "is referenced twice");
         }
-        seen.set((int) number);
+        referencedPages.set((int) number);
       }
     }
   }

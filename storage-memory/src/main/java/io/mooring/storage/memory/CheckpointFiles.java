@@ -145,22 +145,22 @@ final class CheckpointFiles {
     return read(file, into, chunk -> {});
   }
 
-  /** Reads a whole file, and also passes each chunk that the reader accepts to {@code also}. */
-  static EngineState read(Path file, TransferReader into, TransferSource.Receiver also)
+  /** Reads a whole file, and also passes each chunk that the reader accepts to {@code receiver}. */
+  static EngineState read(Path file, TransferReader into, TransferSource.Receiver receiver)
       throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      return read(channel, file, into, also);
+      return read(channel, file, into, receiver);
     }
   }
 
   private static EngineState read(
-      FileChannel channel, Path file, TransferReader into, TransferSource.Receiver also)
+      FileChannel channel, Path file, TransferReader into, TransferSource.Receiver receiver)
       throws IOException {
     try {
       while (channel.position() < channel.size()) {
         byte[] chunk = readChunk(channel);
         into.accept(chunk);
-        also.accept(chunk);
+        receiver.accept(chunk);
       }
       return into.finish();
     } catch (EngineException e) {
@@ -207,16 +207,16 @@ final class CheckpointFiles {
   private static byte[] readChunk(FileChannel channel) throws IOException {
     boolean first = channel.position() == 0;
     long rest = channel.size() - channel.position();
-    ByteBuffer front = ByteBuffer.allocate(Integer.BYTES);
-    fill(channel, front);
-    long length = TransferReader.chunkBytes(first, front.getInt(0));
+    ByteBuffer lengthPrefix = ByteBuffer.allocate(Integer.BYTES);
+    fill(channel, lengthPrefix);
+    long length = TransferReader.chunkBytes(first, lengthPrefix.getInt(0));
     if (length > rest || length > MAX_CHUNK_BYTES) {
       throw new EngineException(
           Kind.CORRUPT,
           "a chunk announces " + length + " bytes but only " + rest + " are left",
           null);
     }
-    ByteBuffer whole = ByteBuffer.allocate((int) length).putInt(front.getInt(0));
+    ByteBuffer whole = ByteBuffer.allocate((int) length).putInt(lengthPrefix.getInt(0));
     fill(channel, whole);
     return whole.array();
   }

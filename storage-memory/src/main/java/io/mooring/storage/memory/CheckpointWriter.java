@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class CheckpointWriter {
 
   /** The applied index and the commit byte count as of the newest complete file. */
-  record Durable(long appliedIndex, long loggedBytes) {}
+  record Durable(long appliedIndex, long committedBytes) {}
 
   private final MemoryEngine engine;
   private final CheckpointFiles files;
@@ -27,7 +27,7 @@ final class CheckpointWriter {
   private final Object lock = new Object();
 
   // Guarded by lock; volatile fields are also read without it.
-  private long wantedIndex;
+  private long requestedIndex;
   private boolean stopping;
   private volatile Durable durable = new Durable(0, 0);
 
@@ -78,8 +78,8 @@ final class CheckpointWriter {
   /** Requests a checkpoint with at least this applied index. */
   void request(long appliedIndex) {
     synchronized (lock) {
-      if (appliedIndex > wantedIndex) {
-        wantedIndex = appliedIndex;
+      if (appliedIndex > requestedIndex) {
+        requestedIndex = appliedIndex;
         busy = true;
         lock.notifyAll();
       }
@@ -122,7 +122,7 @@ final class CheckpointWriter {
   private void run() {
     try {
       while (awaitWork()) {
-        writeOne();
+        writeCheckpoint();
       }
     } catch (EngineException e) {
       fail(e);
@@ -141,7 +141,7 @@ final class CheckpointWriter {
 
   private boolean awaitWork() throws InterruptedException {
     synchronized (lock) {
-      while (!stopping && wantedIndex <= durable.appliedIndex) {
+      while (!stopping && requestedIndex <= durable.appliedIndex) {
         busy = false;
         lock.wait();
       }
@@ -149,12 +149,12 @@ final class CheckpointWriter {
     }
   }
 
-  private void writeOne() throws IOException {
+  private void writeCheckpoint() throws IOException {
     long startNs = System.nanoTime();
     Durable written;
     try (MemorySnapshot snapshot = engine.openSnapshot()) {
       files.write(snapshot);
-      written = new Durable(snapshot.state().appliedIndex(), snapshot.root().loggedBytes());
+      written = new Durable(snapshot.state().appliedIndex(), snapshot.root().committedBytes());
     }
     synchronized (lock) {
       olderIndex = durable.appliedIndex;

@@ -89,10 +89,10 @@ final class LinkedRow extends HeapRow {
    * @return the previous row, or null
    */
   @Nullable LinkedRow unlink() {
-    LinkedRow cutOff = previous;
+    LinkedRow unlinked = previous;
     previous = null;
     jump = null;
-    return cutOff;
+    return unlinked;
   }
 
   /**

@@ -43,7 +43,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   private long tableBytes;
   private long tombstones;
   private long tombstoneKeyBytes;
-  private boolean ended;
+  private boolean closed;
 
   @SuppressWarnings({"unchecked", "rawtypes"}) // generic arrays cannot be created otherwise
   MemoryBatch(MemoryEngine engine, Root base) {
@@ -72,14 +72,14 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
       append(LinkedRow.put(at, key, createRevision, version, leaseId, payload));
       return;
     }
-    LinkedRow known = live.get(key);
-    if (known == null) {
-      known = dead.remove(key);
+    LinkedRow previous = live.get(key);
+    if (previous == null) {
+      previous = dead.remove(key);
     }
-    byte[] sharedKey = known == null ? key : known.key;
+    byte[] sharedKey = previous == null ? key : previous.key;
     LinkedRow row = LinkedRow.put(at, sharedKey, createRevision, version, leaseId, payload);
-    if (known != null) {
-      row.link(known);
+    if (previous != null) {
+      row.link(previous);
     }
     live.put(sharedKey, row);
     append(row);
@@ -92,10 +92,10 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
       append(LinkedRow.tombstone(at, key));
       return;
     }
-    LinkedRow known = live.remove(key);
-    LinkedRow row = LinkedRow.tombstone(at, known == null ? key : known.key);
-    if (known != null) {
-      row.link(known);
+    LinkedRow previous = live.remove(key);
+    LinkedRow row = LinkedRow.tombstone(at, previous == null ? key : previous.key);
+    if (previous != null) {
+      row.link(previous);
     } else {
       require(isLoading() && dead.get(key) == null, "delete of a key that does not exist");
     }
@@ -230,7 +230,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     if (engine.isOpening() && appliedIndex > 0) {
       HistoryIndexer.index(history.window(), live, dead);
     }
-    ended = true;
+    closed = true;
     EngineState state =
         new EngineState(
             appliedIndex, appliedTerm, revision, compactRevision, live.size(), logicalBytes);
@@ -244,7 +244,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
             dead.freeze(),
             history.window(),
             heapUse(),
-            base.loggedBytes() + writtenBytes + entries * ENTRY_OVERHEAD_BYTES,
+            base.committedBytes() + writtenBytes + entries * ENTRY_OVERHEAD_BYTES,
             frozenTables(),
             epoch);
     engine.publish(next);
@@ -267,8 +267,8 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
 
   @Override
   public void discard() {
-    if (!ended) {
-      ended = true;
+    if (!closed) {
+      closed = true;
       history.discard();
       engine.onDiscarded();
     }
@@ -276,7 +276,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
 
   @Override
   void checkOpen() {
-    if (ended) {
+    if (closed) {
       throw new EngineException(
           EngineException.Kind.CLOSED, "the batch was used after commit or discard", null);
     }
@@ -319,8 +319,8 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     return editor == null ? base.tables().get(table.id()) : editor;
   }
 
-  private static void require(boolean fact, String message) {
-    if (!fact) {
+  private static void require(boolean condition, String message) {
+    if (!condition) {
       throw new IllegalStateException(message);
     }
   }

@@ -99,7 +99,7 @@ final class MemoryEngine implements MvccEngine {
           if (e.kind()
               == Kind
                   .FULL) { // the failed load measured only part of the store, so measure the whole
-                           // file
+            // file
             throw HeapLimit.PROCESS.exceededError(
                 Math.max(HeapLimit.PROCESS.maxBytes(), Checkpoint.measure(file).heapBytes()));
           }
@@ -136,7 +136,7 @@ final class MemoryEngine implements MvccEngine {
     Root loaded = engine.root;
     engine.reclaimer.allReclaimedBelow(loaded.state().compactRevision());
     engine.writer.start(
-        new CheckpointWriter.Durable(loaded.state().appliedIndex(), loaded.loggedBytes()));
+        new CheckpointWriter.Durable(loaded.state().appliedIndex(), loaded.committedBytes()));
     return engine;
   }
 
@@ -207,10 +207,10 @@ final class MemoryEngine implements MvccEngine {
     }
     long bound = Math.max(config.maxBacklogBytes(), next.state().logicalBytes());
     CheckpointWriter.Durable durable = writer.durable();
-    long logged = next.loggedBytes() - durable.loggedBytes();
-    if (logged > bound && !writer.busy()) {
+    long bytesSinceCheckpoint = next.committedBytes() - durable.committedBytes();
+    if (bytesSinceCheckpoint > bound && !writer.busy()) {
       writer.request(next.state().appliedIndex());
-    } else if (logged > 2 * bound) {
+    } else if (bytesSinceCheckpoint > 2 * bound) {
       writer.await(durable.appliedIndex() + 1);
     }
   }
@@ -237,13 +237,13 @@ final class MemoryEngine implements MvccEngine {
    */
   private Root enter() {
     while (true) {
-      Root seen = root;
-      seen.epoch().enter();
-      if (root.epoch() == seen.epoch()) {
+      Root current = root;
+      current.epoch().enter();
+      if (root.epoch() == current.epoch()) {
         openSnapshots.increment();
-        return seen;
+        return current;
       }
-      seen.epoch().leave();
+      current.epoch().leave();
     }
   }
 
@@ -254,16 +254,16 @@ final class MemoryEngine implements MvccEngine {
 
   @Override
   public Peek peek(byte[] key, long atRevision) {
-    Root seen = root;
+    Root current = root;
     checkOpen(); // after reading the root, since close() empties it
-    if (atRevision < seen.state().compactRevision()) {
+    if (atRevision < current.state().compactRevision()) {
       return Peek.UNKNOWN;
     }
-    LinkedRow newest = seen.live().get(key);
+    LinkedRow newest = current.live().get(key);
     if (newest != null && newest.main <= atRevision) {
       return new Peek(true, newest.toVersion(true));
     }
-    if (newest == null && seen.dead().get(key) == null) {
+    if (newest == null && current.dead().get(key) == null) {
       return Peek.ABSENT;
     }
     return peekOlderVersion(key, atRevision);
@@ -343,16 +343,16 @@ final class MemoryEngine implements MvccEngine {
 
   @Override
   public EngineStats stats() {
-    Root seen = root;
+    Root current = root;
     CheckpointWriter.Durable durable = writer.durable();
     long disk = files.bytesOnDisk();
     return new EngineStats(
         disk,
         disk,
-        Math.max(0, seen.state().logicalBytes() - files.unfinishedBytes()),
-        heapUsed(seen),
-        seen.state().appliedIndex() - durable.appliedIndex(),
-        seen.loggedBytes() - durable.loggedBytes(),
+        Math.max(0, current.state().logicalBytes() - files.unfinishedBytes()),
+        heapUsed(current),
+        current.state().appliedIndex() - durable.appliedIndex(),
+        current.committedBytes() - durable.committedBytes(),
         reclaimer.removedVersions(),
         openSnapshots.intValue());
   }

@@ -104,7 +104,7 @@ abstract class MemoryReader implements VersionReader {
   private static final class Rows implements TableCursor {
     private final MemoryReader reader;
     private final TreeCursor<byte[]> rows;
-    private boolean ended;
+    private boolean exhausted;
 
     Rows(MemoryReader reader, TreeCursor<byte[]> rows) {
       this.reader = reader;
@@ -114,8 +114,8 @@ abstract class MemoryReader implements VersionReader {
     @Override
     public boolean next() {
       reader.checkOpen();
-      ended = ended || !rows.next();
-      return !ended;
+      exhausted = exhausted || !rows.next();
+      return !exhausted;
     }
 
     @Override
@@ -132,7 +132,7 @@ abstract class MemoryReader implements VersionReader {
 
     @Override
     public void close() {
-      ended = true;
+      exhausted = true;
     }
   }
 }

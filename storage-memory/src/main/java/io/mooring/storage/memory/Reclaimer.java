@@ -128,7 +128,7 @@ final class Reclaimer {
         dead.freeze(),
         kept,
         root.heap().withoutRows(freedRows, freedTombstones, freedTombstoneKeyBytes),
-        root.loggedBytes(),
+        root.committedBytes(),
         root.tables(),
         root.epoch());
   }

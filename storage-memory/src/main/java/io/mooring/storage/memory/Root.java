@@ -19,7 +19,7 @@ import java.util.List;
  *     separate tree so that listing existing keys never has to skip deleted ones
  * @param history all changes since the reclaimed revision
  * @param heap the heap usage of the whole store
- * @param loggedBytes the bytes that commits have added since the engine was opened
+ * @param committedBytes the bytes that commits have added since the engine was opened
  * @param tables the small tables, indexed by {@link Table#id()}
  * @param epoch counts the readers of older versions. All roots with the same compact revision share
  *     one epoch, whose number is that revision. While an epoch has readers, the reclaimer removes
@@ -31,7 +31,7 @@ record Root(
     PersistentTree<LinkedRow> dead,
     ChangeWindow<LinkedRow> history,
     HeapUse heap,
-    long loggedBytes,
+    long committedBytes,
     List<PersistentTree<byte[]>> tables,
     ReaderEpoch epoch) {
 

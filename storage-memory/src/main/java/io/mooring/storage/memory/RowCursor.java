@@ -14,7 +14,7 @@ abstract class RowCursor implements ChangeCursor {
 
   private final MemoryReader reader;
   private @Nullable LinkedRow row;
-  private boolean ended;
+  private boolean exhausted;
 
   private RowCursor(MemoryReader reader) {
     this.reader = reader;
@@ -26,11 +26,11 @@ abstract class RowCursor implements ChangeCursor {
   @Override
   public final boolean next() {
     reader.checkOpen();
-    if (!ended) {
+    if (!exhausted) {
       row = advance();
-      ended = row == null;
+      exhausted = row == null;
     }
-    return !ended;
+    return !exhausted;
   }
 
   private LinkedRow row() {
@@ -94,7 +94,7 @@ abstract class RowCursor implements ChangeCursor {
   @Override
   public final void close() {
     row = null;
-    ended = true;
+    exhausted = true;
   }
 
   /** Iterates over the newest version of each existing key. */

@@ -206,14 +206,14 @@ final class Flusher {
     try {
       long allocatedBytes = db.getAggregatedLongProperty("rocksdb.total-sst-files-size");
       long inUseBytes = db.getAggregatedLongProperty("rocksdb.live-sst-files-size");
-      boolean otherFiles = inUseBytes != sizes.inUseBytes();
+      boolean filesChanged = inUseBytes != sizes.inUseBytes();
       sizes =
           new Sizes(
               allocatedBytes,
               inUseBytes,
               Math.min(allocatedBytes, RocksSettings.COMPACTION_BYTES),
               settings.cacheUsageBytes());
-      if (otherFiles && mark != null) {
+      if (filesChanged && mark != null) {
         mark.update(db);
       }
     } catch (RocksDBException e) {

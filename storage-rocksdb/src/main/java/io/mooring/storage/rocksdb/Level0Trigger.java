@@ -43,19 +43,19 @@ final class Level0Trigger {
 
   /** Updates the trigger. Called about once per second by a single thread. Blocks. */
   void poll() {
-    long lead = scanMarginBytes.sumThenReset();
-    int wanted = lead > 0 ? FILES_FOR_SCANS : RocksSettings.LEVEL0_COMPACTION_FILES;
-    if (Math.abs(lead) < MIN_MARGIN_BYTES || wanted == files) {
+    long marginBytes = scanMarginBytes.sumThenReset();
+    int targetFiles = marginBytes > 0 ? FILES_FOR_SCANS : RocksSettings.LEVEL0_COMPACTION_FILES;
+    if (Math.abs(marginBytes) < MIN_MARGIN_BYTES || targetFiles == files) {
       return;
     }
-    files = wanted;
+    files = targetFiles;
     try {
       store
           .db()
           .setOptions(
               store.family(Space.LATEST),
               MutableColumnFamilyOptions.builder()
-                  .setLevel0FileNumCompactionTrigger(wanted)
+                  .setLevel0FileNumCompactionTrigger(targetFiles)
                   .build());
     } catch (RocksDBException unsaved) {
       // RocksDB also saves its options to a file, which is never read at startup. Failing to write

@@ -21,12 +21,12 @@ final class RefCount {
    * @return false if the resource has already been released
    */
   boolean tryRetain() {
-    int now = count.get();
-    while (now > 0) {
-      if (count.compareAndSet(now, now + 1)) {
+    int current = count.get();
+    while (current > 0) {
+      if (count.compareAndSet(current, current + 1)) {
         return true;
       }
-      now = count.get();
+      current = count.get();
     }
     return false;
   }

@@ -20,7 +20,7 @@ final class RocksCursor implements StoreCursor {
   private final RocksView view;
   private final RocksStore store;
   private final @Nullable Slice end;
-  private final @Nullable ReadOptions bounded;
+  private final @Nullable ReadOptions boundedReadOptions;
   private final RocksIterator iterator;
   private final ScratchPool.Pair scratch;
   private boolean positioned;
@@ -39,13 +39,13 @@ final class RocksCursor implements StoreCursor {
     this.store = store;
     if (to == null) {
       end = null;
-      bounded = null;
+      boundedReadOptions = null;
       iterator = store.iterator(space, snapshot.readOptions());
     } else {
       // The iterator uses the slice until it is closed, so both are closed after it.
       end = new Slice(to);
-      bounded = new ReadOptions(snapshot.readOptions()).setIterateUpperBound(end);
-      iterator = store.iterator(space, bounded);
+      boundedReadOptions = new ReadOptions(snapshot.readOptions()).setIterateUpperBound(end);
+      iterator = store.iterator(space, boundedReadOptions);
     }
     scratch = store.scratch().take();
   }
@@ -135,8 +135,8 @@ final class RocksCursor implements StoreCursor {
     }
     closed = true;
     iterator.close();
-    if (bounded != null) {
-      bounded.close();
+    if (boundedReadOptions != null) {
+      boundedReadOptions.close();
     }
     if (end != null) {
       end.close();

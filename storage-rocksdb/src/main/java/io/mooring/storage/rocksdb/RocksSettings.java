@@ -126,19 +126,19 @@ final class RocksSettings implements AutoCloseable {
    */
   RocksSettings(RocksTuning tuning, boolean create) {
     long cacheBytes = tuning.cacheBytes();
-    cache = own(new LRUCache(cacheBytes, CACHE_SHARD_BITS));
-    dbOptions = own(manifestRolloverOptions());
+    cache = closeLater(new LRUCache(cacheBytes, CACHE_SHARD_BITS));
+    dbOptions = closeLater(manifestRolloverOptions());
     configureSafety(dbOptions, create);
     dbOptions.setAllowMmapReads(tuning.mmapReads());
     configureResources(
         dbOptions,
         tuning.backgroundJobs(),
-        own(new WriteBufferManager(cacheBytes / 2, cache, false)));
+        closeLater(new WriteBufferManager(cacheBytes / 2, cache, false)));
     // The Raft log contains every commit that has not been flushed; see LegacyWalFiles.
-    writeOptions = own(new WriteOptions().setDisableWAL(true));
+    writeOptions = closeLater(new WriteOptions().setDisableWAL(true));
     // Wait for the files to be written, but not for room in level 0, because the engine's backlog
     // already throttles the writer.
-    flushOptions = own(new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true));
+    flushOptions = closeLater(new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true));
     families.add(
         new ColumnFamilyDescriptor(
             RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions(Space.META, tuning.compression())));
@@ -173,9 +173,9 @@ final class RocksSettings implements AutoCloseable {
    * loss can tear an append, and RocksDB cannot open a manifest with a torn record.
    */
   private static DBOptions manifestRolloverOptions() {
-    Properties named = new Properties();
-    named.setProperty("max_manifest_space_amp_pct", "0"); // RocksJava has no setter for it
-    return DBOptions.getDBOptionsFromProps(named).setMaxManifestFileSize(1);
+    Properties properties = new Properties();
+    properties.setProperty("max_manifest_space_amp_pct", "0"); // RocksJava has no setter for it
+    return DBOptions.getDBOptionsFromProps(properties).setMaxManifestFileSize(1);
   }
 
   private static void configureResources(
@@ -236,9 +236,9 @@ final class RocksSettings implements AutoCloseable {
     } else {
       table.setBlockCache(cache);
     }
-    table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)));
+    table.setFilterPolicy(closeLater(new BloomFilter(BLOOM_BITS_PER_KEY)));
     ColumnFamilyOptions options =
-        own(space == Space.HISTORY ? delayedRewriteOptions() : new ColumnFamilyOptions());
+        closeLater(space == Space.HISTORY ? delayedRewriteOptions() : new ColumnFamilyOptions());
     options
         .setTableFormatConfig(table)
         .setCompressionType(compression)
@@ -276,12 +276,13 @@ final class RocksSettings implements AutoCloseable {
    * the history. RocksJava has no setter for this option.
    */
   private static ColumnFamilyOptions delayedRewriteOptions() {
-    Properties named = new Properties();
-    named.setProperty("bottommost_file_compaction_delay", Integer.toString(REWRITE_DELAY_SECONDS));
-    return ColumnFamilyOptions.getColumnFamilyOptionsFromProps(named);
+    Properties properties = new Properties();
+    properties.setProperty(
+        "bottommost_file_compaction_delay", Integer.toString(REWRITE_DELAY_SECONDS));
+    return ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
   }
 
-  private <T extends RocksObject> T own(T object) {
+  private <T extends RocksObject> T closeLater(T object) {
     owned.push(object);
     return object;
   }

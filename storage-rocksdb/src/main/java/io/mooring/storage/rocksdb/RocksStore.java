@@ -137,7 +137,7 @@ final class RocksStore implements OrderedStore {
     try {
       create = !hasData(directory);
       if (!create) {
-        checkCurrent(directory, errors);
+        checkCurrentFile(directory, errors);
       }
       new ManifestMark(directory).check(errors);
       if (!readOnly) {
@@ -186,7 +186,7 @@ final class RocksStore implements OrderedStore {
    * Checks that {@code CURRENT} names an existing manifest. RocksDB would report a missing manifest
    * as an I/O error rather than as corruption.
    */
-  private static void checkCurrent(Path directory, RocksErrors errors) throws IOException {
+  private static void checkCurrentFile(Path directory, RocksErrors errors) throws IOException {
     Path current = directory.resolve("CURRENT");
     if (Files.notExists(current)) {
       throw errors.incomplete("CURRENT is missing");
@@ -328,9 +328,9 @@ final class RocksStore implements OrderedStore {
   /** Takes a new snapshot and shares it with this and subsequent views. */
   private void replaceSharedSnapshot(@Nullable SharedSnapshot old) {
     retain();
-    SharedSnapshot mine = new SharedSnapshot(db, users, commits);
-    if (!shared.compareAndSet(old, mine)) {
-      mine.releaseReference(); // another thread won the race
+    SharedSnapshot created = new SharedSnapshot(db, users, commits);
+    if (!shared.compareAndSet(old, created)) {
+      created.releaseReference(); // another thread won the race
       return;
     }
     releaseSnapshot(old);
@@ -442,11 +442,12 @@ final class RocksStore implements OrderedStore {
 
   @Override
   public void defragment() {
-    FileCompactor.Usage known = Objects.requireNonNull(usage, "compactWhenQuiet comes first");
+    FileCompactor.Usage currentUsage =
+        Objects.requireNonNull(usage, "compactWhenQuiet comes first");
     compactorThread.runAndWait(
         () -> {
           try {
-            compactor.compactNow(known);
+            compactor.compactNow(currentUsage);
           } catch (RocksDBException e) {
             throw compactionFailed(errors.ofWrite("cannot compact", e));
           }

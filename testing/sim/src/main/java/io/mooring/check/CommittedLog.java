@@ -94,13 +94,13 @@ public final class CommittedLog {
   }
 
   private static void checkKeyMetadata(@Nullable Change before, Change change, Report report) {
-    boolean lives = before != null && before.value() != null;
+    boolean exists = before != null && before.value() != null;
     if (change.value() == null) {
-      report.check(lives, "M1 deletes what is not there: %s after %s", change, before);
+      report.check(exists, "M1 deletes what is not there: %s after %s", change, before);
       return;
     }
-    long created = lives && before != null ? before.createRevision() : change.revision();
-    long version = lives && before != null ? before.version() + 1 : 1;
+    long created = exists && before != null ? before.createRevision() : change.revision();
+    long version = exists && before != null ? before.version() + 1 : 1;
     report.check(
         change.createRevision() == created && change.version() == version,
         "M1 %s does not follow %s",

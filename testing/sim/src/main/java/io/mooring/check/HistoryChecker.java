@@ -29,7 +29,7 @@ public final class HistoryChecker {
     Linearizability.check(history, report);
     RevisionOrder.check(history, report);
     ResponseCheck.check(history, log, report);
-    watchers.forEach(tape -> WatchCheck.check(tape, log, log.lastRevision(), report));
+    watchers.forEach(watch -> WatchCheck.check(watch, log, log.lastRevision(), report));
     LeaseCheck.check(leases, watchers, report);
     return report;
   }

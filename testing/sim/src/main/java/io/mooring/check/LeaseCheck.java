@@ -54,8 +54,8 @@ public final class LeaseCheck {
 
   private static Map<String, Long> goneNs(List<RecordedWatch> watchers) {
     Map<String, Long> goneNs = new HashMap<>();
-    for (RecordedWatch tape : watchers) {
-      for (RecordedWatch.Response response : tape.responses()) {
+    for (RecordedWatch watch : watchers) {
+      for (RecordedWatch.Response response : watch.responses()) {
         for (Change change : response.changes()) {
           if (change.value() == null) {
             goneNs.merge(change.key(), response.seenNs(), Math::min);

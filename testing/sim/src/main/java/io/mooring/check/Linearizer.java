@@ -83,8 +83,8 @@ final class Linearizer<S> {
   private final BitSet placed = new BitSet();
   private final Set<Configuration> seen = new HashSet<>();
   private int knownPlaced;
-  private int mostPlaced = -1;
-  private String furthest = "";
+  private int maxPlaced = -1;
+  private String longestOrder = "";
 
   /**
    * Creates a search.
@@ -108,22 +108,22 @@ final class Linearizer<S> {
     Deque<Frame<S>> order = new ArrayDeque<>();
     order.push(new Frame<>(candidates(), model.initial()));
     while (knownPlaced < knownCount) {
-      Frame<S> place = order.element();
-      if (place.chosen >= 0) {
-        unplace(place.chosen);
-        place.chosen = -1;
+      Frame<S> frame = order.element();
+      if (frame.chosen >= 0) {
+        unplace(frame.chosen);
+        frame.chosen = -1;
       }
-      S after = tryNext(place);
+      S after = tryNext(frame);
       if (seen.size() > maxStates) {
         return new Result(Verdict.UNDECIDED, "gave up after " + maxStates + " states", maxStates);
       }
       if (after != null) {
         order.push(new Frame<>(candidates(), after));
       } else {
-        recordLongestOrder(place);
+        recordLongestOrder(frame);
         order.pop();
         if (order.isEmpty()) {
-          return new Result(Verdict.NOT_LINEARIZABLE, furthest, seen.size());
+          return new Result(Verdict.NOT_LINEARIZABLE, longestOrder, seen.size());
         }
       }
     }
@@ -135,17 +135,17 @@ final class Linearizer<S> {
    *
    * @return the resulting state, or null if no candidate is left
    */
-  private @Nullable S tryNext(Frame<S> place) {
-    while (place.tried < place.candidates.length) {
-      int candidate = place.candidates[place.tried++];
-      S after = model.step(place.before, operations.get(candidate));
-      boolean idle = candidate >= knownCount && place.before.equals(after);
-      if (after == null || idle) {
+  private @Nullable S tryNext(Frame<S> frame) {
+    while (frame.tried < frame.candidates.length) {
+      int candidate = frame.candidates[frame.tried++];
+      S after = model.step(frame.before, operations.get(candidate));
+      boolean hasNoEffect = candidate >= knownCount && frame.before.equals(after);
+      if (after == null || hasNoEffect) {
         continue;
       }
       placed.set(candidate);
       if (seen.add(configuration(after))) {
-        place.chosen = candidate;
+        frame.chosen = candidate;
         knownPlaced += candidate < knownCount ? 1 : 0;
         return after;
       }
@@ -200,18 +200,18 @@ final class Linearizer<S> {
         state);
   }
 
-  private void recordLongestOrder(Frame<S> place) {
-    if (knownPlaced <= mostPlaced) {
+  private void recordLongestOrder(Frame<S> frame) {
+    if (knownPlaced <= maxPlaced) {
       return;
     }
-    mostPlaced = knownPlaced;
+    maxPlaced = knownPlaced;
     StringBuilder text = new StringBuilder();
     text.append(knownPlaced).append(" of ").append(knownCount).append(" placed; state ");
-    text.append(place.before).append("; none of these fits next:");
+    text.append(frame.before).append("; none of these fits next:");
     long originNs = operations.get(0).callNs();
-    for (int candidate : place.candidates) {
+    for (int candidate : frame.candidates) {
       text.append("\n  ").append(operations.get(candidate).describe(originNs));
     }
-    furthest = text.toString();
+    longestOrder = text.toString();
   }
 }

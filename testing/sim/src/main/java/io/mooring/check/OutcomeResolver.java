@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
 final class OutcomeResolver {
 
   private final Map<String, Operation> writers = new HashMap<>();
-  private final Map<String, Long> modOf = new HashMap<>();
-  private final Map<Long, String> valueAt = new HashMap<>();
+  private final Map<String, Long> modRevisionByValue = new HashMap<>();
+  private final Map<Long, String> valueByModRevision = new HashMap<>();
 
   /** For each value, the arrival time of the first response that showed it. */
-  private final Map<String, Long> seenNs = new HashMap<>();
+  private final Map<String, Long> firstSeenNsByValue = new HashMap<>();
 
   private @Nullable String problem;
 
@@ -48,10 +48,10 @@ final class OutcomeResolver {
 
   /** Resolves the operations on one object. */
   static Resolved resolve(List<Operation> operations) {
-    OutcomeResolver facts = new OutcomeResolver();
-    operations.forEach(facts::recordWriter);
-    operations.forEach(facts::recordObserved);
-    operations.forEach(facts::recordExpectedVersion);
+    OutcomeResolver resolver = new OutcomeResolver();
+    operations.forEach(resolver::recordWriter);
+    operations.forEach(resolver::recordObserved);
+    operations.forEach(resolver::recordExpectedVersion);
     List<Operation> known = new ArrayList<>();
     List<Operation> open = new ArrayList<>();
     for (Operation operation : operations) {
@@ -60,14 +60,14 @@ final class OutcomeResolver {
       } else if (operation.outcome() == Outcome.UNKNOWN && operation.kind() == Kind.DELETE) {
         open.add(operation);
       } else if (operation.outcome() == Outcome.UNKNOWN && operation.value() != null) {
-        Long seen = facts.seenNs.get(operation.value());
-        Long mod = facts.modOf.get(operation.value());
+        Long seen = resolver.firstSeenNsByValue.get(operation.value());
+        Long mod = resolver.modRevisionByValue.get(operation.value());
         if (seen != null && mod != null) {
           known.add(operation.seenApplied(mod, seen));
         }
       }
     }
-    return new Resolved(known, open, facts.problem);
+    return new Resolved(known, open, resolver.problem);
   }
 
   private void recordWriter(Operation operation) {
@@ -88,7 +88,7 @@ final class OutcomeResolver {
     }
     for (Version version : operation.observed()) {
       recordModRevision(version);
-      seenNs.merge(version.value(), operation.returnNs(), Math::min);
+      firstSeenNsByValue.merge(version.value(), operation.returnNs(), Math::min);
       Operation writer = writers.get(version.value());
       if (writer == null) {
         fail("P1 seen but never written: " + version);
@@ -105,21 +105,21 @@ final class OutcomeResolver {
     if (operation.kind() != Kind.CAS || operation.expectedMod() == 0) {
       return;
     }
-    String expected = valueAt.get(operation.expectedMod());
+    String expected = valueByModRevision.get(operation.expectedMod());
     if (expected == null) {
       throw new IllegalArgumentException("expects what nobody saw: " + operation);
     }
     if (operation.outcome() == Outcome.DONE) {
-      seenNs.merge(expected, operation.returnNs(), Math::min);
+      firstSeenNsByValue.merge(expected, operation.returnNs(), Math::min);
     }
   }
 
   private void recordModRevision(Version version) {
-    Long otherMod = modOf.putIfAbsent(version.value(), version.modRevision());
+    Long otherMod = modRevisionByValue.putIfAbsent(version.value(), version.modRevision());
     if (otherMod != null && otherMod != version.modRevision()) {
       fail("P2 written at " + otherMod + " and at " + version.modRevision() + ": " + version);
     }
-    String other = valueAt.putIfAbsent(version.modRevision(), version.value());
+    String other = valueByModRevision.putIfAbsent(version.modRevision(), version.value());
     if (other != null && !other.equals(version.value())) {
       fail("P2 two values at one mod revision: " + other + ", " + version);
     }

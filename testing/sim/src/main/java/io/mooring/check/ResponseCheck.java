@@ -55,9 +55,11 @@ public final class ResponseCheck {
   }
 
   private static void checkResponse(Operation operation, CommittedLog log, Report report) {
-    boolean before = operation.changed() && operation.kind() != Kind.APPEND;
+    boolean reportsPreviousState = operation.changed() && operation.kind() != Kind.APPEND;
     List<Version> state =
-        log.stateAt(operation.object(), before ? operation.revision() - 1 : operation.revision());
+        log.stateAt(
+            operation.object(),
+            reportsPreviousState ? operation.revision() - 1 : operation.revision());
     report.check(
         operation.observed() == null || operation.observed().equals(state),
         "M2 M3 the log has %s for %s",

@@ -18,26 +18,26 @@ public final class WatchCheck {
    *
    * @param through the revision up to which the watcher must have received all events
    */
-  public static void check(RecordedWatch tape, CommittedLog log, long through, Report report) {
+  public static void check(RecordedWatch watch, CommittedLog log, long through, Report report) {
     List<Change> expected =
         log.changes().stream()
-            .filter(each -> each.revision() >= tape.startRevision())
-            .filter(each -> each.key().startsWith(tape.prefix()))
+            .filter(each -> each.revision() >= watch.startRevision())
+            .filter(each -> each.key().startsWith(watch.prefix()))
             .toList();
     int position = 0;
     long progress = 0;
-    for (Response response : tape.responses()) {
+    for (Response response : watch.responses()) {
       for (Change change : response.changes()) {
         if (position == expected.size() || !expected.get(position).equals(change)) {
-          report.problem("%s", difference(tape, expected, position, change));
+          report.problem("%s", difference(watch, expected, position, change));
           return;
         }
         report.check(
-            change.revision() > progress, "P14 %s: %s after its progress", tape.name(), change);
+            change.revision() > progress, "P14 %s: %s after its progress", watch.name(), change);
         report.check(
             change.revision() <= response.headerRevision(),
             "P9 %s: header %s before %s",
-            tape.name(),
+            watch.name(),
             response.headerRevision(),
             change);
         position++;
@@ -47,42 +47,42 @@ public final class WatchCheck {
         report.check(
             position == expected.size() || expected.get(position).revision() > progress,
             "P14 %s: progress %s before its events",
-            tape.name(),
+            watch.name(),
             progress);
       } else {
-        checkRevisionNotSplit(tape, expected, position, report);
+        checkRevisionNotSplit(watch, expected, position, report);
       }
     }
     report.checked("watch events", position);
     report.check(
         position == expected.size() || expected.get(position).revision() > through,
         "P11 %s: nothing from revision %s on, the log goes to %s",
-        tape.name(),
+        watch.name(),
         position < expected.size() ? expected.get(position).revision() : 0,
         through);
   }
 
   private static void checkRevisionNotSplit(
-      RecordedWatch tape, List<Change> expected, int position, Report report) {
+      RecordedWatch watch, List<Change> expected, int position, Report report) {
     boolean split =
         position < expected.size()
             && expected.get(position).revision() == expected.get(position - 1).revision();
     report.check(
         !split,
         "P12 %s: revision %s was split",
-        tape.name(),
+        watch.name(),
         expected.get(position - 1).revision());
   }
 
   private static String difference(
-      RecordedWatch tape, List<Change> expected, int position, Change got) {
+      RecordedWatch watch, List<Change> expected, int position, Change got) {
     Change want = position < expected.size() ? expected.get(position) : null;
     int at = expected.indexOf(got);
-    String broken =
+    String violation =
         at < 0
             ? "P15 not in the log"
             : at > position ? "P11 skips events" : "P9 P10 again or going back";
     return "%s, %s: event %s is %s, the log has %s"
-        .formatted(broken, tape.name(), position, got, want);
+        .formatted(violation, watch.name(), position, got, want);
   }
 }

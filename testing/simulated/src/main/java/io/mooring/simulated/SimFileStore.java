@@ -37,7 +37,7 @@ public final class SimFileStore implements FileStore {
   public long crashAtCall = Long.MAX_VALUE;
 
   /** The number of the file or directory sync, counting from 1, that fails with EIO. */
-  public long failSync = Long.MAX_VALUE;
+  public long failAtSync = Long.MAX_VALUE;
 
   /** Number of deletions that fail with EIO before the next one succeeds. */
   public int failDeletions;
@@ -66,7 +66,7 @@ public final class SimFileStore implements FileStore {
     return calls;
   }
 
-  /** Returns the number of syncs so far, for setting {@link #failSync}. */
+  /** Returns the number of syncs so far, for setting {@link #failAtSync}. */
   public long syncs() {
     return syncs;
   }
@@ -205,18 +205,18 @@ public final class SimFileStore implements FileStore {
   }
 
   private void failSyncIfPlanned() throws IOException {
-    if (++syncs == failSync) {
+    if (++syncs == failAtSync) {
       throw new IOException("Input/output error");
     }
   }
 
   private void step(Effect effect) throws IOException {
-    boolean dies = ++calls >= crashAtCall;
-    if (dies && random.nextBoolean()) {
+    boolean crashes = ++calls >= crashAtCall;
+    if (crashes && random.nextBoolean()) {
       throw new SimCrash();
     }
     effect.run();
-    if (dies) {
+    if (crashes) {
       throw new SimCrash();
     }
   }
@@ -333,8 +333,8 @@ public final class SimFileStore implements FileStore {
       if (shortWrites && bytes > 1) {
         bytes = 1 + random.nextInt(bytes);
       }
-      long grows = Math.max(0, position + bytes - inode.size);
-      if (grows > 0 && usedBytes() + grows > capacityBytes) {
+      long growthBytes = Math.max(0, position + bytes - inode.size);
+      if (growthBytes > 0 && usedBytes() + growthBytes > capacityBytes) {
         rejectedWrites++;
         throw new IOException("No space left on device");
       }
@@ -349,7 +349,7 @@ public final class SimFileStore implements FileStore {
       checkOpen();
       step(
           () -> {
-            if (syncs + 1 == failSync) {
+            if (syncs + 1 == failAtSync) {
               inode.dropPending(random);
             }
             failSyncIfPlanned();

@@ -203,8 +203,8 @@ public final class SimScheduler {
     }
 
     /** Pauses the loop. Tasks that arrive in the meantime are queued. */
-    public void pause(long forNs) {
-      pauseUntil(nowNs + forNs);
+    public void pause(long durationNs) {
+      pauseUntil(nowNs + durationNs);
     }
 
     /** Ends a pause. */
@@ -226,9 +226,9 @@ public final class SimScheduler {
     }
 
     private void applySlowdown() {
-      long forNs = slownessNs.getAsLong();
-      if (forNs > 0) {
-        pauseUntil(nowNs + forNs);
+      long durationNs = slownessNs.getAsLong();
+      if (durationNs > 0) {
+        pauseUntil(nowNs + durationNs);
       }
     }
 

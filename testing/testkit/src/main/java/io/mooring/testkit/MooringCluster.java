@@ -158,7 +158,7 @@ public final class MooringCluster implements AutoCloseable {
 
   /** Sets whether a test is running. The next reset closes the registrations made during a test. */
   void setInTest(boolean inTest) {
-    stubs.collect(inTest);
+    stubs.setTracking(inTest);
   }
 
   /**

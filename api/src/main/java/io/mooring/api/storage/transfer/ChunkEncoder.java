@@ -35,9 +35,9 @@ public final class ChunkEncoder {
 
   /** Returns the next chunk as a new array, and clears the buffer. The buffer may be empty. */
   public byte[] chunk(RecordBuffer buffer) {
-    int front = TransferFormat.CHUNK_HEADER_BYTES;
+    int headerBytes = TransferFormat.CHUNK_HEADER_BYTES;
     if (digest != null) {
-      digest.update(buffer.bytes, front, buffer.end - front);
+      digest.update(buffer.bytes, headerBytes, buffer.end - headerBytes);
     }
     records += buffer.records;
     return frame(buffer);
@@ -61,11 +61,11 @@ public final class ChunkEncoder {
    * with a digest.
    */
   public byte[] contentDigest() {
-    byte[] known = contentDigest;
-    if (known == null) {
+    byte[] computed = contentDigest;
+    if (computed == null) {
       throw new IllegalStateException("the stream has not ended, or has no digest");
     }
-    return known.clone();
+    return computed.clone();
   }
 
   private byte[] frame(RecordBuffer buffer) {

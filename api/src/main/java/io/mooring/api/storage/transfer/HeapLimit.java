@@ -20,7 +20,7 @@ public record HeapLimit(long heapBytes) {
   /** The heap usage of a server with an empty store, plus some headroom. */
   private static final long SERVER_BYTES = 32L << 20;
 
-  private static final long STEP_BYTES = 64L << 20;
+  private static final long XMX_GRANULARITY_BYTES = 64L << 20;
 
   private static final long ROW_BYTES = 144;
 
@@ -42,7 +42,7 @@ public record HeapLimit(long heapBytes) {
   public static long neededMib(long storeBytes) {
     // The parallel collector reserves up to a ninth of -Xmx.
     long bytes = (storeBytes / 2 * 5 + SERVER_BYTES) / 8 * 9;
-    return ((bytes / STEP_BYTES + 1) * STEP_BYTES) >> 20;
+    return ((bytes / XMX_GRANULARITY_BYTES + 1) * XMX_GRANULARITY_BYTES) >> 20;
   }
 
   /**

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract sealed class RecordRange {
 
-  private static final byte[] FIRST = {};
+  private static final byte[] EMPTY_KEY = {};
 
   /** The maximum number of change ranges. A longer history gets longer ranges instead. */
   private static final int MAX_CHANGE_RANGES = 1 << 15;
@@ -53,7 +53,7 @@ public abstract sealed class RecordRange {
     List<RecordRange> ranges = new ArrayList<>();
     ranges.add(new Tables(state));
     if (state.compactRevision() >= 1) {
-      byte[] from = FIRST;
+      byte[] from = EMPTY_KEY;
       for (byte[] to : snapshot.splitKeys(records)) {
         ranges.add(new Seeds(from, to, state.compactRevision()));
         from = to;
@@ -84,16 +84,19 @@ public abstract sealed class RecordRange {
     return 0;
   }
 
-  private static boolean addVersion(RecordBuffer buffer, byte kind, VersionCursor at) {
-    ByteBuffer key = at.key();
-    ByteBuffer payload = at.payload();
+  private static boolean addVersion(RecordBuffer buffer, byte kind, VersionCursor cursor) {
+    ByteBuffer key = cursor.key();
+    ByteBuffer payload = cursor.payload();
     ByteBuffer into =
         buffer.add(TransferFormat.VERSION_BYTES + key.remaining() + payload.remaining());
     if (into == null) {
       return false;
     }
-    into.put(kind).putLong(at.modRevision()).putInt(at.modSub()).putLong(at.createRevision());
-    into.putLong(at.version()).putLong(at.leaseId());
+    into.put(kind)
+        .putLong(cursor.modRevision())
+        .putInt(cursor.modSub())
+        .putLong(cursor.createRevision());
+    into.putLong(cursor.version()).putLong(cursor.leaseId());
     into.putInt(key.remaining()).putInt(payload.remaining()).put(key).put(payload);
     return true;
   }
@@ -107,7 +110,7 @@ public abstract sealed class RecordRange {
     private @Nullable EngineState state;
 
     private int tableIndex;
-    private byte[] from = FIRST;
+    private byte[] from = EMPTY_KEY;
 
     Tables(EngineState state) {
       this.state = state;
@@ -128,7 +131,7 @@ public abstract sealed class RecordRange {
             }
           }
         }
-        from = FIRST;
+        from = EMPTY_KEY;
       }
       return true;
     }
@@ -180,11 +183,11 @@ public abstract sealed class RecordRange {
       try (VersionCursor seeds = snapshot.range(from, to, compactRevision)) {
         for (Step step = seeds.step(); step != Step.END; step = seeds.step()) {
           boolean seed = step == Step.VERSION && seeds.modRevision() < compactRevision;
-          boolean passed =
+          boolean consumed =
               seed
                   ? addVersion(buffer, TransferFormat.SEED, seeds)
                   : skippedKeys++ < MAX_SKIPPED_KEYS;
-          if (!passed) {
+          if (!consumed) {
             from = Buffers.toArray(seeds.key());
             return false;
           }

@@ -70,14 +70,14 @@ public final class TransferReader implements AutoCloseable {
    * memory.
    *
    * @param first whether this is the first chunk of the stream
-   * @param front the first 4 bytes of the chunk
+   * @param lengthPrefix the first 4 bytes of the chunk
    * @return the length of the whole chunk, including those bytes; may exceed {@link
    *     Integer#MAX_VALUE} if the stream is corrupt
    */
-  public static long chunkBytes(boolean first, int front) {
+  public static long chunkBytes(boolean first, int lengthPrefix) {
     return first
         ? TransferFormat.HEADER_BYTES
-        : Integer.toUnsignedLong(front) + TransferFormat.CHUNK_OVERHEAD_BYTES;
+        : Integer.toUnsignedLong(lengthPrefix) + TransferFormat.CHUNK_OVERHEAD_BYTES;
   }
 
   /** Reads the next chunk. The array is not retained. */
@@ -110,13 +110,13 @@ public final class TransferReader implements AutoCloseable {
    * @return the engine state recorded in the stream
    */
   public EngineState finish() {
-    EngineState carried = state;
-    if (!complete() || carried == null) {
+    EngineState streamState = state;
+    if (!complete() || streamState == null) {
       throw reject(
           TransferFormat.corrupt(
               "truncated after chunk " + sequence + " (" + records + " records)"));
     }
-    return carried;
+    return streamState;
   }
 
   /**
@@ -125,11 +125,11 @@ public final class TransferReader implements AutoCloseable {
    * {@link #digesting} reader.
    */
   public byte[] contentDigest() {
-    byte[] known = contentDigest;
-    if (known == null) {
+    byte[] sha256Digest = contentDigest;
+    if (sha256Digest == null) {
       throw new IllegalStateException("the stream has not ended, or has no digest");
     }
-    return known.clone();
+    return sha256Digest.clone();
   }
 
   /** Returns the number of records read so far. */
@@ -234,18 +234,18 @@ public final class TransferReader implements AutoCloseable {
   }
 
   private void state(ByteBuffer in) {
-    EngineState announced =
+    EngineState declared =
         new EngineState(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong(), 0);
     boolean sane =
-        announced.appliedIndex() >= 0
-            && announced.revision() >= 1
-            && announced.compactRevision() >= -1
-            && announced.compactRevision() <= announced.revision();
+        declared.appliedIndex() >= 0
+            && declared.revision() >= 1
+            && declared.compactRevision() >= -1
+            && declared.compactRevision() <= declared.revision();
     if (!sane) {
-      throw TransferFormat.corrupt("invalid state " + announced);
+      throw TransferFormat.corrupt("invalid state " + declared);
     }
-    state = announced;
-    sink.begin(announced);
+    state = declared;
+    sink.begin(declared);
   }
 
   private void row(ByteBuffer in) {
@@ -319,14 +319,14 @@ public final class TransferReader implements AutoCloseable {
   }
 
   private void end(ByteBuffer in) {
-    long announcedRecords = in.getLong();
-    byte @Nullable [] announcedDigest =
+    long declaredRecords = in.getLong();
+    byte @Nullable [] declaredDigest =
         endsWithDigest ? bytes(in, TransferFormat.DIGEST_BYTES) : null;
-    if (announcedRecords != records) {
-      throw TransferFormat.corrupt(records + " records where " + announcedRecords + " were sent");
+    if (declaredRecords != records) {
+      throw TransferFormat.corrupt(records + " records where " + declaredRecords + " were sent");
     }
     byte @Nullable [] computed = digest == null ? null : digest.digest();
-    if (endsWithDigest && !Arrays.equals(announcedDigest, computed)) {
+    if (endsWithDigest && !Arrays.equals(declaredDigest, computed)) {
       throw TransferFormat.corrupt("stream digest mismatch");
     }
     if (in.hasRemaining()) {
@@ -339,11 +339,11 @@ public final class TransferReader implements AutoCloseable {
   }
 
   private EngineState declaredState() {
-    EngineState announced = state;
-    if (announced == null) {
+    EngineState declared = state;
+    if (declared == null) {
       throw TransferFormat.corrupt("missing initial state record");
     }
-    return announced;
+    return declared;
   }
 
   private boolean isAfterLastKey(byte[] key) {

@@ -39,7 +39,7 @@ final class MooringNameResolver extends NameResolver {
   private @Nullable Discovery discovery;
   private @Nullable List<ServiceInstance> instances;
   private boolean resolving;
-  private boolean changed;
+  private boolean changedWhileResolving;
 
   MooringNameResolver(Registry registry, String service, Args args) {
     this.registry = registry;
@@ -117,7 +117,7 @@ final class MooringNameResolver extends NameResolver {
     if (listener == null) {
       return;
     }
-    changed = resolving;
+    changedWhileResolving = resolving;
     if (resolving) {
       return;
     }
@@ -130,7 +130,7 @@ final class MooringNameResolver extends NameResolver {
               () -> {
                 resolving = false;
                 report(groups);
-                if (changed) {
+                if (changedWhileResolving) {
                   resolve();
                 }
               });

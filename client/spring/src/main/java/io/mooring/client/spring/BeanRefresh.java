@@ -52,14 +52,14 @@ final class BeanRefresh {
   void destroy(ConfigSwitch.Change change) {
     RefreshScope scope = context.getBeanProvider(RefreshScope.class).getIfAvailable();
     if (scope instanceof SelectiveRefreshScope selective && isSelective(change)) {
-      selective.refreshOnly(stale(change.properties()).toRecreate(refreshScoped()));
+      selective.refreshOnly(staleBeans(change.properties()).toRecreate(refreshScopedBeanNames()));
     } else if (scope != null) {
       scope.refreshAll();
     }
   }
 
   /** Returns the names of the {@code @RefreshScope} target beans, not those of their proxies. */
-  List<String> refreshScoped() {
+  List<String> refreshScopedBeanNames() {
     return Stream.of(context.getBeanDefinitionNames())
         .filter(
             name -> "refresh".equals(context.getBeanFactory().getBeanDefinition(name).getScope()))
@@ -70,7 +70,7 @@ final class BeanRefresh {
     return !change.refreshAll() && reads.isRecording();
   }
 
-  private StaleBeans stale(PropertyChanges changes) {
+  private StaleBeans staleBeans(PropertyChanges changes) {
     return new StaleBeans(context.getBeanFactory(), reads, relaxedNames(changes));
   }
 
@@ -79,7 +79,7 @@ final class BeanRefresh {
   }
 
   private void rebindProperties(ConfigurationPropertiesRebinder rebinder, SelectiveEvent event) {
-    for (String name : stale(event.changes).toRebind(rebinder.getBeanNames())) {
+    for (String name : staleBeans(event.changes).toRebind(rebinder.getBeanNames())) {
       rebinder.getErrors().remove(name); // A leftover error would keep health DOWN.
       var unused =
           reads.hasRecorded(name)

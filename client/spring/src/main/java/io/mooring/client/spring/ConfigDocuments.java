@@ -77,15 +77,15 @@ final class ConfigDocuments {
   static List<PropertySource<?>> sources(String directory, List<KeyValue> keys) {
     List<PropertySource<?>> sources = new ArrayList<>();
     Map<String, Object> properties = new LinkedHashMap<>();
-    for (KeyValue found : keys) {
-      String key = found.key().toString();
+    for (KeyValue keyValue : keys) {
+      String key = keyValue.key().toString();
       if (isDocument(key)) {
-        sources.addAll(parse(found));
+        sources.addAll(parse(keyValue));
       } else if (!key.endsWith("/")) {
         TextResourceOrigin origin = new TextResourceOrigin(resource(key, new byte[0]), null);
         properties.put(
             key.substring(directory.length()).replace('/', '.'),
-            OriginTrackedValue.of(found.value().toString(), origin));
+            OriginTrackedValue.of(keyValue.value().toString(), origin));
       }
     }
     if (!properties.isEmpty()) {
@@ -199,8 +199,8 @@ final class ConfigDocuments {
    * Creates a parse error. Values may be secret, so the error neither quotes the document nor has a
    * cause that might.
    */
-  private static ConfigRejection malformed(KeyValue document, String why) {
-    return new ConfigRejection("cannot parse document " + document.key() + why);
+  private static ConfigRejection malformed(KeyValue document, String detail) {
+    return new ConfigRejection("cannot parse document " + document.key() + detail);
   }
 
   private static Resource resource(String key, byte[] content) {

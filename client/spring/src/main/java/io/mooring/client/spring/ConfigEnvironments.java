@@ -157,9 +157,9 @@ final class ConfigEnvironments {
       put(sources, previous, source);
       previous = source.getName();
     }
-    Set<String> gone = namesOf(from);
-    gone.removeAll(namesOf(to));
-    gone.forEach(sources::remove);
+    Set<String> removedNames = namesOf(from);
+    removedNames.removeAll(namesOf(to));
+    removedNames.forEach(sources::remove);
     PropertyReads.keepFirst(sources);
     sources.remove(overlay.getName());
   }

@@ -22,14 +22,14 @@ import org.springframework.util.StringUtils;
  * are recognized too.
  *
  * @param root the namespace's configuration directory
- * @param ownName the name of the application's own directory
+ * @param appDirectoryName the name of the application's own directory
  * @param fileNames the base names that may be followed by a hyphen and a profile, in any directory
  * @param profiles the active profiles; later ones override earlier ones
  * @param importsDefault whether the locations include a plain {@code mooring:}
  */
 record ConfigLayout(
     String root,
-    String ownName,
+    String appDirectoryName,
     List<String> fileNames,
     List<String> profiles,
     boolean importsDefault) {
@@ -64,7 +64,7 @@ record ConfigLayout(
    */
   List<String> directories(String name) {
     Set<String> directories = new LinkedHashSet<>();
-    for (String each : name.isEmpty() ? List.of(SHARED, ownName) : List.of(name)) {
+    for (String each : name.isEmpty() ? List.of(SHARED, appDirectoryName) : List.of(name)) {
       directories.add(root + each + "/");
       profiles.forEach(profile -> directories.add(root + each + "," + profile + "/"));
     }
@@ -82,8 +82,8 @@ record ConfigLayout(
             .thenComparing(this::isNamedAfterApplication)
             .thenComparingInt(ConfigDocuments::formatRank);
     return keys.stream()
-        .filter(found -> profileRank(found.key().toString()) >= 0)
-        .sorted(Comparator.comparing(found -> found.key().toString(), order))
+        .filter(keyValue -> profileRank(keyValue.key().toString()) >= 0)
+        .sorted(Comparator.comparing(keyValue -> keyValue.key().toString(), order))
         .toList();
   }
 
@@ -98,23 +98,24 @@ record ConfigLayout(
    */
   Map<String, List<KeyValue>> interleave(Map<String, List<KeyValue>> directories) {
     String sharedPath = root + SHARED + "/";
-    String ownPath = root + ownName + "/";
-    List<KeyValue> own = directories.getOrDefault(ownPath, List.of());
+    String appPath = root + appDirectoryName + "/";
+    List<KeyValue> appKeys = directories.getOrDefault(appPath, List.of());
     if (!importsDefault
-        || own.stream().noneMatch(found -> isNamedAfterApplication(found.key().toString()))) {
+        || appKeys.stream()
+            .noneMatch(keyValue -> isNamedAfterApplication(keyValue.key().toString()))) {
       return directories;
     }
     List<KeyValue> shared = new ArrayList<>();
     List<KeyValue> merged = new ArrayList<>();
-    for (KeyValue found : directories.getOrDefault(sharedPath, List.of())) {
-      (profileRank(found.key().toString()) > 0 ? merged : shared).add(found);
+    for (KeyValue keyValue : directories.getOrDefault(sharedPath, List.of())) {
+      (profileRank(keyValue.key().toString()) > 0 ? merged : shared).add(keyValue);
     }
-    merged.addAll(own);
-    merged.sort(Comparator.comparingInt(found -> profileRank(found.key().toString())));
+    merged.addAll(appKeys);
+    merged.sort(Comparator.comparingInt(keyValue -> profileRank(keyValue.key().toString())));
 
     Map<String, List<KeyValue>> result = new LinkedHashMap<>(directories);
     result.put(sharedPath, shared);
-    result.put(ownPath, merged);
+    result.put(appPath, merged);
     return result;
   }
 
@@ -156,7 +157,7 @@ record ConfigLayout(
     String name = baseNameOf(key);
     return name != null
         && !name.equals(SHARED)
-        && (name.equals(ownName) || name.equals(directoryNameOf(key)));
+        && (name.equals(appDirectoryName) || name.equals(directoryNameOf(key)));
   }
 
   private @Nullable String profileOf(String key) {
@@ -192,7 +193,7 @@ record ConfigLayout(
   List<String> misleadingNames(List<KeyValue> keys) {
     List<String> documents =
         keys.stream()
-            .map(found -> found.key().toString())
+            .map(keyValue -> keyValue.key().toString())
             .filter(ConfigDocuments::isDocument)
             .toList();
     return documents.stream()

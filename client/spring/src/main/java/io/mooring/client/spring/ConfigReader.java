@@ -116,9 +116,9 @@ final class ConfigReader implements ConfigImport.Reader {
   /** Lists the documents by name and counts the other keys. */
   private static String summary(String directory, List<KeyValue> keys) {
     List<String> parts = new ArrayList<>();
-    for (KeyValue found : keys) {
-      if (ConfigDocuments.isDocument(found.key().toString())) {
-        parts.add(found.key().toString().substring(directory.length()));
+    for (KeyValue keyValue : keys) {
+      if (ConfigDocuments.isDocument(keyValue.key().toString())) {
+        parts.add(keyValue.key().toString().substring(directory.length()));
       }
     }
     int others = keys.size() - parts.size();

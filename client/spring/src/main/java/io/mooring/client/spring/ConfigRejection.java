@@ -69,7 +69,7 @@ final class ConfigRejection extends IllegalStateException {
       } else if (cause instanceof BindValidationException invalid) {
         return printable(violations(invalid));
       } else if (cause instanceof BindException binding) {
-        subject = "property " + binding.getName() + from(binding.getProperty());
+        subject = "property " + binding.getName() + originSuffix(binding.getProperty());
         subject += " (type " + binding.getTarget().getType() + ")";
       } else if (cause instanceof BeanCreationException creation
           && creation.getBeanName() != null) {
@@ -116,10 +116,10 @@ final class ConfigRejection extends IllegalStateException {
 
   private static String violation(String prefix, ObjectError error) {
     String name = error instanceof FieldError field ? prefix + "." + field.getField() : prefix;
-    return "property " + name + from(error) + " violates constraint " + error.getCode();
+    return "property " + name + originSuffix(error) + " violates constraint " + error.getCode();
   }
 
-  private static String from(@Nullable Object originProvider) {
+  private static String originSuffix(@Nullable Object originProvider) {
     Origin origin = Origin.from(originProvider);
     return origin == null ? "" : " (" + origin + ")";
   }

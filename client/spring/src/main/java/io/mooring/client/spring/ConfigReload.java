@@ -122,15 +122,16 @@ final class ConfigReload implements SmartInitializingSingleton {
 
   private Set<String> reload(ConfigSnapshot next, boolean refreshAll) {
     Set<String> keys = next.changedSince(applied);
-    String what = keys.isEmpty() ? "the refresh" : "the change to " + String.join(", ", keys);
-    what += " at revision " + next.revision();
+    String description =
+        keys.isEmpty() ? "the refresh" : "the change to " + String.join(", ", keys);
+    description += " at revision " + next.revision();
     Set<String> names;
     try {
       names = switchTo(next, refreshAll);
     } catch (RuntimeException e) {
       ConfigRejection rejection =
           new ConfigRejection(
-              what + " was rejected: " + ConfigRejection.reasonOf(e),
+              description + " was rejected: " + ConfigRejection.reasonOf(e),
               e instanceof ConfigRejection cause && cause.isRetryable());
       List<String> rejected = new ArrayList<>(malformedIn(next));
       rejected.add(rejection.reason());
@@ -139,7 +140,7 @@ final class ConfigReload implements SmartInitializingSingleton {
     }
     LOG.log(
         Level.INFO,
-        ConfigRejection.printable("Applied " + what + ". Changed properties: " + names));
+        ConfigRejection.printable("Applied " + description + ". Changed properties: " + names));
     accept(next);
     return names;
   }
@@ -194,13 +195,13 @@ final class ConfigReload implements SmartInitializingSingleton {
   }
 
   private void report(List<String> rejected) {
-    List<String> known = status.rejected();
+    List<String> alreadyReported = status.rejected();
     for (String reason : rejected) {
-      if (!known.contains(reason)) {
+      if (!alreadyReported.contains(reason)) {
         LOG.log(Level.WARNING, "Keeping the last good configuration: " + reason);
       }
     }
-    if (rejected.isEmpty() && !known.isEmpty()) {
+    if (rejected.isEmpty() && !alreadyReported.isEmpty()) {
       LOG.log(Level.INFO, "The configuration is in sync with Mooring again");
     }
     status = new Status(applied.revision(), List.copyOf(rejected));

@@ -31,16 +31,16 @@ record ConfigSettings(boolean enabled, MooringProperties properties, String name
    * this environment than the import used.
    */
   void requireSameIn(Environment environment) {
-    ConfigSettings last = of(Binder.get(environment));
-    if (!enabled && !last.enabled) {
+    ConfigSettings effective = of(Binder.get(environment));
+    if (!enabled && !effective.enabled) {
       return;
     }
-    Map<String, @Nullable Object> lastValues = last.byName();
+    Map<String, @Nullable Object> effectiveValues = effective.byName();
     List<String> different = new ArrayList<>();
     byName()
         .forEach(
             (property, value) -> {
-              if (!Objects.equals(value, lastValues.get(property))) {
+              if (!Objects.equals(value, effectiveValues.get(property))) {
                 different.add(property);
               }
             });

@@ -62,11 +62,12 @@ record ConfigSnapshot(
     gets.forEach(
         (path, get) -> {
           List<KeyValue> usable = new ArrayList<>();
-          for (KeyValue found : layout.select(result.result(get).keyValues())) {
-            String fault = parseErrorOf(found);
-            KeyValue version = fault == null ? found : lastGood(store, found.key(), previous);
-            if (fault != null) {
-              malformed.add(new Malformed(fault, version));
+          for (KeyValue keyValue : layout.select(result.result(get).keyValues())) {
+            String parseError = parseErrorOf(keyValue);
+            KeyValue version =
+                parseError == null ? keyValue : lastGood(store, keyValue.key(), previous);
+            if (parseError != null) {
+              malformed.add(new Malformed(parseError, version));
             }
             if (version != null) {
               usable.add(version);
@@ -77,14 +78,14 @@ record ConfigSnapshot(
     return new ConfigSnapshot(result.revision(), directories, malformed);
   }
 
-  private static @Nullable String parseErrorOf(KeyValue found) {
+  private static @Nullable String parseErrorOf(KeyValue keyValue) {
     try {
-      if (ConfigDocuments.isDocument(found.key().toString())) {
-        var unused = ConfigDocuments.parse(found);
+      if (ConfigDocuments.isDocument(keyValue.key().toString())) {
+        var unused = ConfigDocuments.parse(keyValue);
       }
       return null;
-    } catch (ConfigRejection fault) {
-      return fault.reason();
+    } catch (ConfigRejection parseError) {
+      return parseError.reason();
     }
   }
 
@@ -133,7 +134,7 @@ record ConfigSnapshot(
 
   private Map<String, Bytes> values() {
     Map<String, Bytes> values = new HashMap<>();
-    keys().forEach(found -> values.put(found.key().toString(), found.value()));
+    keys().forEach(keyValue -> values.put(keyValue.key().toString(), keyValue.value()));
     return values;
   }
 

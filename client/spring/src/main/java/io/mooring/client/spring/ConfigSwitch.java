@@ -63,7 +63,7 @@ final class ConfigSwitch {
   /** Must be called once, after the {@code @RefreshScope} proxies have been created. */
   void prepare() {
     beans.interceptRebinders();
-    for (String target : beans.refreshScoped()) {
+    for (String target : beans.refreshScopedBeanNames()) {
       if (ScopedProxyUtils.isScopedTarget(target)
           && context.getBean(ScopedProxyUtils.getOriginalBeanName(target)) instanceof Advised proxy
           && proxy.getTargetSource().getClass() == SimpleBeanTargetSource.class) {
@@ -90,7 +90,7 @@ final class ConfigSwitch {
       begin(change, undo);
       beans.destroy(change);
       // Create the beans now, so that a bad value fails here rather than on a bean's next call.
-      for (String name : beans.refreshScoped()) {
+      for (String name : beans.refreshScopedBeanNames()) {
         if (!context.getBeanFactory().getBeanDefinition(name).isLazyInit()) {
           var unused = context.getBean(name);
         }

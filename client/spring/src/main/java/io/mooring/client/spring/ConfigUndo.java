@@ -43,10 +43,11 @@ final class ConfigUndo {
         continue;
       }
       ConfigurationPropertyName prefix = ConfigurationPropertyName.adapt(annotation.prefix(), '.');
-      List<ConfigurationPropertyName> own = names.stream().filter(prefix::isAncestorOf).toList();
-      if (!own.isEmpty()) {
+      List<ConfigurationPropertyName> beanProperties =
+          names.stream().filter(prefix::isAncestorOf).toList();
+      if (!beanProperties.isEmpty()) {
         Object target = Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean);
-        save(target, own, prefix.getNumberOfElements());
+        save(target, beanProperties, prefix.getNumberOfElements());
       }
     }
   }

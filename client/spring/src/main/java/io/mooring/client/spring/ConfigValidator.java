@@ -57,13 +57,13 @@ final class ConfigValidator implements AutoCloseable {
    */
   static void check(ConfigurableApplicationContext context, ConfigurableEnvironment candidate) {
     Set<String> bound = Set.of(context.getBeanNamesForAnnotation(ConfigurationProperties.class));
-    try (ConfigValidator trial = new ConfigValidator(context, candidate);
-        ConfigValidator control = new ConfigValidator(context, context.getEnvironment())) {
+    try (ConfigValidator withCandidate = new ConfigValidator(context, candidate);
+        ConfigValidator withCurrent = new ConfigValidator(context, context.getEnvironment())) {
       for (String name : context.getBeanDefinitionNames()) {
-        String fault = trial.validationErrorOf(name, bound.contains(name));
+        String fault = withCandidate.validationErrorOf(name, bound.contains(name));
         // If a bean also fails with the current values, it needs something that the scratch context
         // doesn't provide, so the change is not at fault.
-        if (fault != null && control.validationErrorOf(name, bound.contains(name)) == null) {
+        if (fault != null && withCurrent.validationErrorOf(name, bound.contains(name)) == null) {
           throw new ConfigRejection(fault);
         }
       }

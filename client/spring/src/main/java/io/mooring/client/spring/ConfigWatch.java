@@ -69,7 +69,7 @@ final class ConfigWatch implements SmartLifecycle {
   private final class ActiveWatches {
     private final ScheduledExecutorService thread = Threads.scheduler("mooring-config");
     private final Map<String, Watcher> watchers = new HashMap<>();
-    private final AtomicBoolean due = new AtomicBoolean();
+    private final AtomicBoolean reloadScheduled = new AtomicBoolean();
     private volatile boolean failing;
 
     /** The scheduled retry of a rejected change. Confined to {@link #thread}. */
@@ -94,10 +94,10 @@ final class ConfigWatch implements SmartLifecycle {
     }
 
     synchronized void updateSoon() {
-      if (!thread.isShutdown() && due.compareAndSet(false, true)) {
+      if (!thread.isShutdown() && reloadScheduled.compareAndSet(false, true)) {
         thread.execute(
             () -> {
-              due.set(false);
+              reloadScheduled.set(false);
               run(RETRY_S);
             });
       }

@@ -26,10 +26,10 @@ final class Ejection implements LoadBalancerLifecycle<Object, Object, ServiceIns
   /** Bounds the search, because a cause chain may be circular. */
   private static final int MAX_CAUSES = 16;
 
-  private final Duration time;
+  private final Duration ejectionTime;
 
-  Ejection(Duration time) {
-    this.time = time;
+  Ejection(Duration ejectionTime) {
+    this.ejectionTime = ejectionTime;
   }
 
   /** Removes the ejected instances from the list, unless that would leave it empty. */
@@ -47,7 +47,7 @@ final class Ejection implements LoadBalancerLifecycle<Object, Object, ServiceIns
     if (couldNotConnect(call.getThrowable())
         && choice != null
         && choice.getServer() instanceof SpringInstance instance) {
-      instance.eject(time);
+      instance.eject(ejectionTime);
     }
   }
 

@@ -50,9 +50,9 @@ final class EurekaCoexistence {
 
   /** Adds this application's Eureka instance ID, if it has one, to the metadata. */
   static void link(Registration own, ApplicationContext context) {
-    Registration theirs = registration(context);
-    if (theirs != null && theirs.getInstanceId() != null) {
-      own.getMetadata().put(INSTANCE_ID, theirs.getInstanceId());
+    Registration eurekaRegistration = registration(context);
+    if (eurekaRegistration != null && eurekaRegistration.getInstanceId() != null) {
+      own.getMetadata().put(INSTANCE_ID, eurekaRegistration.getInstanceId());
     }
   }
 
@@ -68,7 +68,7 @@ final class EurekaCoexistence {
     return inMooring
         .exceptionally(failure -> List.of())
         .completeOnTimeout(List.of(), FIRST_LIST_WAIT_MS, TimeUnit.MILLISECONDS)
-        .thenApply(ours -> union(ours, inEureka));
+        .thenApply(mooringInstances -> union(mooringInstances, inEureka));
   }
 
   private static List<ServiceInstance> union(
@@ -107,8 +107,9 @@ final class EurekaCoexistence {
     @Override
     @SuppressWarnings("unchecked") // It only ever receives Eureka's own registration.
     public Object postProcessAfterInitialization(Object bean, String name) {
-      Registration theirs = bean instanceof ServiceRegistryEndpoint ? registration(context) : null;
-      if (theirs == null
+      Registration eurekaRegistration =
+          bean instanceof ServiceRegistryEndpoint ? registration(context) : null;
+      if (eurekaRegistration == null
           || !(OptionalBeans.find(context, PACKAGE + "serviceregistry.EurekaServiceRegistry")
               instanceof ServiceRegistry<?> eureka)) {
         return bean;
@@ -119,7 +120,7 @@ final class EurekaCoexistence {
                   (ServiceRegistry<Registration>) eureka,
                   context.getBean(MooringServiceRegistry.class),
                   context.getBean(OwnRegistration.class)));
-      endpoint.setRegistration(theirs);
+      endpoint.setRegistration(eurekaRegistration);
       return endpoint;
     }
   }
@@ -132,9 +133,9 @@ final class EurekaCoexistence {
      * until it is stored.
      */
     @Override
-    public void setStatus(Registration theirs, String status) {
+    public void setStatus(Registration eurekaRegistration, String status) {
       try {
-        eureka.setStatus(theirs, status);
+        eureka.setStatus(eurekaRegistration, status);
       } finally {
         mooring.setStatusAsync(own, status);
       }
@@ -142,18 +143,18 @@ final class EurekaCoexistence {
 
     @Override
     @SuppressWarnings("TypeParameterUnusedInFormals") // Required by Spring's signature.
-    public <T> T getStatus(Registration theirs) {
-      return eureka.getStatus(theirs);
+    public <T> T getStatus(Registration eurekaRegistration) {
+      return eureka.getStatus(eurekaRegistration);
     }
 
     @Override
-    public void register(Registration theirs) {
-      eureka.register(theirs);
+    public void register(Registration eurekaRegistration) {
+      eureka.register(eurekaRegistration);
     }
 
     @Override
-    public void deregister(Registration theirs) {
-      eureka.deregister(theirs);
+    public void deregister(Registration eurekaRegistration) {
+      eureka.deregister(eurekaRegistration);
     }
 
     @Override

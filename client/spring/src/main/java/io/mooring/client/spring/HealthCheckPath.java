@@ -39,29 +39,32 @@ final class HealthCheckPath {
   }
 
   /** Resolves the path for the application's main port. */
-  String onServerPort(String given) {
+  String onServerPort(String configuredPath) {
     return servlet
         ? resolve(
-            given, path("server.servlet.context-path", ""), path("spring.mvc.servlet.path", ""))
-        : resolve(given, path("spring.webflux.base-path", ""), "");
+            configuredPath,
+            path("server.servlet.context-path", ""),
+            path("spring.mvc.servlet.path", ""))
+        : resolve(configuredPath, path("spring.webflux.base-path", ""), "");
   }
 
   /** Resolves the path for a separate management port. */
-  String onManagementPort(String given) {
-    return resolve(given, path("management.server.base-path", ""), "");
+  String onManagementPort(String configuredPath) {
+    return resolve(configuredPath, path("management.server.base-path", ""), "");
   }
 
-  private String resolve(String given, String root, String servletPath) {
+  private String resolve(String configuredPath, String root, String servletPath) {
     String basePath = path("management.endpoints.web.base-path", ACTUATOR);
-    boolean hasOwnBasePath = basePath.startsWith(ACTUATOR + "/") && isUnder(given, basePath);
-    if (isUnder(given, ACTUATOR) && !isUnder(root, ACTUATOR) && !hasOwnBasePath) {
-      return root + servletPath + basePath + mapHealth(given.substring(ACTUATOR.length()));
+    boolean hasOwnBasePath =
+        basePath.startsWith(ACTUATOR + "/") && isUnder(configuredPath, basePath);
+    if (isUnder(configuredPath, ACTUATOR) && !isUnder(root, ACTUATOR) && !hasOwnBasePath) {
+      return root + servletPath + basePath + mapHealth(configuredPath.substring(ACTUATOR.length()));
     }
-    if (!root.isEmpty() && isUnder(given, root)) {
-      return given; // The path already includes the root.
+    if (!root.isEmpty() && isUnder(configuredPath, root)) {
+      return configuredPath; // The path already includes the root.
     }
-    boolean ofActuator = !basePath.isEmpty() && isUnder(given, basePath);
-    return root + (ofActuator ? servletPath : "") + given;
+    boolean isActuatorPath = !basePath.isEmpty() && isUnder(configuredPath, basePath);
+    return root + (isActuatorPath ? servletPath : "") + configuredPath;
   }
 
   private String mapHealth(String endpoint) {
@@ -75,8 +78,8 @@ final class HealthCheckPath {
    * Returns a path property with a leading slash and no trailing slash. The root path becomes the
    * empty string.
    */
-  private String path(String property, String unset) {
-    String value = binder.bind(property, String.class).orElse(unset).strip();
+  private String path(String property, String defaultValue) {
+    String value = binder.bind(property, String.class).orElse(defaultValue).strip();
     return StringUtils.trimTrailingCharacter(value.startsWith("/") ? value : "/" + value, '/');
   }
 

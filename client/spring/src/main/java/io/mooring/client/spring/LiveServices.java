@@ -51,7 +51,7 @@ final class LiveServices implements AutoCloseable {
     CompletableFuture<List<ServiceInstance>> exact = service(name).instances();
     return exact
         .handle((found, failure) -> found != null ? found.isEmpty() : isDenied(failure))
-        .thenCompose(missing -> missing ? ignoringCase(name) : completedFuture(List.of()))
+        .thenCompose(missing -> missing ? instancesIgnoringCase(name) : completedFuture(List.of()))
         .thenCompose(found -> found.isEmpty() ? exact : completedFuture(found));
   }
 
@@ -71,7 +71,7 @@ final class LiveServices implements AutoCloseable {
             });
   }
 
-  private CompletableFuture<List<ServiceInstance>> ignoringCase(String name) {
+  private CompletableFuture<List<ServiceInstance>> instancesIgnoringCase(String name) {
     return knownNames()
         .thenApply(
             known ->
@@ -148,9 +148,9 @@ final class LiveServices implements AutoCloseable {
       return known == null ? List.of() : known;
     }
 
-    private void update(List<io.mooring.client.ServiceInstance> now) {
-      boolean changed = isUp() || !now.isEmpty();
-      instances = now.stream().<ServiceInstance>map(SpringInstance::new).toList();
+    private void update(List<io.mooring.client.ServiceInstance> latest) {
+      boolean changed = isUp() || !latest.isEmpty();
+      instances = latest.stream().<ServiceInstance>map(SpringInstance::new).toList();
       firstAttempt.complete(null);
       if (changed) {
         onChange.run();

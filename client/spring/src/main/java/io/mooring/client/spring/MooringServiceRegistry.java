@@ -127,8 +127,8 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
    */
   @Override
   public void setStatus(Registration registration, String status) {
-    Status wanted = STATUSES.get(status.toUpperCase(Locale.ROOT));
-    if (wanted == null) {
+    Status requestedStatus = STATUSES.get(status.toUpperCase(Locale.ROOT));
+    if (requestedStatus == null) {
       throw new IllegalArgumentException(
           "unknown status: expected UP, STARTING, DOWN or OUT_OF_SERVICE");
     }
@@ -138,7 +138,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
       if (entry == null) {
         throw new IllegalStateException(key(registration) + " is not registered in Mooring");
       }
-      stored = override(entry, wanted);
+      stored = override(entry, requestedStatus);
     }
     await(stored);
   }
@@ -149,9 +149,9 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
    */
   synchronized void setStatusAsync(Registration registration, String status) {
     Entry entry = entries.get(key(registration));
-    Status wanted = STATUSES.get(status.toUpperCase(Locale.ROOT));
-    if (entry != null && wanted != null) {
-      var unused = override(entry, wanted);
+    Status requestedStatus = STATUSES.get(status.toUpperCase(Locale.ROOT));
+    if (entry != null && requestedStatus != null) {
+      var unused = override(entry, requestedStatus);
     }
   }
 

@@ -102,13 +102,13 @@ final class OwnRegistration implements Registration {
     if (managementPort > 0 && managementPort != serverPort()) {
       builder.metadata("management.port", Integer.toString(managementPort));
     }
-    Details now = details;
-    now.endpoints().forEach(builder::endpoint);
-    Optional.ofNullable(now.version()).ifPresent(builder::version);
-    String check = now.healthCheck();
+    Details currentDetails = details;
+    currentDetails.endpoints().forEach(builder::endpoint);
+    Optional.ofNullable(currentDetails.version()).ifPresent(builder::version);
+    String check = currentDetails.healthCheck();
     if (check != null) {
       String url = check.startsWith("/") ? healthCheckUrl(check, managementPort) : check;
-      builder.healthCheck(url, now.healthCheckInterval());
+      builder.healthCheck(url, currentDetails.healthCheckInterval());
     }
     return builder.metadata(metadata).build();
   }
@@ -183,10 +183,10 @@ final class OwnRegistration implements Registration {
   }
 
   /** Boot enables TLS if any property under the prefix is set, unless {@code enabled} is false. */
-  private String schemeOf(String prefix, String unset) {
+  private String schemeOf(String prefix, String defaultScheme) {
     Binder binder = Binder.get(environment);
     if (!binder.bind(prefix, Bindable.mapOf(String.class, Object.class)).isBound()) {
-      return unset;
+      return defaultScheme;
     }
     return binder.bind(prefix + ".enabled", Boolean.class).orElse(true) ? "https" : "http";
   }

@@ -86,14 +86,14 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
       Map<SourceProperty, String> before, Map<SourceProperty, String> after) {
     Set<String> names = new TreeSet<>();
     before.forEach(
-        (place, value) -> {
-          if (!value.equals(after.get(place))) {
-            names.add(place.property);
+        (sourceProperty, value) -> {
+          if (!value.equals(after.get(sourceProperty))) {
+            names.add(sourceProperty.property);
           }
         });
     after.keySet().stream()
-        .filter(place -> !before.containsKey(place))
-        .forEach(place -> names.add(place.property));
+        .filter(sourceProperty -> !before.containsKey(sourceProperty))
+        .forEach(sourceProperty -> names.add(sourceProperty.property));
     return names;
   }
 

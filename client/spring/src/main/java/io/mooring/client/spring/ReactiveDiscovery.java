@@ -27,8 +27,9 @@ final class ReactiveDiscovery implements ReactiveDiscoveryClient {
     return inEureka
         .collectList()
         .flatMap(
-            theirs ->
-                Mono.fromFuture(EurekaCoexistence.union(services.instances(serviceId), theirs)))
+            eurekaInstances ->
+                Mono.fromFuture(
+                    EurekaCoexistence.union(services.instances(serviceId), eurekaInstances)))
         .flatMapIterable(Ejection::filter);
   }
 

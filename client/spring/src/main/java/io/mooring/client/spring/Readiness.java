@@ -85,7 +85,7 @@ final class Readiness
   }
 
   private void reevaluate() {
-    long since = ++epoch;
+    long checkEpoch = ++epoch;
     if (polling != null) {
       polling.cancel(false);
     }
@@ -94,24 +94,24 @@ final class Readiness
     }
     ReadinessProbe polled = probe;
     if (state != ReadinessState.ACCEPTING_TRAFFIC) {
-      report(since, Status.DOWN, "the application is refusing traffic");
+      report(checkEpoch, Status.DOWN, "the application is refusing traffic");
     } else if (polled == null) {
-      report(since, Status.UP, "the application is accepting traffic");
+      report(checkEpoch, Status.UP, "the application is accepting traffic");
     } else {
       polling =
           thread.scheduleWithFixedDelay(
-              () -> check(polled, since), 0, interval.toMillis(), TimeUnit.MILLISECONDS);
+              () -> check(polled, checkEpoch), 0, interval.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
 
-  private void check(ReadinessProbe polled, long since) {
+  private void check(ReadinessProbe polled, long checkEpoch) {
     CompletableFuture<Void> responded = new CompletableFuture<>();
     var unused =
         responded
             .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
             .exceptionally(
                 late -> {
-                  report(since, Status.DOWN, "the readiness probe timed out");
+                  report(checkEpoch, Status.DOWN, "the readiness probe timed out");
                   return null;
                 });
     Status result = Status.DOWN;
@@ -123,14 +123,14 @@ final class Readiness
       reason = "the readiness probe threw " + e.getClass().getName();
     }
     responded.complete(null);
-    report(since, result, reason);
+    report(checkEpoch, result, reason);
   }
 
-  private synchronized void report(long since, Status now, String reason) {
-    if (since == epoch && now != status) {
-      LOG.log(Level.INFO, "Instance status in Mooring is " + now + ": " + reason);
-      status = now;
-      listener.accept(now);
+  private synchronized void report(long checkEpoch, Status newStatus, String reason) {
+    if (checkEpoch == epoch && newStatus != status) {
+      LOG.log(Level.INFO, "Instance status in Mooring is " + newStatus + ": " + reason);
+      status = newStatus;
+      listener.accept(newStatus);
     }
   }
 }

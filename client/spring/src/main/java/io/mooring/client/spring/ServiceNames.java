@@ -45,7 +45,7 @@ final class ServiceNames implements AutoCloseable {
    */
   private final Set<String> unconfirmed = new HashSet<>();
 
-  private long reads;
+  private long lastReadNumber;
 
   ServiceNames(MooringClient client, Runnable onChange) {
     this.client = client;
@@ -79,7 +79,7 @@ final class ServiceNames implements AutoCloseable {
   private CompletableFuture<Void> readBothDirectories() {
     long number;
     synchronized (this) {
-      number = ++reads;
+      number = ++lastReadNumber;
     }
     return client
         .registry()
@@ -87,9 +87,9 @@ final class ServiceNames implements AutoCloseable {
         .exceptionally(failure -> List.of())
         .thenAccept(
             stored ->
-                change(
+                editAndNotify(
                     () -> {
-                      if (number == reads) {
+                      if (number == lastReadNumber) {
                         unconfirmed.clear();
                         unconfirmed.addAll(stored);
                       }
@@ -97,7 +97,7 @@ final class ServiceNames implements AutoCloseable {
   }
 
   /** Runs an edit under the lock, and then notifies the listener if the names changed. */
-  private void change(Runnable edit) {
+  private void editAndNotify(Runnable edit) {
     boolean changed;
     synchronized (this) {
       Set<String> before = names();
@@ -161,7 +161,7 @@ final class ServiceNames implements AutoCloseable {
         }
       }
       if (!emptied.isEmpty() || !names.equals(idsByName.keySet())) {
-        change(() -> updateNames(emptied));
+        editAndNotify(() -> updateNames(emptied));
       }
     }
 

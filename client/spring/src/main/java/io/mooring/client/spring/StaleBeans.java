@@ -43,7 +43,7 @@ import org.springframework.util.StringValueResolver;
 final class StaleBeans {
 
   /** A bean with an injection point of any of these types is opaque. */
-  private static final List<Class<?>> LOOKUPS =
+  private static final List<Class<?>> OPAQUE_TYPES =
       List.of(
           PropertyResolver.class,
           PropertySources.class,
@@ -55,7 +55,7 @@ final class StaleBeans {
    * Singletons in these packages often hold the context, but don't use it to fetch the
    * application's values.
    */
-  private static final List<String> FRAMEWORKS =
+  private static final List<String> FRAMEWORK_PACKAGES =
       List.of("org.springframework.", StaleBeans.class.getPackageName() + ".");
 
   private final ConfigurableListableBeanFactory beans;
@@ -91,7 +91,7 @@ final class StaleBeans {
   List<String> toRebind(Collection<String> candidates) {
     return candidates.stream()
         .filter(name -> !reads.hasRecorded(name) || isStale(name))
-        .sorted(Comparator.comparingLong(name -> closure(name).count()))
+        .sorted(Comparator.comparingLong(name -> withTransitiveDependencies(name).count()))
         .toList();
   }
 
@@ -104,7 +104,7 @@ final class StaleBeans {
   }
 
   private boolean isStale(String bean) {
-    return closure(bean).anyMatch(node -> node.hasReadChange || node.opaque);
+    return withTransitiveDependencies(bean).anyMatch(node -> node.hasReadChange || node.opaque);
   }
 
   /**
@@ -124,7 +124,7 @@ final class StaleBeans {
   }
 
   /** Returns a bean and its transitive dependencies. */
-  private Stream<Node> closure(String bean) {
+  private Stream<Node> withTransitiveDependencies(String bean) {
     Set<String> reached = new HashSet<>();
     Deque<String> next = new ArrayDeque<>(List.of(bean));
     while (!next.isEmpty()) {
@@ -188,7 +188,8 @@ final class StaleBeans {
               : beans.getType(name, false);
     }
     if (type == null
-        || (definition.isSingleton() && FRAMEWORKS.stream().anyMatch(type.getName()::startsWith))) {
+        || (definition.isSingleton()
+            && FRAMEWORK_PACKAGES.stream().anyMatch(type.getName()::startsWith))) {
       return List.of();
     }
     return ConfigValidator.injectionPoints(definition, ClassUtils.getUserClass(type)).stream()
@@ -212,7 +213,7 @@ final class StaleBeans {
   /** A SpEL expression also makes a bean opaque, because it can refer to any bean. */
   private static boolean isOpaque(DependencyDescriptor point, RootBeanDefinition definition) {
     Value value = point.getAnnotation(Value.class);
-    return LOOKUPS.stream().anyMatch(type -> type.isAssignableFrom(point.getDependencyType()))
+    return OPAQUE_TYPES.stream().anyMatch(type -> type.isAssignableFrom(point.getDependencyType()))
         || (!definition.isSingleton() && value != null && value.value().contains("#{"));
   }
 

@@ -157,14 +157,14 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
 
     private final MooringAddress address;
     private final Discovery discovery;
-    private final EndpointBuilder<E, Server> empty;
+    private final EndpointBuilder<E, Server> emptyBuilder;
     private volatile Snapshot<E> snapshot;
 
-    Service(MooringAddress address, Discovery discovery, EndpointBuilder<E, Server> empty) {
+    Service(MooringAddress address, Discovery discovery, EndpointBuilder<E, Server> emptyBuilder) {
       this.address = address;
       this.discovery = discovery;
-      this.empty = empty;
-      snapshot = new Snapshot<>(List.of(), empty.build());
+      this.emptyBuilder = emptyBuilder;
+      snapshot = new Snapshot<>(List.of(), emptyBuilder.build());
     }
 
     @SuppressWarnings("ReferenceEquality") // Each change is a new list.
@@ -174,7 +174,7 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
       if (instances == last.instances()) {
         return last.servers();
       }
-      EndpointBuilder<E, Server> builder = empty;
+      EndpointBuilder<E, Server> builder = emptyBuilder;
       for (ServiceInstance instance : instances) {
         URI url = address.endpointOf(instance).orElse(null);
         if (url != null) {

@@ -59,19 +59,19 @@ public final class MooringClusterManager implements ClusterManager {
   private record Node(
       Vertx vertx,
       MooringClient client,
-      NodeKeyWriter presence,
+      NodeKeyWriter keyWriter,
       ClusterView view,
       SharedDataUpdater updater,
       ExpiryLeases leases,
       SharedLocks locks) {}
 
-  private final Supplier<MooringClient> clients;
+  private final Supplier<MooringClient> clientSupplier;
   private final boolean ownsClient;
   private final ClusterKeys keys;
   private final Duration nodeTtl;
   private final @Nullable ObjectInputFilter serialFilter;
   private final String nodeId = UUID.randomUUID().toString();
-  private final SerialExecutor loop = new SerialExecutor("mooring-vertx-cluster");
+  private final SerialExecutor executor = new SerialExecutor("mooring-vertx-cluster");
   private final MembershipNotifier membership = new MembershipNotifier();
 
   private volatile RegistrationListener registrationListener = new RegistrationListener() {};
@@ -80,8 +80,8 @@ public final class MooringClusterManager implements ClusterManager {
   private volatile boolean joined;
 
   private MooringClusterManager(
-      Builder builder, Supplier<MooringClient> clients, boolean ownsClient) {
-    this.clients = clients;
+      Builder builder, Supplier<MooringClient> clientSupplier, boolean ownsClient) {
+    this.clientSupplier = clientSupplier;
     this.ownsClient = ownsClient;
     keys = new ClusterKeys(builder.prefix);
     nodeTtl = builder.nodeTtl;
@@ -104,16 +104,17 @@ public final class MooringClusterManager implements ClusterManager {
       throw new IllegalStateException(
           "this cluster manager is already in use; create one for each Vert.x instance");
     }
-    MooringClient client = clients.get();
-    SharedLocks locks = new SharedLocks(client, keys, nodeTtl, loop);
-    NodeKeyWriter presence = new NodeKeyWriter(client, nodeTtl, loop, locks);
+    MooringClient client = clientSupplier.get();
+    SharedLocks locks = new SharedLocks(client, keys, nodeTtl, executor);
+    NodeKeyWriter keyWriter = new NodeKeyWriter(client, nodeTtl, executor, locks);
     node =
         new Node(
             vertx,
             client,
-            presence,
-            new ClusterView(client, keys, nodeId, loop, membership, registrationListener, presence),
-            new SharedDataUpdater(client, loop),
+            keyWriter,
+            new ClusterView(
+                client, keys, nodeId, executor, membership, registrationListener, keyWriter),
+            new SharedDataUpdater(client, executor),
             new ExpiryLeases(client),
             locks);
   }
@@ -132,10 +133,10 @@ public final class MooringClusterManager implements ClusterManager {
           membership.afterEvents(
               () -> {
                 joined = true;
-                loop.execute(promise::succeed);
+                executor.execute(promise::succeed);
               });
         };
-    onLoop(
+    runOnExecutor(
         () -> node().view().start(),
         (nothing, failure) -> {
           if (failure == null) {
@@ -150,10 +151,10 @@ public final class MooringClusterManager implements ClusterManager {
   public void leave(Completable<Void> promise) {
     joined = false;
     membership.listener(null);
-    onLoop(
+    runOnExecutor(
         () -> {
           node().view().close();
-          CompletableFuture<Void> left = node().presence().close();
+          CompletableFuture<Void> left = node().keyWriter().close();
           return ownsClient ? left.thenCompose(nothing -> node().client().closeAsync()) : left;
         },
         promise);
@@ -194,7 +195,7 @@ public final class MooringClusterManager implements ClusterManager {
 
   @Override
   public void getNodeInfo(String id, Completable<NodeInfo> promise) {
-    onLoop(() -> node().view().nodeInfo(id), promise);
+    runOnExecutor(() -> node().view().nodeInfo(id), promise);
   }
 
   @Override
@@ -214,7 +215,7 @@ public final class MooringClusterManager implements ClusterManager {
 
   @Override
   public void getRegistrations(String address, Completable<List<RegistrationInfo>> promise) {
-    loop.execute(() -> node().view().lookUp(address, promise));
+    executor.execute(() -> node().view().lookUp(address, promise));
   }
 
   @Override
@@ -234,13 +235,13 @@ public final class MooringClusterManager implements ClusterManager {
 
   @Override
   public void getLockWithTimeout(String name, long timeoutMs, Completable<Lock> promise) {
-    onLoop(() -> node().locks().acquire(name, timeoutMs), promise);
+    runOnExecutor(() -> node().locks().acquire(name, timeoutMs), promise);
   }
 
   private void setRegistration(
       String address, RegistrationInfo info, boolean present, Completable<Void> promise) {
     if (info.localOnly()) {
-      loop.execute(
+      executor.execute(
           () -> {
             node().view().setLocal(address, info, present);
             promise.succeed();
@@ -263,23 +264,23 @@ public final class MooringClusterManager implements ClusterManager {
             promise.fail(failure);
           }
         };
-    loop.execute(() -> node().presence().set(key, value, stored));
+    executor.execute(() -> node().keyWriter().set(key, value, stored));
   }
 
-  private <T> void onLoop(Supplier<CompletableFuture<T>> task, Completable<T> promise) {
+  private <T> void runOnExecutor(Supplier<CompletableFuture<T>> task, Completable<T> promise) {
     VertxFutures.relay(
-        CompletableFuture.completedFuture(task).thenComposeAsync(Supplier::get, loop),
-        loop,
+        CompletableFuture.completedFuture(task).thenComposeAsync(Supplier::get, executor),
+        executor,
         promise);
   }
 
   private <K, V> SharedMap<K, V> map(String prefix) {
     ClassLoader loader = Thread.currentThread().getContextClassLoader();
-    Node known = node();
+    Node current = node();
     return new SharedMap<>(
-        known.client(),
-        known.updater(),
-        known.leases(),
+        current.client(),
+        current.updater(),
+        current.leases(),
         new Serializer(loader, serialFilter),
         prefix);
   }

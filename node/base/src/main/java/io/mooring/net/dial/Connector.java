@@ -177,12 +177,13 @@ public final class Connector {
   }
 
   private Client newClient(Kind kind) {
-    HttpClientOptions own = options.apply(kind != Kind.PLAIN);
-    boolean verifyHost = kind == Kind.TLS_IRREGULAR_NAME && own.isVerifyHost();
+    HttpClientOptions clientOptions = options.apply(kind != Kind.PLAIN);
+    boolean verifyHost = kind == Kind.TLS_IRREGULAR_NAME && clientOptions.isVerifyHost();
     if (verifyHost) {
-      own.setVerifyHost(false); // the JDK still verifies the chain
+      clientOptions.setVerifyHost(false); // the JDK still verifies the chain
     }
-    return new Client(vertx.createHttpClient(own), 2L * own.getConnectTimeout(), verifyHost);
+    return new Client(
+        vertx.createHttpClient(clientOptions), 2L * clientOptions.getConnectTimeout(), verifyHost);
   }
 
   /** Closes all connections. */

@@ -131,7 +131,7 @@ public final class GrpcConnections {
           .timeout(timeoutNs, TimeUnit.NANOSECONDS)
           .onSuccess(pong -> open.pinging.set(false))
           .onFailure(
-              silent -> {
+              noResponse -> {
                 open.forget.run();
                 open.http.close();
               });

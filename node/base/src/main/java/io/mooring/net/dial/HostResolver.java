@@ -109,17 +109,17 @@ public final class HostResolver {
   }
 
   private Future<List<InetAddress>> start(Context context, String host, Lookup source) {
-    CompletableFuture<List<InetAddress>> own = new CompletableFuture<>();
-    CompletableFuture<List<InetAddress>> shared = running.putIfAbsent(host, own);
+    CompletableFuture<List<InetAddress>> newLookup = new CompletableFuture<>();
+    CompletableFuture<List<InetAddress>> shared = running.putIfAbsent(host, newLookup);
     if (shared == null) {
       try {
-        threads.execute(() -> lookUp(host, source, own));
+        threads.execute(() -> lookUp(host, source, newLookup));
       } catch (RejectedExecutionException e) {
         running.remove(host);
-        own.completeExceptionally(new BusyException(host));
+        newLookup.completeExceptionally(new BusyException(host));
       }
     }
-    return Future.fromCompletionStage(shared == null ? own : shared, context);
+    return Future.fromCompletionStage(shared == null ? newLookup : shared, context);
   }
 
   private void lookUp(String name, Lookup source, CompletableFuture<List<InetAddress>> result) {

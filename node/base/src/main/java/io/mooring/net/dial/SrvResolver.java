@@ -62,7 +62,7 @@ public final class SrvResolver {
     try (DnsNameResolver resolver = settings.apply(builder).build()) {
       Future<List<DnsRecord>> answer =
           resolver.resolveAll(question(service)).awaitUninterruptibly();
-      return answer.isSuccess() ? targets(answer.getNow()) : noneOrFailure(answer.cause());
+      return answer.isSuccess() ? targets(answer.getNow()) : emptyIfNotFound(answer.cause());
     } catch (IllegalArgumentException | IndexOutOfBoundsException | CorruptedFrameException e) {
       throw new IOException("malformed DNS name or record: " + e.getMessage(), e);
     } finally {
@@ -97,7 +97,7 @@ public final class SrvResolver {
     }
   }
 
-  private static List<InetSocketAddress> noneOrFailure(Throwable failure) throws IOException {
+  private static List<InetSocketAddress> emptyIfNotFound(Throwable failure) throws IOException {
     Throwable root = failure;
     while (root.getCause() != null) {
       root = root.getCause();

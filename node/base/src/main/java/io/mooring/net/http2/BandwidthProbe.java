@@ -18,7 +18,7 @@ final class BandwidthProbe {
    * The data to send before a delayed acknowledgment is due: a quarter of the client's initial
    * window, which grows once two thirds of it are used.
    */
-  static final int DUE_BYTES = 16 << 10;
+  static final int ACK_THRESHOLD_BYTES = 16 << 10;
 
   private boolean ackPending;
 
@@ -30,7 +30,7 @@ final class BandwidthProbe {
     if (payload != PAYLOAD || ackPending) {
       return false;
     }
-    ackPending = sentBytes < DUE_BYTES;
+    ackPending = sentBytes < ACK_THRESHOLD_BYTES;
     sentBytes = ackPending ? sentBytes : 0;
     return ackPending;
   }
@@ -41,7 +41,7 @@ final class BandwidthProbe {
    */
   boolean shouldAckBefore(int bytes) {
     sentBytes += bytes;
-    if (!ackPending || sentBytes < DUE_BYTES) {
+    if (!ackPending || sentBytes < ACK_THRESHOLD_BYTES) {
       return false;
     }
     ackPending = false;

@@ -39,9 +39,9 @@ final class HeadersCache extends DefaultHttp2HeadersDecoder {
       return super.decodeHeaders(streamId, encoded);
     }
     for (int i = 0; i < cached.size(); i++) {
-      CachedBlock one = cached.get(i);
-      if (Arrays.equals(one.block, 0, one.block.length, block, 0, length)) {
-        return one.headers;
+      CachedBlock candidate = cached.get(i);
+      if (Arrays.equals(candidate.block, 0, candidate.block.length, block, 0, length)) {
+        return candidate.headers;
       }
     }
     Http2Headers headers = super.decodeHeaders(streamId, encoded);

@@ -9,13 +9,13 @@ package io.mooring.net.http2;
  */
 final class ReceiveWindow {
   /** The window as the client sees it. */
-  private int openBytes;
+  private int remainingBytes;
 
   /** The increment for the next update. Negative after the window has been reduced. */
   private int creditBytes;
 
   ReceiveWindow(int bytes) {
-    openBytes = bytes;
+    remainingBytes = bytes;
   }
 
   /**
@@ -23,8 +23,8 @@ final class ReceiveWindow {
    * it.
    */
   int debit(int bytes) {
-    openBytes -= bytes;
-    return openBytes;
+    remainingBytes -= bytes;
+    return remainingBytes;
   }
 
   /**
@@ -34,11 +34,11 @@ final class ReceiveWindow {
    */
   int credit(int bytes) {
     creditBytes += bytes;
-    if (creditBytes <= 0 || creditBytes < openBytes) {
+    if (creditBytes <= 0 || creditBytes < remainingBytes) {
       return 0;
     }
     int update = creditBytes;
-    openBytes += update;
+    remainingBytes += update;
     creditBytes = 0;
     return update;
   }

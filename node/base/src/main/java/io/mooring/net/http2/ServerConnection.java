@@ -117,7 +117,8 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private final ObjectLinkedOpenHashSet<ServerStream> ready = new ObjectLinkedOpenHashSet<>(2);
 
   /** Streams blocked on the connection's send window. They go first when it reopens. */
-  private final ObjectLinkedOpenHashSet<ServerStream> stalled = new ObjectLinkedOpenHashSet<>(2);
+  private final ObjectLinkedOpenHashSet<ServerStream> windowBlocked =
+      new ObjectLinkedOpenHashSet<>(2);
 
   @SuppressWarnings("NullAway.Init") // set by handlerAdded
   private ChannelHandlerContext context;
@@ -494,14 +495,14 @@ public final class ServerConnection extends ByteToMessageDecoder {
   }
 
   void markReady(ServerStream stream) {
-    if (!stalled.contains(stream)) {
+    if (!windowBlocked.contains(stream)) {
       ready.add(stream);
       scheduleSend();
     }
   }
 
   void awaitWindow(ServerStream stream) {
-    stalled.add(stream);
+    windowBlocked.add(stream);
   }
 
   @Override
@@ -544,7 +545,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   }
 
   private ObjectLinkedOpenHashSet<ServerStream> sendQueue() {
-    return sendWindow > 0 && !stalled.isEmpty() ? stalled : ready;
+    return sendWindow > 0 && !windowBlocked.isEmpty() ? windowBlocked : ready;
   }
 
   private void writeFrames() {
@@ -563,7 +564,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     streams.remove(stream.id());
     if (stream.hasQueuedFrames()) {
       ready.remove(stream);
-      stalled.remove(stream);
+      windowBlocked.remove(stream);
     }
     guard.streamClosed(streams.size());
     extendWindow(unconsumedBytes);
@@ -603,8 +604,8 @@ public final class ServerConnection extends ByteToMessageDecoder {
     }
   }
 
-  private void failUnexpectedly(RuntimeException defect) {
-    LOG.error("connection from {} failed unexpectedly", channel.remoteAddress(), defect);
+  private void failUnexpectedly(RuntimeException bug) {
+    LOG.error("connection from {} failed unexpectedly", channel.remoteAddress(), bug);
     fail(INTERNAL_ERROR.code(), "internal error");
   }
 

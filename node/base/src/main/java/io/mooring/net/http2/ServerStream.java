@@ -51,7 +51,7 @@ public final class ServerStream {
   private long sendBalance;
 
   /** Null while nothing is queued, which is the common case. */
-  private @Nullable ArrayDeque<Part> queue;
+  private @Nullable ArrayDeque<QueuedWrite> queue;
 
   private long queuedBytes;
   private boolean responseStarted;
@@ -62,7 +62,7 @@ public final class ServerStream {
    * The timer that runs from the end of the response to the end of the request. Null if the request
    * ended first.
    */
-  private @Nullable Future<?> lingering;
+  private @Nullable Future<?> lingerTimer;
 
   /** Receives a stream's events. */
   public interface Listener {
@@ -75,7 +75,7 @@ public final class ServerStream {
      */
     void onData(ByteBuf data, boolean last);
 
-    /** Called when all queued data has been sent, so the stream is no longer {@link #full}. */
+    /** Called when all queued data has been sent, so the stream is no longer {@link #isFull}. */
     default void onDrain() {}
 
     /** Called when the client resets the stream, violates the protocol or disconnects. */
@@ -94,11 +94,11 @@ public final class ServerStream {
     void done(boolean written);
   }
 
-  private sealed interface Part {}
+  private sealed interface QueuedWrite {}
 
-  private record Headers(HeaderBlock block, boolean last) implements Part {}
+  private record Headers(HeaderBlock block, boolean last) implements QueuedWrite {}
 
-  private static final class Data implements Part {
+  private static final class Data implements QueuedWrite {
     final List<ByteBuffer> chunks;
     final boolean last;
     final Delivery delivery;
@@ -268,7 +268,7 @@ public final class ServerStream {
   }
 
   /** Returns whether the owner should wait for {@link Listener#onDrain} before writing more. */
-  public boolean full() {
+  public boolean isFull() {
     return hasQueuedFrames()
         && (queuedBytes > availableWindow(FULL_BYTES) || !connection.writable());
   }
@@ -282,7 +282,7 @@ public final class ServerStream {
     return responseStarted;
   }
 
-  private void enqueue(Part part) {
+  private void enqueue(QueuedWrite part) {
     if (queue == null) {
       queue = new ArrayDeque<>(2);
       connection.markReady(this);
@@ -311,7 +311,7 @@ public final class ServerStream {
 
   /** Sends the next queued frame, and requests another turn if more remain. */
   void sendNextFrame() {
-    ArrayDeque<Part> waiting = Check.present(queue, "a turn without anything to send");
+    ArrayDeque<QueuedWrite> waiting = Check.present(queue, "a turn without anything to send");
     if (waiting.getFirst() instanceof Data data) {
       int length = Math.min(data.remainingBytes, availableWindow(FrameWriter.MAX_PAYLOAD_BYTES));
       if (length == 0 && data.remainingBytes > 0) {
@@ -382,7 +382,7 @@ public final class ServerStream {
     responseEnded = true;
     closeIfEnded();
     if (!closed) {
-      lingering = connection.schedule(this::stopLingering, LINGER_SECONDS);
+      lingerTimer = connection.schedule(this::stopLingering, LINGER_SECONDS);
     }
   }
 
@@ -417,14 +417,14 @@ public final class ServerStream {
 
   private void close() {
     closed = true;
-    if (lingering != null) {
-      lingering.cancel(false);
+    if (lingerTimer != null) {
+      lingerTimer.cancel(false);
     }
     connection.remove(this, unconsumedBytes);
-    ArrayDeque<Part> dropped = queue;
+    ArrayDeque<QueuedWrite> dropped = queue;
     if (dropped != null) {
       queue = null;
-      for (Part part : dropped) {
+      for (QueuedWrite part : dropped) {
         if (part instanceof Data data) {
           data.delivery.done(false);
         }

@@ -19,7 +19,7 @@ final class CertificateExtensions {
   private static final int URI = Der.PRIMITIVE + GeneralName.uniformResourceIdentifier;
 
   /** The extended key usages. Empty means that any usage is allowed. */
-  final Set<String> purposes = new HashSet<>();
+  final Set<String> extendedKeyUsages = new HashSet<>();
 
   final Policies policies = new Policies();
   AlternativeNames names = new AlternativeNames();
@@ -30,7 +30,7 @@ final class CertificateExtensions {
   long maxIntermediates = Long.MAX_VALUE;
 
   /** Describes a critical extension that is not enforced, or null if there is none. */
-  @Nullable String unhandled;
+  @Nullable String unhandledCritical;
 
   /**
    * Parses the list of extensions.
@@ -92,7 +92,7 @@ final class CertificateExtensions {
       default -> unchecked = id.getId();
     }
     if (critical && unchecked != null) {
-      unhandled = unchecked;
+      unhandledCritical = unchecked;
     }
   }
 
@@ -114,7 +114,7 @@ final class CertificateExtensions {
 
   private void readPurposes(Der list) {
     while (list.hasNext()) {
-      purposes.add(list.nextOid().getId());
+      extendedKeyUsages.add(list.nextOid().getId());
     }
   }
 

@@ -9,7 +9,7 @@ import java.security.cert.CertificateFactory;
  */
 public final class CertificateParser {
 
-  private static volatile Runnable preparation = () -> {};
+  private static volatile Runnable beforeParseHook = () -> {};
 
   private CertificateParser() {}
 
@@ -17,12 +17,12 @@ public final class CertificateParser {
    * Sets a hook that runs before each file is parsed. Changing the security providers is slow, so
    * this avoids it when a member starts without TLS.
    */
-  public static void prepareWith(Runnable step) {
-    preparation = step;
+  public static void setBeforeParseHook(Runnable step) {
+    beforeParseHook = step;
   }
 
   static CertificateFactory get() throws CertificateException {
-    preparation.run();
+    beforeParseHook.run();
     return CertificateFactory.getInstance("X.509");
   }
 }

@@ -55,8 +55,8 @@ final class ChainVerifier {
   /** The current path, from the leaf up to the candidate issuer being tried. */
   private final List<ParsedCertificate> path = new ArrayList<>();
 
-  private int candidates;
-  private boolean found;
+  private int candidateCount;
+  private boolean pathFound;
 
   /** The first reason for which a candidate path was rejected. */
   private @Nullable CertificateException rejection;
@@ -93,11 +93,11 @@ final class ChainVerifier {
     if (trusted.contains(leaf.x509)) {
       return;
     }
-    extend();
-    if (candidates > MAX_CANDIDATES) {
+    extendPath();
+    if (candidateCount > MAX_CANDIDATES) {
       throw leaf.reject("has more than " + MAX_CANDIDATES + " possible issuers in its chain");
     }
-    if (!found) {
+    if (!pathFound) {
       throw rejection == null ? new CertificateException(UNKNOWN_CA) : rejection;
     }
   }
@@ -114,7 +114,7 @@ final class ChainVerifier {
    * Tries each possible issuer of the path's last certificate. The search continues after a
    * success, because Go may try the candidates in a different order and reach its limit first.
    */
-  private void extend() {
+  private void extendPath() {
     ParsedCertificate last = path.get(path.size() - 1);
     for (X509Certificate ca : trusted) {
       if (ca.getSubjectX500Principal().equals(last.x509.getIssuerX500Principal())) {
@@ -132,7 +132,7 @@ final class ChainVerifier {
 
   private void tryIssuer(ParsedCertificate issuer, ParsedCertificate last, boolean isTrusted) {
     if (!last.isIssuedBy(issuer)
-        || ++candidates > MAX_CANDIDATES
+        || ++candidateCount > MAX_CANDIDATES
         || path.stream().anyMatch(issuer::hasIdentityOf)) {
       return;
     }
@@ -142,14 +142,14 @@ final class ChainVerifier {
       return;
     }
     // Once a path is found, the remaining candidates only need to be counted.
-    if (!found && !Algorithms.hasSigned(issuer.x509, last.x509)) {
+    if (!pathFound && !Algorithms.hasSigned(issuer.x509, last.x509)) {
       return;
     }
     path.add(issuer);
     if (isTrusted) {
       checkPath();
     } else {
-      extend();
+      extendPath();
     }
     path.remove(path.size() - 1);
   }
@@ -164,7 +164,7 @@ final class ChainVerifier {
       if (!Policies.areValid(path)) {
         throw path.get(0).reject("does not meet the policy constraints of its chain");
       }
-      found = true;
+      pathFound = true;
     } catch (CertificateException e) {
       recordFirstFailure(e);
     }
@@ -176,11 +176,11 @@ final class ChainVerifier {
     if (invalid != null) {
       throw certificate.reject(invalid);
     }
-    String unhandled = certificate.extensions.unhandled;
+    String unhandled = certificate.extensions.unhandledCritical;
     if (unhandled != null) {
       throw certificate.reject("has a critical extension that is not supported: " + unhandled);
     }
-    Set<String> purposes = certificate.extensions.purposes;
+    Set<String> purposes = certificate.extensions.extendedKeyUsages;
     if (!purposes.isEmpty()
         && !purposes.contains(role.purpose)
         && !purposes.contains(KeyPurposeId.anyExtendedKeyUsage.getId())) {
@@ -190,15 +190,15 @@ final class ChainVerifier {
 
   private void checkIssuer(ParsedCertificate issuer, List<ParsedCertificate> below)
       throws CertificateException {
-    CertificateExtensions limits = issuer.extensions;
+    CertificateExtensions issuerExtensions = issuer.extensions;
     boolean isOldRoot = below.size() == path.size() - 1 && issuer.predatesExtensions();
-    if (!(limits.isCa || isOldRoot) || !limits.maySignCertificates) {
+    if (!(issuerExtensions.isCa || isOldRoot) || !issuerExtensions.maySignCertificates) {
       throw issuer.reject("is not a CA certificate");
     }
-    if (below.size() - 1 > limits.maxIntermediates) {
+    if (below.size() - 1 > issuerExtensions.maxIntermediates) {
       throw issuer.reject("has a path length constraint that the chain exceeds");
     }
-    NameConstraints constraints = limits.constraints;
+    NameConstraints constraints = issuerExtensions.constraints;
     if (constraints == null) {
       return;
     }
@@ -222,8 +222,8 @@ final class ChainVerifier {
    * Creates the exception for a rejected certificate. Replaces control characters, because the
    * certificate's names are untrusted input.
    */
-  static CertificateException reject(X509Certificate certificate, String rule) {
-    String text = "certificate \"" + certificate.getSubjectX500Principal() + "\" " + rule;
+  static CertificateException reject(X509Certificate certificate, String problem) {
+    String text = "certificate \"" + certificate.getSubjectX500Principal() + "\" " + problem;
     return new CertificateException(text.replaceAll("\\p{Cc}+", " "));
   }
 }

@@ -55,9 +55,9 @@ final class Der {
     position = start;
   }
 
-  static void require(boolean condition, String otherwise) {
+  static void require(boolean condition, String message) {
     if (!condition) {
-      throw new IllegalArgumentException(otherwise);
+      throw new IllegalArgumentException(message);
     }
   }
 

@@ -68,7 +68,7 @@ public final class HandshakeLimit {
    * Admits or closes a new connection that is starting its handshake. Called on the connection's
    * event loop.
    */
-  public void started(Channel connection, SslHandler tls) {
+  public void onHandshakeStarted(Channel connection, SslHandler tls) {
     long nowNs = System.nanoTime();
     if (count.get() >= limit && !closeStalled(nowNs)) {
       close(connection, "too many concurrent TLS handshakes; closed the connection from {}");

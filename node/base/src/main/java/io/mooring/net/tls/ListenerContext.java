@@ -74,9 +74,9 @@ final class ListenerContext extends SslContext {
 
   private Choice choose() {
     CertifiedKey key = keys.current();
-    String obstacle = BoringSsl.jdkFallbackReason(config, key);
-    if (obstacle != null) {
-      return jdk(obstacle);
+    String fallbackReason = BoringSsl.jdkFallbackReason(config, key);
+    if (fallbackReason != null) {
+      return jdk(fallbackReason);
     }
     try {
       SslContextBuilder builder =

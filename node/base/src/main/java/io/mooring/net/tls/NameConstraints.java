@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class NameConstraints {
 
   /** The 12-byte prefix of an IPv4-mapped IPv6 address. */
-  private static final byte[] MAPPED = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, -1, -1};
+  private static final byte[] IPV4_MAPPED_PREFIX = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, -1, -1};
 
   private final Subtrees permitted;
   private final Subtrees excluded;
@@ -36,11 +36,11 @@ final class NameConstraints {
 
     Subtrees(@Nullable Der list) {
       AlternativeNames bases = new AlternativeNames();
-      boolean known = true;
+      boolean allSupported = true;
       while (list != null && list.hasNext()) {
-        known &= bases.add(list.next(Der.SEQUENCE).next());
+        allSupported &= bases.add(list.next(Der.SEQUENCE).next());
       }
-      hasUnsupportedTypes = !known;
+      hasUnsupportedTypes = !allSupported;
       for (String domain : bases.uris) {
         require(
             NetUtil.createByteArrayFromIpAddressString(domain) == null,
@@ -169,7 +169,7 @@ final class NameConstraints {
   }
 
   private static boolean isMapped(byte[] address) {
-    return Arrays.mismatch(address, MAPPED) == MAPPED.length;
+    return Arrays.mismatch(address, IPV4_MAPPED_PREFIX) == IPV4_MAPPED_PREFIX.length;
   }
 
   private static boolean contains(String base, String domain) {

@@ -95,8 +95,8 @@ final class ParsedCertificate {
         && Arrays.equals(key.encoded, other.key.encoded);
   }
 
-  CertificateException reject(String rule) {
-    return ChainVerifier.reject(x509, rule);
+  CertificateException reject(String problem) {
+    return ChainVerifier.reject(x509, problem);
   }
 
   private static byte[] name(Der name) {

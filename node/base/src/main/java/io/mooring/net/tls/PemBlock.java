@@ -33,8 +33,8 @@ record PemBlock(String type, List<String> headers, String base64) {
     @Nullable String type = null;
     List<String> headers = new ArrayList<>();
     StringBuilder base64 = new StringBuilder();
-    for (String written : text.replace(BYTE_ORDER_MARK, "").lines().toList()) {
-      String line = written.stripTrailing();
+    for (String rawLine : text.replace(BYTE_ORDER_MARK, "").lines().toList()) {
+      String line = rawLine.stripTrailing();
       if (line.startsWith(BEGIN) && line.endsWith(DASHES)) {
         type = line.substring(BEGIN.length(), line.length() - DASHES.length());
         headers.clear();

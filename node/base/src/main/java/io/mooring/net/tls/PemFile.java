@@ -170,8 +170,8 @@ public record PemFile(String flag, Path path) {
     return lists;
   }
 
-  TlsException reject(String rule) {
-    return new TlsException(flag, path.toString(), rule);
+  TlsException reject(String problem) {
+    return new TlsException(flag, path.toString(), problem);
   }
 
   private <T> T parse(String what, Parser<T> parser) {

@@ -90,16 +90,17 @@ public final class SubjectNames {
    * requires an exact match, without wildcards.
    */
   private static boolean matches(String pattern, String host) {
-    String wanted = Strings.toLowerCase(pattern);
-    String given = Strings.toLowerCase(host);
-    String name = given.endsWith(".") ? given.substring(0, given.length() - 1) : given;
+    String lowerPattern = Strings.toLowerCase(pattern);
+    String lowerHost = Strings.toLowerCase(host);
+    String name =
+        lowerHost.endsWith(".") ? lowerHost.substring(0, lowerHost.length() - 1) : lowerHost;
     if (!HOST.matcher(name).matches()) {
-      return !name.isEmpty() && wanted.equals(given);
+      return !name.isEmpty() && lowerPattern.equals(lowerHost);
     }
     int dot = name.indexOf('.');
-    return wanted.equals(name)
-        || wanted.equals(given)
-        || (dot > 0 && wanted.equals("*" + name.substring(dot)));
+    return lowerPattern.equals(name)
+        || lowerPattern.equals(lowerHost)
+        || (dot > 0 && lowerPattern.equals("*" + name.substring(dot)));
   }
 
   /**

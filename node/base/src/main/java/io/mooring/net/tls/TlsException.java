@@ -9,20 +9,20 @@ public final class TlsException extends RuntimeException {
 
   private final String setting;
   private final String value;
-  private final String rule;
+  private final String problem;
 
   /**
    * Creates the exception.
    *
    * @param setting the flag that names the file
    * @param value the flag's value
-   * @param rule what is wrong with the file, on one line
+   * @param problem what is wrong with the file, on one line
    */
-  TlsException(String setting, String value, String rule) {
-    super(setting + ": " + Secrets.singleValue(value) + ": " + rule, null, false, false);
+  TlsException(String setting, String value, String problem) {
+    super(setting + ": " + Secrets.singleValue(value) + ": " + problem, null, false, false);
     this.setting = setting;
     this.value = value;
-    this.rule = rule;
+    this.problem = problem;
   }
 
   /** Returns the flag that names the file. */
@@ -36,7 +36,7 @@ public final class TlsException extends RuntimeException {
   }
 
   /** Returns what is wrong with the file. */
-  public String rule() {
-    return rule;
+  public String problem() {
+    return problem;
   }
 }

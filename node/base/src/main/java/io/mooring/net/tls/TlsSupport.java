@@ -97,8 +97,8 @@ public final class TlsSupport implements AutoCloseable {
   }
 
   /** Enables TLS in a listener's options. Requires a certificate. */
-  public HttpServerOptions secure(HttpServerOptions options) {
-    secure(options, files.listenerKey);
+  public HttpServerOptions enableTls(HttpServerOptions options) {
+    enableTls(options, files.listenerKey);
     return options.setSslEngineOptions(new FixedSslContextOptions(listeners()));
   }
 
@@ -122,8 +122,8 @@ public final class TlsSupport implements AutoCloseable {
   }
 
   /** Enables TLS in the options for outgoing peer connections. */
-  public HttpClientOptions secure(HttpClientOptions options) {
-    secure(options, files.connectionKey);
+  public HttpClientOptions enableTls(HttpClientOptions options) {
+    enableTls(options, files.connectionKey);
     boolean verify = config.selfSigned() == null;
     return options
         .setSslEngineOptions(new PooledHandshakes(handshakes))
@@ -131,7 +131,7 @@ public final class TlsSupport implements AutoCloseable {
         .setTrustAll(!verify);
   }
 
-  private void secure(TCPSSLOptions options, @Nullable ReloadableKeyManager key) {
+  private void enableTls(TCPSSLOptions options, @Nullable ReloadableKeyManager key) {
     options
         .setSsl(true)
         .setUseAlpn(true)
@@ -149,7 +149,7 @@ public final class TlsSupport implements AutoCloseable {
    * Determines a new connection's user from its certificate, if client certificate authentication
    * is enabled. Called on the connection's event loop.
    */
-  public void accepted(HttpConnection connection) {
+  public void onAccepted(HttpConnection connection) {
     if (config.trust().userNames()) {
       CertificateUser.readAndCache(connection);
     }

@@ -22,10 +22,10 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
  */
 public final class PrefaceSplitter extends ChannelInboundHandlerAdapter {
 
-  private static final String TEXT = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+  private static final String CLIENT_PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
   /** The offset just past the SETTINGS frame's length, which is its first field. */
-  private static final int LENGTH_END = TEXT.length() + 3;
+  private static final int LENGTH_END = CLIENT_PREFACE.length() + 3;
 
   private int seenBytes;
   private int settingsBytes;
@@ -53,13 +53,14 @@ public final class PrefaceSplitter extends ChannelInboundHandlerAdapter {
    */
   private boolean endsPreface(int next) {
     int at = seenBytes++;
-    if (at < TEXT.length()) {
-      return next != TEXT.charAt(at);
+    if (at < CLIENT_PREFACE.length()) {
+      return next != CLIENT_PREFACE.charAt(at);
     }
     if (at < LENGTH_END) {
       settingsBytes = settingsBytes << Byte.SIZE | next;
     }
-    return seenBytes == TEXT.length() + Http2CodecUtil.FRAME_HEADER_LENGTH + settingsBytes;
+    return seenBytes
+        == CLIENT_PREFACE.length() + Http2CodecUtil.FRAME_HEADER_LENGTH + settingsBytes;
   }
 
   private static final class UpgradeFilter extends ChannelInboundHandlerAdapter {

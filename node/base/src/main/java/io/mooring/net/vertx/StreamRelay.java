@@ -66,7 +66,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
    * The stream IDs of HEAD requests. Over HTTP/2, Vert.x sends any body that a handler writes, so
    * we drop it.
    */
-  private final Set<Integer> withoutBody = new HashSet<>();
+  private final Set<Integer> headRequestIds = new HashSet<>();
 
   private final List<ChannelPromise> writes = new ArrayList<>();
 
@@ -111,7 +111,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     boolean hasBody = !stream.requestEnded();
     streams.put(id, stream);
     if (HttpMethod.HEAD.asciiName().contentEquals(headers.method())) {
-      withoutBody.add(id);
+      headRequestIds.add(id);
     }
     toBackend.headers(id, block, !hasBody);
     stream.widenWindow(DEFAULT_WINDOW_SIZE);
@@ -135,7 +135,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
           @Override
           public void onClose() {
             streams.remove(id);
-            withoutBody.remove(id);
+            headRequestIds.remove(id);
           }
         });
   }
@@ -244,7 +244,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
       }
       ServerStream stream = streams.get(id);
       if (stream != null) {
-        byte[] body = withoutBody.contains(id) ? new byte[0] : ByteBufUtil.getBytes(data);
+        byte[] body = headRequestIds.contains(id) ? new byte[0] : ByteBufUtil.getBytes(data);
         stream.writeData(
             List.of(ByteBuffer.wrap(body)),
             last,

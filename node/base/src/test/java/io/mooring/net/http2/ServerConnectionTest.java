@@ -87,7 +87,7 @@ class ServerConnectionTest {
     send(PING, 0, 0, new byte[8]);
     assertThat(only(PING).payload()).as("a keepalive ping").isEqualTo(new byte[8]);
 
-    open(END_STREAM).respond(new byte[2 * BandwidthProbe.DUE_BYTES]);
+    open(END_STREAM).respond(new byte[2 * BandwidthProbe.ACK_THRESHOLD_BYTES]);
     assertThat(received(PING)).singleElement().extracting(Frame::payload).isEqualTo(probe);
 
     send(PING, 0, 0, probe);
@@ -159,7 +159,7 @@ class ServerConnectionTest {
     Request request = open(END_STREAM);
     request.respond(new byte[2 * WINDOW]);
     received();
-    assertThat(request.stream.full()).isTrue();
+    assertThat(request.stream.isFull()).isTrue();
 
     send(RST_STREAM, 0, lastId, code(Http2Error.CANCEL));
     send(WINDOW_UPDATE, 0, 0, int32(WINDOW));

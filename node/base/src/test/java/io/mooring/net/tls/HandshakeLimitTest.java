@@ -57,7 +57,7 @@ class HandshakeLimitTest {
                     SslHandler handler = tls.newHandler(connection.alloc());
                     handler.setHandshakeTimeoutMillis(handshakeTimeoutMs);
                     connection.pipeline().addLast(handler);
-                    handshakes.started(connection, handler);
+                    handshakes.onHandshakeStarted(connection, handler);
                   }
                 })
             .bind("127.0.0.1", 0)

@@ -130,8 +130,8 @@ class TlsSupportTest {
   private int listen(TlsSupport tls) throws Exception {
     return await(
             vertx
-                .createHttpServer(tls.secure(new HttpServerOptions()))
-                .connectionHandler(tls::accepted)
+                .createHttpServer(tls.enableTls(new HttpServerOptions()))
+                .connectionHandler(tls::onAccepted)
                 .requestHandler(
                     request ->
                         request
@@ -398,7 +398,7 @@ class TlsSupportTest {
     TestAuthority authority = new TestAuthority(directory, "one");
     authority.write("a", authority.issue("server", Use.SERVER));
     TlsSupport tls = tls(ANYBODY);
-    assertThat(tls.secure(new HttpServerOptions()).getSslHandshakeTimeout()).isEqualTo(10);
+    assertThat(tls.enableTls(new HttpServerOptions()).getSslHandshakeTimeout()).isEqualTo(10);
     int port = listen(tls);
     SSLContext client = authority.client();
     try (SSLSocket weak = connect(client, port, "TLSv1.2")) {
@@ -649,7 +649,7 @@ class TlsSupportTest {
     assertThat(refusal).as(rule).isNotNull();
     assertThat(refusal.setting()).isEqualTo(FLAGS.get(file));
     assertThat(refusal.value()).isEqualTo(directory.resolve(file).toString());
-    assertThat(refusal.rule()).contains(rule).doesNotContain("\n");
+    assertThat(refusal.problem()).contains(rule).doesNotContain("\n");
   }
 
   @Test
@@ -702,7 +702,7 @@ class TlsSupportTest {
     System.clearProperty("javax.net.ssl.trustStoreType");
     try {
       TlsSupport withoutFiles = new TlsSupport(TlsConfig.NONE, () -> now);
-      HttpClient client = vertx.createHttpClient(withoutFiles.secure(new HttpClientOptions()));
+      HttpClient client = vertx.createHttpClient(withoutFiles.enableTls(new HttpClientOptions()));
       int port = listen(tls(ANYBODY));
       assertThat(handshake(client, port)).startsWith("cannot read the JDK's trust store");
 

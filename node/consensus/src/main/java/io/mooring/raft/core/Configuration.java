@@ -95,9 +95,9 @@ public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> l
     if (nextVoters.isEmpty()) {
       return null;
     }
-    boolean one = difference(nextVoters, voters) <= 1;
+    boolean isSimpleChange = difference(nextVoters, voters) <= 1;
     return new Configuration(
-        List.copyOf(nextVoters), one ? List.of() : voters, List.copyOf(nextLearners));
+        List.copyOf(nextVoters), isSimpleChange ? List.of() : voters, List.copyOf(nextLearners));
   }
 
   /** Returns the size of the symmetric difference of two sets of voters. */

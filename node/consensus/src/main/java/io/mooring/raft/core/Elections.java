@@ -117,8 +117,9 @@ final class Elections {
    * paper, section 5.4.1).
    */
   private static boolean isUpToDate(Raft raft, EntryId last) {
-    EntryId own = raft.log().last();
-    return last.term() > own.term() || last.term() == own.term() && last.index() >= own.index();
+    EntryId localLast = raft.log().last();
+    return last.term() > localLast.term()
+        || last.term() == localLast.term() && last.index() >= localLast.index();
   }
 
   private static void reply(Raft raft, Message.VoteRequest request, boolean granted) {

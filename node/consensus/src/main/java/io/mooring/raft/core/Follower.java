@@ -9,8 +9,8 @@ import io.mooring.base.Check;
  * <p>A follower sends at most one acknowledgement per turn, and only for durable entries. It
  * acknowledges {@code min(matchIndex, persistedIndex)}, where {@code matchIndex} is the highest
  * index up to which its log is known to match the leader's (R11). It also commits those entries, up
- * to the index that the leader has {@linkplain Leader#announce announced}, without waiting for the
- * leader's commit index (R34).
+ * to the index that the leader has {@linkplain Leader#indexToAnnounce announced}, without waiting
+ * for the leader's commit index (R34).
  */
 final class Follower implements Role {
 

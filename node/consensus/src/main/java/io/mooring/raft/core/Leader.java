@@ -26,12 +26,12 @@ final class Leader implements Role {
   private final ReadIndexQueue reads;
 
   /** Index of this term's empty entry. No read is confirmed until it is committed (R12). */
-  private final long firstIndex;
+  private final long termStartIndex;
 
   /** The next configuration change must wait until this index has been applied (R18). */
   private long pendingConfigIndex;
 
-  /** The highest index that has been {@linkplain #announce announced} to any follower. */
+  /** The highest index that has been {@linkplain #indexToAnnounce announced} to any follower. */
   private long announcedIndex;
 
   private int heartbeatTicks;
@@ -49,7 +49,7 @@ final class Leader implements Role {
     this.raft = raft;
     this.log = raft.log();
     this.reads = new ReadIndexQueue(raft.limits().maxWaitingReads());
-    this.firstIndex = log.lastIndex() + 1;
+    this.termStartIndex = log.lastIndex() + 1;
     this.pendingConfigIndex = log.lastIndex();
     updateProgress(raft.configuration());
   }
@@ -80,7 +80,7 @@ final class Leader implements Role {
   }
 
   boolean hasCommittedInTerm() {
-    return log.committedIndex() >= firstIndex;
+    return log.committedIndex() >= termStartIndex;
   }
 
   long transferee() {
@@ -181,8 +181,10 @@ final class Leader implements Role {
     progress.forEach(
         (member, each) -> {
           if (member != raft.memberId() && (withLearners || raft.configuration().isVoter(member))) {
-            long known = Math.min(each.matchIndex(), log.committedIndex());
-            raft.send(new Message.Heartbeat(raft.memberId(), member, raft.term(), known, round));
+            long followerCommitIndex = Math.min(each.matchIndex(), log.committedIndex());
+            raft.send(
+                new Message.Heartbeat(
+                    raft.memberId(), member, raft.term(), followerCommitIndex, round));
           }
         });
   }
@@ -235,24 +237,24 @@ final class Leader implements Role {
 
   private void handleAppendRejected(Message.AppendRejected message, Progress from) {
     EntryId hint = message.hint();
-    long agreesAt =
+    long lastPossibleMatchIndex =
         hint.term() == 0 ? hint.index() : log.findConflictByTerm(hint.index(), hint.term()).index();
-    from.rejected(message.rejectedIndex(), agreesAt, log.base().index());
+    from.rejected(message.rejectedIndex(), lastPossibleMatchIndex, log.base().index());
   }
 
   // Proposals.
 
   /** Appends proposals in order, stopping at the first one that is rejected. */
   ProposeResult propose(List<ProposedEntry> payloads) {
-    int taken = 0;
+    int accepted = 0;
     for (ProposedEntry payload : payloads) {
       Rejection rejection = propose(payload);
       if (rejection != null) {
-        return new ProposeResult(taken, rejection);
+        return new ProposeResult(accepted, rejection);
       }
-      taken++;
+      accepted++;
     }
-    return new ProposeResult(taken, null);
+    return new ProposeResult(accepted, null);
   }
 
   /**
@@ -299,8 +301,8 @@ final class Leader implements Role {
     return null;
   }
 
-  private static boolean exceeds(long present, long more, long limit) {
-    return present > 0 && present + more > limit;
+  private static boolean exceeds(long currentBytes, long addedBytes, long limit) {
+    return currentBytes > 0 && currentBytes + addedBytes > limit;
   }
 
   /**
@@ -380,7 +382,7 @@ final class Leader implements Role {
   }
 
   private void confirm(ReadIndexQueue.Read read, long index) {
-    Check.that(index >= firstIndex, "a read before this term's commit (R12)", index);
+    Check.that(index >= termStartIndex, "a read before this term's commit (R12)", index);
     long backlog = Math.max(0, index - log.appliedIndex());
     if (read.memberId() == raft.memberId()) {
       raft.confirmRead(new ReadState(read.context(), index, backlog));
@@ -518,7 +520,7 @@ final class Leader implements Role {
     // Entries of earlier terms are committed only by committing one of this term (Raft paper,
     // section 5.4.2).
     if (index > log.committedIndex() && log.term(index) == raft.term()) {
-      Check.that(index >= firstIndex, "commits by counting below its own term (R10)", index);
+      Check.that(index >= termStartIndex, "commits by counting below its own term (R10)", index);
       raft.commit(index);
     }
   }
@@ -535,7 +537,7 @@ final class Leader implements Role {
    * does not accept announcements would keep waiting for an announced index that is never
    * committed.
    */
-  private long announce(long member) {
+  private long indexToAnnounce(long member) {
     boolean announces =
         log.persistedIndex() > log.committedIndex()
             && !isConfigChangePending()
@@ -617,7 +619,7 @@ final class Leader implements Role {
       case PROBE -> true;
       case REPLICATE ->
           to.nextIndex() <= log.lastIndex()
-              || to.commitSent() < Math.max(log.committedIndex(), announce(member));
+              || to.commitSent() < Math.max(log.committedIndex(), indexToAnnounce(member));
       case SNAPSHOT -> false;
     };
   }
@@ -626,14 +628,14 @@ final class Leader implements Role {
    * Sends the next append, which may be empty. Entries that are no longer in memory are first read
    * from disk. If they are not on disk either, the member is sent a snapshot.
    *
-   * @param probes whether the member must acknowledge the append even if it is empty
+   * @param requiresAck whether the member must acknowledge the append even if it is empty
    */
-  private void sendAppend(long member, Progress to, boolean probes) {
+  private void sendAppend(long member, Progress to, boolean requiresAck) {
     long previous = to.nextIndex() - 1;
     if (previous < log.base().index()) {
       if (!raft.isOnDisk(previous)) {
         sendSnapshot(member, to);
-      } else if (!to.isReading()) {
+      } else if (!to.isReadingFromDisk()) {
         to.diskReadStarted();
         // A probe may be rejected, so it needs only one entry. Everything before the in-memory
         // window has been applied, so no other leader can replace what is read.
@@ -644,7 +646,7 @@ final class Leader implements Role {
     }
     List<Entry> entries =
         to.maySend() ? log.entriesFrom(to.nextIndex(), raft.limits().maxMessageBytes()) : List.of();
-    send(member, to, log.idAt(previous), entries, probes);
+    send(member, to, log.idAt(previous), entries, requiresAck);
   }
 
   private void sendSnapshot(long member, Progress to) {
@@ -653,9 +655,9 @@ final class Leader implements Role {
   }
 
   private void send(
-      long member, Progress to, EntryId previous, List<Entry> entries, boolean probes) {
+      long member, Progress to, EntryId previous, List<Entry> entries, boolean requiresAck) {
     long lastIndex = previous.index() + entries.size();
-    long announced = Math.min(announce(member), lastIndex);
+    long announced = Math.min(indexToAnnounce(member), lastIndex);
     announcedIndex = Math.max(announcedIndex, announced);
     Message.AppendEntries append =
         new Message.AppendEntries(
@@ -666,7 +668,7 @@ final class Leader implements Role {
             entries,
             log.committedIndex(),
             announced,
-            entries.isEmpty() && !probes);
+            entries.isEmpty() && !requiresAck);
     to.sent(lastIndex, append.sizeBytes(), Math.max(append.commitIndex(), announced));
     raft.send(append);
   }

@@ -73,7 +73,7 @@ public sealed interface Message {
    * @param entries consecutive entries that follow {@code previous}
    * @param commitIndex the leader's commit index, which may be beyond these entries
    * @param announcedIndex entries up to this index are committed as soon as they are durable on the
-   *     receiver; 0 for none. See {@link Leader#announce}
+   *     receiver; 0 for none. See {@link Leader#indexToAnnounce}
    * @param commitOnly whether the message only updates these two indexes, and needs no
    *     acknowledgement
    */

@@ -40,7 +40,7 @@ final class Output {
    * Whether appends are paused, because the snapshot is loaded and the log is about to be restarted
    * after it.
    */
-  private boolean frozen;
+  private boolean appendsPaused;
 
   private List<ReadState> reads = new ArrayList<>();
   private List<Long> snapshotRecipients = new ArrayList<>();
@@ -101,9 +101,9 @@ final class Output {
     installing = snapshot;
   }
 
-  void freeze(SnapshotMetadata snapshot) {
+  void pauseAppends(SnapshotMetadata snapshot) {
     Check.that(snapshot.equals(installing) && installHandedOut, "loaded another snapshot (R24)");
-    frozen = true;
+    appendsPaused = true;
   }
 
   void endInstall(SnapshotMetadata snapshot) {
@@ -111,12 +111,12 @@ final class Output {
         snapshot.equals(installing) && installHandedOut, "the end of another snapshot (R24)");
     installing = null;
     installHandedOut = false;
-    frozen = false;
+    appendsPaused = false;
   }
 
   /** Whether the log may be restarted: no append is in flight, and none will be handed out. */
   boolean canRestartLog() {
-    return frozen && inFlight == null;
+    return appendsPaused && inFlight == null;
   }
 
   void tick() {
@@ -153,10 +153,10 @@ final class Output {
     // Keep writing the log while a snapshot loads, which may take minutes: without a durable term
     // and vote, this member could not help elect a leader. Appends pause only for the log restart.
     // The state machine, however, gets no entries until the snapshot is installed.
-    Append append = inFlight == null && !frozen ? nextAppend(hardState) : null;
+    Append append = inFlight == null && !appendsPaused ? nextAppend(hardState) : null;
     List<Entry> committed = installing == null ? log.takeCommitted() : List.of();
     List<ReadState> confirmed = reads.isEmpty() ? List.of() : reads;
-    List<LogRead> older = logReads.isEmpty() ? List.of() : logReads;
+    List<LogRead> diskReads = logReads.isEmpty() ? List.of() : logReads;
     List<Long> recipients = snapshotRecipients.isEmpty() ? List.of() : snapshotRecipients;
     List<Message.ProposalsRejected> rejections = rejected.isEmpty() ? List.of() : rejected;
     reads = reads.isEmpty() ? reads : new ArrayList<>();
@@ -172,7 +172,7 @@ final class Output {
         committed,
         confirmed,
         rejections,
-        older,
+        diskReads,
         recipients,
         toInstall,
         changed);

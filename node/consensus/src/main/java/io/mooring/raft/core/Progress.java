@@ -133,8 +133,8 @@ final class Progress {
   /** Whether an append with entries may be sent now. */
   boolean maySend() {
     return switch (state) {
-      case PROBE -> !probeInFlight && !isReading();
-      case REPLICATE -> !inflight.isFull() && !isReading();
+      case PROBE -> !probeInFlight && !isReadingFromDisk();
+      case REPLICATE -> !inflight.isFull() && !isReadingFromDisk();
       case SNAPSHOT -> false;
     };
   }
@@ -160,13 +160,13 @@ final class Progress {
     diskReadPreviousIndex = nextIndex - 1;
   }
 
-  boolean isReading() {
+  boolean isReadingFromDisk() {
     return diskReadPreviousIndex == nextIndex - 1;
   }
 
   /** Completes a disk read, and returns whether its entries are still the ones to send next. */
   boolean diskReadFinished(long previousIndex) {
-    if (!isReading() || previousIndex != diskReadPreviousIndex) {
+    if (!isReadingFromDisk() || previousIndex != diskReadPreviousIndex) {
       return false;
     }
     diskReadPreviousIndex = NO_READ;
@@ -205,7 +205,7 @@ final class Progress {
    * @return whether the match index advanced
    */
   boolean acknowledged(long index, long windowBase) {
-    boolean risen = index > matchIndex;
+    boolean advanced = index > matchIndex;
     matchIndex = Math.max(matchIndex, index);
     inflight.freeUpTo(index);
     // Even an acknowledgement of an old index shows that the logs match up to that index.
@@ -213,18 +213,18 @@ final class Progress {
       become(State.REPLICATE);
     }
     nextIndex = Math.max(nextIndex, matchIndex + 1);
-    return risen;
+    return advanced;
   }
 
   /**
    * Handles a rejected append, whose preceding entry is missing from the member's log.
    *
    * @param rejectedIndex the index of that entry
-   * @param agreesAt the last index at which the logs may match
+   * @param lastPossibleMatchIndex the last index at which the logs may match
    * @param windowBase the last index that is no longer in memory
    * @return false if the rejection was for an outdated append, and was ignored
    */
-  boolean rejected(long rejectedIndex, long agreesAt, long windowBase) {
+  boolean rejected(long rejectedIndex, long lastPossibleMatchIndex, long windowBase) {
     boolean current =
         switch (state) {
           case REPLICATE -> rejectedIndex > matchIndex && rejectedIndex < nextIndex;
@@ -237,9 +237,9 @@ final class Progress {
     become(State.PROBE);
     // Before the in-memory window the terms are unknown and each probe needs a disk read, so back
     // off exponentially.
-    long step = agreesAt < windowBase ? probeBackoff : 1;
-    probeBackoff = agreesAt < windowBase ? 2 * probeBackoff : 1;
-    nextIndex = Math.max(matchIndex, Math.min(agreesAt, rejectedIndex - step)) + 1;
+    long step = lastPossibleMatchIndex < windowBase ? probeBackoff : 1;
+    probeBackoff = lastPossibleMatchIndex < windowBase ? 2 * probeBackoff : 1;
+    nextIndex = Math.max(matchIndex, Math.min(lastPossibleMatchIndex, rejectedIndex - step)) + 1;
     return true;
   }
 

@@ -310,7 +310,7 @@ public final class Raft {
    * append has completed.
    */
   public void snapshotLoaded(SnapshotMetadata snapshot) {
-    output.freeze(snapshot);
+    output.pauseAppends(snapshot);
   }
 
   /**
@@ -346,9 +346,9 @@ public final class Raft {
     if (role.leaderId() == 0) {
       return new ProposeResult(0, Rejection.NO_LEADER);
     }
-    List<ProposedEntry> part = new ArrayList<>();
+    List<ProposedEntry> batch = new ArrayList<>();
     long bytes = 0;
-    int taken = 0;
+    int acceptedCount = 0;
     Rejection rejection = null;
     for (ProposedEntry payload : payloads) {
       if (payload.data().length > limits().maxEntryBytes()) {
@@ -360,21 +360,21 @@ public final class Raft {
         rejection = Rejection.STALE;
         break;
       }
-      if (!part.isEmpty() && bytes + payload.sizeBytes() > limits().maxMessageBytes()) {
-        long number = firstNumber + taken - part.size();
-        send(new Message.Propose(memberId(), role.leaderId(), term(), number, part));
-        part = new ArrayList<>();
+      if (!batch.isEmpty() && bytes + payload.sizeBytes() > limits().maxMessageBytes()) {
+        long number = firstNumber + acceptedCount - batch.size();
+        send(new Message.Propose(memberId(), role.leaderId(), term(), number, batch));
+        batch = new ArrayList<>();
         bytes = 0;
       }
-      part.add(payload);
+      batch.add(payload);
       bytes += payload.sizeBytes();
-      taken++;
+      acceptedCount++;
     }
-    if (!part.isEmpty()) {
-      long number = firstNumber + taken - part.size();
-      send(new Message.Propose(memberId(), role.leaderId(), term(), number, part));
+    if (!batch.isEmpty()) {
+      long number = firstNumber + acceptedCount - batch.size();
+      send(new Message.Propose(memberId(), role.leaderId(), term(), number, batch));
     }
-    return new ProposeResult(taken, rejection);
+    return new ProposeResult(acceptedCount, rejection);
   }
 
   /**
@@ -613,11 +613,11 @@ public final class Raft {
   private void reconfigure(Configuration next) {
     configuration = next;
     quorum = new Quorum(next);
-    boolean votes = next.isVoter(config.memberId());
-    if (role instanceof Leader leader && votes) {
+    boolean isVoter = next.isVoter(config.memberId());
+    if (role instanceof Leader leader && isVoter) {
       leader.updateProgress(next);
       leader.recomputeCommitIndex();
-    } else if (role.kind() != Role.Kind.FOLLOWER && !votes) {
+    } else if (role.kind() != Role.Kind.FOLLOWER && !isVoter) {
       if (role instanceof Leader leader) {
         leader.nominateSuccessor();
       }

@@ -16,8 +16,8 @@ import java.util.List;
  * is the last one handed over to be applied.
  *
  * <p>A follower may have to replace entries while an append that contains them is still being
- * written. {@code keptIndex} is the last index of that append that is still valid, which keeps its
- * completion from marking the replacements as durable (R11).
+ * written. {@code lastValidAppendingIndex} is the last index of that append that is still valid,
+ * which keeps its completion from marking the replacements as durable (R11).
  */
 final class RaftLog {
 
@@ -31,7 +31,7 @@ final class RaftLog {
   private long committedIndex;
   private long persistedIndex;
   private long appendingIndex;
-  private long keptIndex;
+  private long lastValidAppendingIndex;
 
   /**
    * Index of the configuration change that was handed out but has not taken effect, or 0 for none
@@ -69,7 +69,7 @@ final class RaftLog {
     }
     persistedIndex = lastIndex();
     appendingIndex = persistedIndex;
-    keptIndex = persistedIndex;
+    lastValidAppendingIndex = persistedIndex;
   }
 
   long appliedIndex() {
@@ -180,7 +180,7 @@ final class RaftLog {
     }
     persistedIndex = Math.min(persistedIndex, index);
     appendingIndex = Math.min(appendingIndex, index);
-    keptIndex = Math.min(keptIndex, index);
+    lastValidAppendingIndex = Math.min(lastValidAppendingIndex, index);
     Check.that(uncommittedBytes >= 0, "uncommitted bytes (R28)", uncommittedBytes);
   }
 
@@ -241,7 +241,7 @@ final class RaftLog {
   List<Entry> takeUnwritten() {
     List<Entry> entries = entriesFrom(appendingIndex + 1, limits.maxAppendBytes());
     appendingIndex += entries.size();
-    keptIndex = appendingIndex;
+    lastValidAppendingIndex = appendingIndex;
     return entries;
   }
 
@@ -255,14 +255,21 @@ final class RaftLog {
    */
   void persisted(EntryId last) {
     Check.that(
-        keptIndex <= last.index(), "persisted what was not written (R11)", last.index(), keptIndex);
+        lastValidAppendingIndex <= last.index(),
+        "persisted what was not written (R11)",
+        last.index(),
+        lastValidAppendingIndex);
     Check.that(
-        keptIndex < last.index() || term(keptIndex) == last.term(),
+        lastValidAppendingIndex < last.index() || term(lastValidAppendingIndex) == last.term(),
         "persisted another entry (R11)",
         last.index(),
         last.term());
-    Check.that(keptIndex >= persistedIndex, "persisted index fell (R9)", keptIndex, persistedIndex);
-    persistedIndex = keptIndex;
+    Check.that(
+        lastValidAppendingIndex >= persistedIndex,
+        "persisted index fell (R9)",
+        lastValidAppendingIndex,
+        persistedIndex);
+    persistedIndex = lastValidAppendingIndex;
   }
 
   // Commit and apply.
@@ -373,7 +380,7 @@ final class RaftLog {
     storedCommitIndex = appliedIndex;
     persistedIndex = appliedIndex;
     appendingIndex = appliedIndex;
-    keptIndex = appliedIndex;
+    lastValidAppendingIndex = appliedIndex;
     pendingConfigIndex = 0;
     retainedBytes = 0;
     applyingBytes = 0;

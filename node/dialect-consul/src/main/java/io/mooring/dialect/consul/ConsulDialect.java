@@ -60,16 +60,16 @@ public final class ConsulDialect implements Dialect {
   }
 
   @Override
-  public void undrain(InstanceDraft own) {
-    ConsulDetails details = ConsulDetails.of(own);
+  public void undrain(InstanceDraft instance) {
+    ConsulDetails details = ConsulDetails.of(instance);
     if (!details.maintenance().isEmpty()) {
-      details.withMaintenance("").writeTo(own);
+      details.withMaintenance("").writeTo(instance);
     }
   }
 
   @Override
-  public String nodeDrainMessage(InstanceDraft own) {
-    return NodeEffects.maintenanceMessage(own);
+  public String nodeDrainMessage(InstanceDraft instance) {
+    return NodeEffects.maintenanceMessage(instance);
   }
 
   @Override
@@ -92,7 +92,7 @@ public final class ConsulDialect implements Dialect {
   private static WebApi createApi(RegistryAccess registry, DialectLoop loop, Shared shared) {
     IndexedReads indexed = new IndexedReads(registry, loop);
     AgentIndex agents = new AgentIndex(registry, loop, shared.agents());
-    CheckOutputCache notes = new CheckOutputCache(shared.budget());
+    CheckOutputCache checkOutputs = new CheckOutputCache(shared.budget());
     KvWriter kv = new KvWriter(registry.store().transactions());
     SessionStore sessions = new SessionStore(registry, kv);
 
@@ -100,9 +100,9 @@ public final class ConsulDialect implements Dialect {
     ConsulApi api = new ConsulApi(registry, shared.settings(), callerNodes::nameOf);
     new ClusterRoutes(registry).addTo(api);
     new CatalogRoutes(registry, loop, indexed, shared.caches(), shared.json()).addTo(api);
-    new AgentReads(registry, loop, agents, shared.json(), notes).addTo(api);
+    new AgentReads(registry, loop, agents, shared.json(), checkOutputs).addTo(api);
     NodeWrites nodes = new NodeWrites(registry, loop, agents);
-    AgentWrites writes = new AgentWrites(registry, agents, nodes, notes);
+    AgentWrites writes = new AgentWrites(registry, agents, nodes, checkOutputs);
     writes.addTo(api);
     new CatalogWrites(registry, loop, agents, shared.caches(), writes, nodes).addTo(api);
     new KvRoutes(registry, indexed, kv).addTo(api);

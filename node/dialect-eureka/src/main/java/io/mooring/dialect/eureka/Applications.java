@@ -174,7 +174,7 @@ final class Applications {
     for (Service service : services) {
       for (String storedId : storedIds) {
         for (Instance instance : service.withId(storedId)) {
-          if (request.reading().selection().matches(instance)) {
+          if (request.reading().filter().matches(instance)) {
             JsonObject document =
                 InstanceDocuments.of(new NamedInstance(service.fullName(), instance));
             WeightMode weights =
@@ -198,7 +198,7 @@ final class Applications {
   }
 
   private static boolean isVisible(CatalogReading reading, List<Service> services) {
-    return reading.selection().count(services).total() > 0;
+    return reading.filter().count(services).total() > 0;
   }
 
   private EncodedApplication encode(

@@ -119,8 +119,8 @@ final class DeltaCoverage {
       byAddress.merge(
           address,
           afterAbsence,
-          (known, fresh) ->
-              known.areAbsent(nowMs) ? fresh : new Clients(nowMs, known.resyncUntilMs));
+          (previous, fresh) ->
+              previous.areAbsent(nowMs) ? fresh : new Clients(nowMs, previous.resyncUntilMs));
     }
   }
 
@@ -132,7 +132,7 @@ final class DeltaCoverage {
     long revision = history.completeAfter();
     Gap gap =
         newestGap.updateAndGet(
-            known -> known.revision < revision ? new Gap(revision, nowMs) : known);
+            previous -> previous.revision < revision ? new Gap(revision, nowMs) : previous);
     long firstAfterGap = history.firstAfter(revision);
     if (firstAfterGap == history.end()) {
       return gap.noticedMs;

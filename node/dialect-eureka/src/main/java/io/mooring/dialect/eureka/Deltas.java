@@ -104,7 +104,7 @@ final class Deltas {
     changesByApplication(reading, windowStartMs)
         .forEach(
             (app, changes) -> {
-              if (!changes.newestFirst.isEmpty()) {
+              if (!changes.visibleNewestFirst.isEmpty()) {
                 encoded.add(encode(request, app, changes));
               }
             });
@@ -137,7 +137,7 @@ final class Deltas {
 
   private EncodedApplication encode(ListRequest request, String app, Changes changes) {
     CatalogReading reading = request.reading();
-    String service = changes.newestFirst.get(0).service().name();
+    String service = changes.visibleNewestFirst.get(0).service().name();
     List<Service> services = names.named(reading.view(), namespace, service);
     boolean sameForAllCallers =
         changes.allVisible && reading.versionOf(services).permissions() == null;
@@ -181,7 +181,7 @@ final class Deltas {
   private static final class Changes {
 
     /** The changes that the caller may see. */
-    final List<Change> newestFirst = new ArrayList<>();
+    final List<Change> visibleNewestFirst = new ArrayList<>();
 
     /** All changes, including those hidden from the caller, newest first. */
     final List<Change> all = new ArrayList<>();
@@ -194,7 +194,7 @@ final class Deltas {
       all.add(change);
       allVisible &= change.equals(visible);
       if (visible != null) {
-        newestFirst.add(visible);
+        visibleNewestFirst.add(visible);
       }
     }
 
@@ -206,7 +206,7 @@ final class Deltas {
     List<Entry> latestStates() {
       Set<String> ids = new HashSet<>();
       List<Entry> entries = new ArrayList<>();
-      for (Change change : newestFirst) {
+      for (Change change : visibleNewestFirst) {
         if (ids.add(change.instance().id())) {
           entries.add(
               new Entry(

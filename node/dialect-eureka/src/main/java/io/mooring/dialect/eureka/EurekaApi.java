@@ -20,7 +20,7 @@ final class EurekaApi implements WebApi {
 
   private static final String BASE = "/eureka/";
   private static final String BASE_V2 = BASE + "v2/";
-  private static final Pattern AT_OR_BELOW_INSTANCE = Pattern.compile(BASE + "apps/[^/]+/.+");
+  private static final Pattern INSTANCE_PATH_OR_SUBPATH = Pattern.compile(BASE + "apps/[^/]+/.+");
 
   private final RouteTable routes = new RouteTable();
 
@@ -61,7 +61,7 @@ final class EurekaApi implements WebApi {
    * credentials from their URL with every request.
    */
   @Override
-  public PresentedCredentials login(HttpServerRequest request) {
+  public PresentedCredentials credentialsOf(HttpServerRequest request) {
     return PresentedCredentials.basic(request.getHeader(HttpHeaders.AUTHORIZATION));
   }
 
@@ -81,7 +81,7 @@ final class EurekaApi implements WebApi {
     if (!path.startsWith(BASE) || path.equals(BASE)) {
       return HttpReply.text(404, "The Eureka API is served under /eureka/\n");
     }
-    if (!exchange.method().equals("GET") && AT_OR_BELOW_INSTANCE.matcher(path).matches()) {
+    if (!exchange.method().equals("GET") && INSTANCE_PATH_OR_SUBPATH.matcher(path).matches()) {
       return HttpReply.empty(405);
     }
     return HttpReply.text(404, "Mooring does not support this Eureka API endpoint\n");

@@ -25,10 +25,10 @@ public final class EurekaDialect implements Dialect {
   }
 
   @Override
-  public void undrain(InstanceDraft own) {
-    InstanceDetails details = InstanceDetails.of(own);
+  public void undrain(InstanceDraft instance) {
+    InstanceDetails details = InstanceDetails.of(instance);
     if (details.override() == InstanceStatus.OUT_OF_SERVICE) {
-      details.withoutOverride(InstanceStatus.UNKNOWN, Sender.CLIENT).writeTo(own);
+      details.withoutOverride(InstanceStatus.UNKNOWN, Sender.CLIENT).writeTo(instance);
     }
   }
 
@@ -40,20 +40,20 @@ public final class EurekaDialect implements Dialect {
             .filter(url -> !url.isEmpty())
             .map(PeerClient.Address::parse)
             .toList();
-    InitialSync firstCopy =
+    InitialSync initialSync =
         new InitialSync(
             namespace, peers.isEmpty() ? InitialSync.State.DONE : InitialSync.State.UNDER_WAY);
-    ReadRoutes.Shared lists =
+    ReadRoutes.Shared sharedReadState =
         new ReadRoutes.Shared(
             new Applications(namespace, settings.memory()),
             new Deltas(namespace, settings.memory()),
             new DeltaCoverage(),
-            firstCopy);
+            initialSync);
     return (registry, loop) -> {
       InstanceOperations instances = new InstanceOperations(registry, namespace);
       PeerRejectionLog rejections = new PeerRejectionLog(loop);
       if (loop.isFirst()) {
-        lists.coverage().completeSinceMs(registry.view().history(), registry.unixMs());
+        sharedReadState.coverage().completeSinceMs(registry.view().history(), registry.unixMs());
       }
       if (loop.isFirst() && !peers.isEmpty()) {
         peers.forEach(address -> replicate(registry, loop, namespace, address));
@@ -61,12 +61,12 @@ public final class EurekaDialect implements Dialect {
         // connection during a sync.
         List<PeerClient> servers =
             peers.stream().map(address -> new PeerClient(loop, address)).toList();
-        new PeerSyncer(registry, loop, servers, instances, rejections, firstCopy).open();
+        new PeerSyncer(registry, loop, servers, instances, rejections, initialSync).open();
       }
       return new EurekaApi(
-          new ReadRoutes(registry, loop, lists),
+          new ReadRoutes(registry, loop, sharedReadState),
           new WriteRoutes(instances, new PeerBatch(instances, rejections)),
-          new HealthRoutes(registry, firstCopy));
+          new HealthRoutes(registry, initialSync));
     };
   }
 

@@ -64,7 +64,7 @@ record EurekaRegistration(
       new Fields.Syntax(
           Fields.NameMatching.EXACT,
           Fields.TypeHandling.CONVERTED,
-          fault -> Exchange.invalid(fault.text()));
+          fieldError -> Exchange.invalid(fieldError.text()));
 
   /**
    * Parses a document without its {@code instance} wrapper.
@@ -73,8 +73,8 @@ record EurekaRegistration(
    *     names the field
    */
   static EurekaRegistration parse(JsonObject document) {
-    Fields sent = new Fields(document, SYNTAX);
-    JsonObject fields = canonicalFields(sent);
+    Fields input = new Fields(document, SYNTAX);
+    JsonObject fields = canonicalFields(input);
     String app = fields.getString("app");
     String id = idOf(fields);
     if (app.length() > MAX_NAME_CHARS || id.length() > MAX_NAME_CHARS) {
@@ -82,21 +82,21 @@ record EurekaRegistration(
           "the app name and instance ID must not exceed " + MAX_NAME_CHARS + " characters");
     }
     // The Python client and the XML format spell this field in lowercase.
-    String override = sent.text("overriddenStatus", sent.text("overriddenstatus"));
+    String override = input.text("overriddenStatus", input.text("overriddenstatus"));
     return new EurekaRegistration(
         app,
         id,
         fields,
-        metadataOf(sent),
-        InstanceStatus.orUnknown(sent.text("status", InstanceStatus.UP.name())),
+        metadataOf(input),
+        InstanceStatus.orUnknown(input.text("status", InstanceStatus.UP.name())),
         InstanceStatus.orUnknown(override),
-        dirtyMsOf(sent));
+        dirtyMsOf(input));
   }
 
   /** Returns the {@code lastDirtyTimestamp} of a document or heartbeat, or 0 if it has none. */
-  static long dirtyMsOf(Fields sent) {
+  static long dirtyMsOf(Fields input) {
     // Some clients send nanoseconds, which have too many digits for the range-checked overload.
-    long dirtyMs = sent.number("lastDirtyTimestamp", 0);
+    long dirtyMs = input.number("lastDirtyTimestamp", 0);
     if (dirtyMs < 0) {
       throw Exchange.invalid("lastDirtyTimestamp must not be negative");
     }
@@ -215,22 +215,22 @@ record EurekaRegistration(
 
   // Parsing.
 
-  private static JsonObject canonicalFields(Fields sent) {
-    String app = required(sent, "app").toUpperCase(Locale.ROOT);
+  private static JsonObject canonicalFields(Fields input) {
+    String app = required(input, "app").toUpperCase(Locale.ROOT);
     JsonObject fields = new JsonObject();
-    putUnlessEmpty(fields, "instanceId", instanceIdOf(sent));
+    putUnlessEmpty(fields, "instanceId", instanceIdOf(input));
     fields
-        .put("hostName", required(sent, "hostName"))
+        .put("hostName", required(input, "hostName"))
         .put("app", app)
-        .put("ipAddr", required(sent, "ipAddr"))
-        .put("port", portOf(sent, "port", port(DEFAULT_PORT, true)))
-        .put("securePort", portOf(sent, "securePort", port(DEFAULT_SECURE_PORT, false)))
-        .put("countryId", sent.number("countryId", 0, Integer.MAX_VALUE, 1))
-        .put("dataCenterInfo", dataCenterOf(sent))
-        .put("leaseInfo", leaseOf(sent));
-    OPTIONAL_STRING_FIELDS.forEach(name -> putUnlessEmpty(fields, name, sent.text(name)));
-    putUnlessEmpty(fields, "appGroupName", sent.text("appGroupName").toUpperCase(Locale.ROOT));
-    boolean isServer = Boolean.parseBoolean(sent.text("isCoordinatingDiscoveryServer"));
+        .put("ipAddr", required(input, "ipAddr"))
+        .put("port", portOf(input, "port", port(DEFAULT_PORT, true)))
+        .put("securePort", portOf(input, "securePort", port(DEFAULT_SECURE_PORT, false)))
+        .put("countryId", input.number("countryId", 0, Integer.MAX_VALUE, 1))
+        .put("dataCenterInfo", dataCenterOf(input))
+        .put("leaseInfo", leaseOf(input));
+    OPTIONAL_STRING_FIELDS.forEach(name -> putUnlessEmpty(fields, name, input.text(name)));
+    putUnlessEmpty(fields, "appGroupName", input.text("appGroupName").toUpperCase(Locale.ROOT));
+    boolean isServer = Boolean.parseBoolean(input.text("isCoordinatingDiscoveryServer"));
     return fields.put("isCoordinatingDiscoveryServer", Boolean.toString(isServer));
   }
 
@@ -238,12 +238,12 @@ record EurekaRegistration(
    * Returns the instance ID, or an empty string if there is none. Early Spring Cloud clients send
    * it in the metadata, where Spring's Eureka server also looks for it.
    */
-  private static String instanceIdOf(Fields sent) {
-    if (sent.has("instanceId")) {
-      return sent.text("instanceId");
+  private static String instanceIdOf(Fields input) {
+    if (input.has("instanceId")) {
+      return input.text("instanceId");
     }
-    String id = metadataOf(sent).getOrDefault("instanceId", "");
-    String host = sent.text("hostName");
+    String id = metadataOf(input).getOrDefault("instanceId", "");
+    String host = input.text("hostName");
     if (id.isBlank()) {
       return "";
     }
@@ -258,9 +258,10 @@ record EurekaRegistration(
     if (fields.containsKey("instanceId")) {
       return fields.getString("instanceId");
     }
-    JsonObject machine = fields.getJsonObject("dataCenterInfo").getJsonObject("metadata");
-    if (machine != null && machine.containsKey("instance-id")) {
-      return machine.getString("instance-id");
+    JsonObject dataCenterMetadata =
+        fields.getJsonObject("dataCenterInfo").getJsonObject("metadata");
+    if (dataCenterMetadata != null && dataCenterMetadata.containsKey("instance-id")) {
+      return dataCenterMetadata.getString("instance-id");
     }
     return fields.getString("hostName");
   }
@@ -268,8 +269,8 @@ record EurekaRegistration(
   /**
    * Parses a port, which is either an object with {@code $} and {@code @enabled}, or a bare number.
    */
-  private static JsonObject portOf(Fields sent, String name, JsonObject defaults) {
-    Object number = sent.value(name);
+  private static JsonObject portOf(Fields input, String name, JsonObject defaults) {
+    Object number = input.value(name);
     String enabled = "";
     if (number instanceof JsonObject port) {
       enabled = new Fields(port, SYNTAX).text("@enabled");
@@ -288,23 +289,24 @@ record EurekaRegistration(
   }
 
   /** Parses a 32-bit integer, truncating any fraction as Eureka's decoder does. */
-  private static int integer(String name, @Nullable Object value, int absent) {
-    Object whole = value;
+  private static int integer(String name, @Nullable Object value, int defaultValue) {
+    Object truncated = value;
     if (value instanceof Double fraction) {
-      whole = fraction.longValue();
+      truncated = fraction.longValue();
     }
-    long number = new Fields(new JsonObject().put(name, whole), SYNTAX).number(name, absent);
+    long number =
+        new Fields(new JsonObject().put(name, truncated), SYNTAX).number(name, defaultValue);
     if (number != (int) number) {
       throw Exchange.invalid(name + " must be a 32-bit integer");
     }
     return (int) number;
   }
 
-  private static JsonObject dataCenterOf(Fields sent) {
-    if (!(sent.value("dataCenterInfo") instanceof JsonObject)) {
+  private static JsonObject dataCenterOf(Fields input) {
+    if (!(input.value("dataCenterInfo") instanceof JsonObject)) {
       throw Exchange.invalid("Missing dataCenterInfo");
     }
-    Fields info = sent.object("dataCenterInfo");
+    Fields info = input.object("dataCenterInfo");
     String name = required(info, "name");
     return switch (name) {
       case "Amazon" ->
@@ -320,11 +322,11 @@ record EurekaRegistration(
     };
   }
 
-  private static JsonObject leaseOf(Fields sent) {
-    if (!(sent.value("leaseInfo") instanceof JsonObject)) {
+  private static JsonObject leaseOf(Fields input) {
+    if (!(input.value("leaseInfo") instanceof JsonObject)) {
       return defaultLease();
     }
-    Fields lease = sent.object("leaseInfo");
+    Fields lease = input.object("leaseInfo");
     return lease(
         seconds(lease, "renewalIntervalInSecs", DEFAULT_INTERVAL_SECONDS),
         seconds(lease, "durationInSecs", DEFAULT_DURATION_SECONDS));
@@ -345,8 +347,8 @@ record EurekaRegistration(
     return metadata;
   }
 
-  private static String required(Fields sent, String name) {
-    String text = sent.text(name);
+  private static String required(Fields input, String name) {
+    String text = input.text(name);
     if (text.isBlank()) {
       throw Exchange.invalid("Missing " + name);
     }

@@ -19,11 +19,11 @@ import java.util.List;
 final class HealthRoutes {
 
   private final RegistryAccess registry;
-  private final InitialSync firstCopy;
+  private final InitialSync initialSync;
 
-  HealthRoutes(RegistryAccess registry, InitialSync firstCopy) {
+  HealthRoutes(RegistryAccess registry, InitialSync initialSync) {
     this.registry = registry;
-    this.firstCopy = firstCopy;
+    this.initialSync = initialSync;
   }
 
   void addTo(RouteTable routes) {
@@ -45,7 +45,7 @@ final class HealthRoutes {
   }
 
   private int statusCode() {
-    boolean copying = firstCopy.state() == InitialSync.State.UNDER_WAY;
+    boolean copying = initialSync.state() == InitialSync.State.UNDER_WAY;
     return registry.leaderId() != 0 && registry.view().loaded() && !copying ? 200 : 503;
   }
 }

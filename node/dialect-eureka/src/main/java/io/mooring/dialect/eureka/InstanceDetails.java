@@ -88,8 +88,8 @@ record InstanceDetails(
   }
 
   /** Parses the details of a draft that was registered through the Eureka API. */
-  static InstanceDetails of(InstanceDraft own) {
-    return parse(own.details());
+  static InstanceDetails of(InstanceDraft storedDraft) {
+    return parse(storedDraft.details());
   }
 
   /**
@@ -141,22 +141,24 @@ record InstanceDetails(
    * Removes the override. If there is none, this affects only an instance that reported {@code
    * OUT_OF_SERVICE}.
    *
-   * @param nextOwn replaces the reported status until the next registration; {@code UNKNOWN} leaves
-   *     it unchanged
+   * @param nextReported replaces the reported status until the next registration; {@code UNKNOWN}
+   *     leaves it unchanged
    */
-  InstanceDetails withoutOverride(InstanceStatus nextOwn, Sender caller) {
+  InstanceDetails withoutOverride(InstanceStatus nextReported, Sender caller) {
     if (!hasOverride() && reportedStatus != InstanceStatus.OUT_OF_SERVICE) {
       return this;
     }
     return withStatuses(
-        nextOwn == InstanceStatus.UNKNOWN ? reportedStatus : nextOwn, NO_OVERRIDE, caller);
+        nextReported == InstanceStatus.UNKNOWN ? reportedStatus : nextReported,
+        NO_OVERRIDE,
+        caller);
   }
 
   private InstanceDetails withStatuses(
-      InstanceStatus nextOwn, InstanceStatus nextOverride, Sender caller) {
-    boolean peerLacksIt = sender == Sender.PEER && caller == Sender.CLIENT;
+      InstanceStatus nextReported, InstanceStatus nextOverride, Sender caller) {
+    boolean needsPeerConfirmation = sender == Sender.PEER && caller == Sender.CLIENT;
     return new InstanceDetails(
-        fields, nextOwn, nextOverride, dirtyMs, registeredMs, sender, peerLacksIt);
+        fields, nextReported, nextOverride, dirtyMs, registeredMs, sender, needsPeerConfirmation);
   }
 
   /** Clears {@link #unconfirmed} if the peer has reported the same override. */

@@ -98,8 +98,8 @@ final class InstanceOperations {
       }
       // An override does not change the timestamp, and peers do not resend a lost one, so compare
       // statuses.
-      boolean bothOfPeer = sender == Sender.PEER && stored.sender() == Sender.PEER;
-      return bothOfPeer
+      boolean bothFromPeer = sender == Sender.PEER && stored.sender() == Sender.PEER;
+      return bothFromPeer
           && !stored.unconfirmed()
           && status != null
           && status.catalogStatus() != stored.status();
@@ -158,7 +158,7 @@ final class InstanceOperations {
 
   private static Optional<JsonObject> document(CatalogReading reading, InstanceName name) {
     return Optional.ofNullable(reading.view().instance(name))
-        .filter(reading.selection()::matches)
+        .filter(reading.filter()::matches)
         .map(instance -> InstanceDocuments.of(new NamedInstance(name.service(), instance)));
   }
 
@@ -184,8 +184,9 @@ final class InstanceOperations {
                     requester,
                     name,
                     List.of(),
-                    own -> {
-                      InstanceDraft draft = draftForRegistration(name, own, sent, sender, nowMs);
+                    storedDraft -> {
+                      InstanceDraft draft =
+                          draftForRegistration(name, storedDraft, sent, sender, nowMs);
                       return draft.requestOwnLease(
                           Math.max(draft.ownLeaseSeconds(), minTtlSeconds));
                     }))
@@ -194,34 +195,35 @@ final class InstanceOperations {
 
   private static InstanceDraft draftForRegistration(
       InstanceName name,
-      @Nullable InstanceDraft own,
+      @Nullable InstanceDraft storedDraft,
       EurekaRegistration sent,
       Sender sender,
       long nowMs) {
     long dirtyMs = sent.dirtyMs() == 0 ? nowMs : sent.dirtyMs();
     InstanceStatus override = sent.override();
     long registeredMs = nowMs;
-    if (own != null) {
-      InstanceDetails stored = InstanceDetails.of(own);
+    if (storedDraft != null) {
+      InstanceDetails stored = InstanceDetails.of(storedDraft);
       if (stored.dirtyMs() > dirtyMs) {
-        return own.requestOwnLease(sent.ttlSeconds()); // as in Eureka, the newer document wins
+        return storedDraft.requestOwnLease(
+            sent.ttlSeconds()); // as in Eureka, the newer document wins
       }
       if (stored.dirtyMs() == dirtyMs
           && sender == Sender.PEER
           && stored.sender() == Sender.CLIENT) {
         return draftForEcho(name, stored, sent);
       }
-      boolean bothOfPeer = sender == Sender.PEER && stored.sender() == Sender.PEER;
-      boolean overrideStays = bothOfPeer ? stored.unconfirmed() : stored.hasOverride();
-      if (overrideStays) {
+      boolean bothFromPeer = sender == Sender.PEER && stored.sender() == Sender.PEER;
+      boolean keepsStoredOverride = bothFromPeer ? stored.unconfirmed() : stored.hasOverride();
+      if (keepsStoredOverride) {
         override = stored.override();
       }
       registeredMs = stored.registeredMs();
     }
-    InstanceStatus ownStatus = reportedStatusOf(sent, sender);
+    InstanceStatus reportedStatus = reportedStatusOf(sent, sender);
     boolean unconfirmed = sender == Sender.PEER && override != sent.override();
     return new InstanceDetails(
-            sent.fields(), ownStatus, override, dirtyMs, registeredMs, sender, unconfirmed)
+            sent.fields(), reportedStatus, override, dirtyMs, registeredMs, sender, unconfirmed)
         .writeTo(InstanceDraft.of(name, EurekaFlags.NAME, sent.endpoints(), sent.metadata()))
         .requestOwnLease(sent.ttlSeconds());
   }
@@ -293,10 +295,10 @@ final class InstanceOperations {
    * Transfers a peer's instance to its own client. Also resets the TTL, because a copied instance
    * has a longer lease than its document requests.
    */
-  private static InstanceDraft takeOverFromPeer(InstanceDraft own) {
-    InstanceDetails details = InstanceDetails.of(own);
+  private static InstanceDraft takeOverFromPeer(InstanceDraft storedDraft) {
+    InstanceDetails details = InstanceDetails.of(storedDraft);
     long ttlSeconds = EurekaRegistration.parse(details.fields()).ttlSeconds();
-    return details.withSender(Sender.CLIENT).writeTo(own).requestOwnLease(ttlSeconds);
+    return details.withSender(Sender.CLIENT).writeTo(storedDraft).requestOwnLease(ttlSeconds);
   }
 
   // Updates.
@@ -310,9 +312,9 @@ final class InstanceOperations {
     return update(
         requester,
         name,
-        own -> {
-          boolean hasMovedHere = InstanceDetails.of(own).sender() == Sender.CLIENT;
-          return sender == Sender.PEER && hasMovedHere ? own : null;
+        storedDraft -> {
+          boolean hasMigrated = InstanceDetails.of(storedDraft).sender() == Sender.CLIENT;
+          return sender == Sender.PEER && hasMigrated ? storedDraft : null;
         });
   }
 
@@ -359,20 +361,20 @@ final class InstanceOperations {
               if (instance == null || !isDrainedThroughOtherApi(instance)) {
                 return change.get();
               }
-              boolean isOwn = InstanceDetails.Summary.of(instance) != null;
+              boolean isEurekaInstance = InstanceDetails.Summary.of(instance) != null;
               return access
                   .undrain(requester, stored)
-                  .compose(result -> isOwn ? change.get() : outcomeOf(result));
+                  .compose(result -> isEurekaInstance ? change.get() : outcomeOf(result));
             });
   }
 
   private static boolean isDrainedThroughOtherApi(Instance instance) {
     InstanceDetails.Summary details = InstanceDetails.Summary.of(instance);
-    InstanceOverride control = instance.override();
+    InstanceOverride operatorOverride = instance.override();
     boolean onlyByEureka =
         details != null
             && details.status() == Status.DRAINED
-            && (control == null || !control.drain());
+            && (operatorOverride == null || !operatorOverride.drain());
     return instance.status() == Status.DRAINED && !onlyByEureka;
   }
 
@@ -389,9 +391,9 @@ final class InstanceOperations {
     return update(
             requester,
             name,
-            own -> {
-              entries.forEach(own.metadata()::put);
-              return own;
+            storedDraft -> {
+              entries.forEach(storedDraft.metadata()::put);
+              return storedDraft;
             })
         .compose(outcome -> renewAfter(outcome, requester, name));
   }
@@ -417,7 +419,10 @@ final class InstanceOperations {
 
   private Future<Outcome> updateDetails(
       Requester requester, InstanceName name, UnaryOperator<InstanceDetails> change) {
-    return update(requester, name, own -> change.apply(InstanceDetails.of(own)).writeTo(own));
+    return update(
+        requester,
+        name,
+        storedDraft -> change.apply(InstanceDetails.of(storedDraft)).writeTo(storedDraft));
   }
 
   private Future<Outcome> update(
@@ -452,6 +457,9 @@ final class InstanceOperations {
     return access
         .resolve(requester, name)
         .compose(
-            now -> now.equals(tried) ? Future.succeededFuture(Outcome.NOT_FOUND) : call.apply(now));
+            resolvedName ->
+                resolvedName.equals(tried)
+                    ? Future.succeededFuture(Outcome.NOT_FOUND)
+                    : call.apply(resolvedName));
   }
 }

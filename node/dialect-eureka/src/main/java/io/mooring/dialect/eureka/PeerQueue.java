@@ -93,11 +93,13 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
     }
 
     private InstanceStatus status() {
-      InstanceDetails.Summary ofPeer = detailsIfFromPeer(named.instance());
-      if (ofPeer == null) {
+      InstanceDetails.Summary peerDetails = detailsIfFromPeer(named.instance());
+      if (peerDetails == null) {
         return InstanceStatus.of(named.instance().status());
       }
-      return action == Action.SET_OVERRIDE ? ofPeer.override() : InstanceStatus.of(ofPeer.status());
+      return action == Action.SET_OVERRIDE
+          ? peerDetails.override()
+          : InstanceStatus.of(peerDetails.status());
     }
   }
 
@@ -138,11 +140,11 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
       return;
     }
     NamedInstance named = new NamedInstance(change.service(), change.instance());
-    InstanceDetails.Summary ofPeer = detailsIfFromPeer(named.instance());
-    if (ofPeer == null) {
+    InstanceDetails.Summary peerDetails = detailsIfFromPeer(named.instance());
+    if (peerDetails == null) {
       queue(new Item(actionFor(change), named));
-    } else if (ofPeer.unconfirmed() && change.after() != null) {
-      queue(overrideItem(named, ofPeer));
+    } else if (peerDetails.unconfirmed() && change.after() != null) {
+      queue(overrideItem(named, peerDetails));
     } else {
       // Keep a queued override: one server's confirmation does not mean that this server has it.
       changes.computeIfPresent(
@@ -158,8 +160,8 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
     }
   }
 
-  private static Item overrideItem(NamedInstance named, InstanceDetails.Summary ofPeer) {
-    boolean removed = ofPeer.override() == InstanceStatus.NO_OVERRIDE;
+  private static Item overrideItem(NamedInstance named, InstanceDetails.Summary peerDetails) {
+    boolean removed = peerDetails.override() == InstanceStatus.NO_OVERRIDE;
     return new Item(removed ? Action.DELETE_OVERRIDE : Action.SET_OVERRIDE, named);
   }
 
@@ -178,9 +180,9 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
    * must still be deleted before a Register.
    */
   private static Item merge(Item older, Item newer) {
-    boolean aboutOverride =
+    boolean changesOverride =
         older.action == Action.DELETE_OVERRIDE || older.action == Action.SET_OVERRIDE;
-    if (aboutOverride && newer.action == Action.REGISTER) {
+    if (changesOverride && newer.action == Action.REGISTER) {
       return new Item(Action.DELETE_OVERRIDE, newer.named);
     }
     return newer;
@@ -200,10 +202,10 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
     roundIntervalMs = MAX_INTERVAL_MS;
     for (Service service : view.servicesOf(namespace)) {
       for (Instance instance : service.allInstances()) {
-        InstanceDetails.Summary ofPeer = detailsIfFromPeer(instance);
-        if (ofPeer != null) {
-          if (ofPeer.unconfirmed() && roundAction != Action.HEARTBEAT) {
-            queue(overrideItem(new NamedInstance(service.fullName(), instance), ofPeer));
+        InstanceDetails.Summary peerDetails = detailsIfFromPeer(instance);
+        if (peerDetails != null) {
+          if (peerDetails.unconfirmed() && roundAction != Action.HEARTBEAT) {
+            queue(overrideItem(new NamedInstance(service.fullName(), instance), peerDetails));
           }
           continue;
         }
@@ -259,8 +261,9 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
     if (queued == null) {
       return false;
     }
-    InstanceDetails.Summary now = InstanceDetails.Summary.of(view.instance(item.named.name()));
-    return now == null || now.override() != queued.override();
+    InstanceDetails.Summary currentDetails =
+        InstanceDetails.Summary.of(view.instance(item.named.name()));
+    return currentDetails == null || currentDetails.override() != queued.override();
   }
 
   /** Queues the follow-up registrations that the server's results require. */
@@ -289,7 +292,7 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
       if (item.action == Action.HEARTBEAT) {
         round.add(item.named.name());
       } else {
-        changes.merge(item.named.name(), item, (newer, lost) -> merge(lost, newer));
+        changes.merge(item.named.name(), item, (newer, failedItem) -> merge(failedItem, newer));
       }
     }
   }

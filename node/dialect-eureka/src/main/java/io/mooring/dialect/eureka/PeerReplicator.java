@@ -138,18 +138,18 @@ final class PeerReplicator implements LeaderTask.Duty {
     }
   }
 
-  private void send(State whileUnderWay) {
+  private void send(State inFlightState) {
     List<Item> batch = queue.takeBatch(view);
     if (batch.isEmpty()) {
       return;
     }
-    state = whileUnderWay;
-    int sentIn = generation;
+    state = inFlightState;
+    int generationAtSend = generation;
     server
         .post(new JsonArray(batch.stream().map(Item::toJson).toList()))
         .onComplete(
             done -> {
-              if (sentIn != generation) {
+              if (generationAtSend != generation) {
                 return;
               }
               if (done.succeeded()) {

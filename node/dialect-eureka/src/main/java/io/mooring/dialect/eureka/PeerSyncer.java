@@ -43,7 +43,7 @@ final class PeerSyncer implements LeaderTask.Duty {
   private final List<PeerClient> servers;
   private final InstanceOperations instances;
   private final PeerRejectionLog rejections;
-  private final InitialSync firstCopy;
+  private final InitialSync initialSync;
 
   /** The servers whose last fetch failed, for which a warning has already been logged. */
   private final Set<PeerClient> unreachable = new HashSet<>();
@@ -58,13 +58,13 @@ final class PeerSyncer implements LeaderTask.Duty {
       List<PeerClient> servers,
       InstanceOperations instances,
       PeerRejectionLog rejections,
-      InitialSync firstCopy) {
+      InitialSync initialSync) {
     this.registry = registry;
     this.loop = loop;
     this.servers = servers;
     this.instances = instances;
     this.rejections = rejections;
-    this.firstCopy = firstCopy;
+    this.initialSync = initialSync;
   }
 
   /** Starts the initial sync, and registers the periodic task. */
@@ -79,7 +79,7 @@ final class PeerSyncer implements LeaderTask.Duty {
       sync()
           .onComplete(
               ended -> {
-                if (firstCopy.state() != State.DONE) {
+                if (initialSync.state() != State.DONE) {
                   loop.timer(retryPauseNs(), this::syncUntilDone);
                 }
               });
@@ -100,7 +100,7 @@ final class PeerSyncer implements LeaderTask.Duty {
   public Future<?> tick() {
     // Use the absolute value, because the clock may have been set back.
     boolean due = Math.abs(registry.unixMs() - lastRoundMs) >= ROUND_INTERVAL_MS;
-    return due && firstCopy.state() == State.DONE ? sync() : Future.succeededFuture();
+    return due && initialSync.state() == State.DONE ? sync() : Future.succeededFuture();
   }
 
   /**
@@ -147,11 +147,11 @@ final class PeerSyncer implements LeaderTask.Duty {
 
   private Future<?> write(List<ServerLists> responses) {
     if (responses.isEmpty()) {
-      firstCopy.transitionTo(State.FAILED);
+      initialSync.transitionTo(State.FAILED);
       return Future.succeededFuture();
     }
-    if (failedRounds < MAX_FAILED_ROUNDS && !firstCopy.allowsLists(registry)) {
-      firstCopy.transitionTo(
+    if (failedRounds < MAX_FAILED_ROUNDS && !initialSync.allowsLists(registry)) {
+      initialSync.transitionTo(
           State.UNDER_WAY); // keep lists blocked after the first instance is copied
     }
     return new SyncRound(registry, loop, instances, rejections)
@@ -168,8 +168,8 @@ final class PeerSyncer implements LeaderTask.Duty {
 
   private void onRoundSucceeded() {
     failedRounds = 0;
-    if (firstCopy.state() != State.DONE) {
-      firstCopy.transitionTo(State.DONE);
+    if (initialSync.state() != State.DONE) {
+      initialSync.transitionTo(State.DONE);
       LOG.info("copied the instances from the Eureka servers");
     }
   }
@@ -177,7 +177,7 @@ final class PeerSyncer implements LeaderTask.Duty {
   private void onRoundFailed(Throwable cause) {
     failedRounds++;
     if (failedRounds == MAX_FAILED_ROUNDS && !stopped) {
-      firstCopy.transitionTo(State.FAILED);
+      initialSync.transitionTo(State.FAILED);
       LOG.warn("cannot copy the instances from the Eureka servers: {}", cause.toString());
     }
   }

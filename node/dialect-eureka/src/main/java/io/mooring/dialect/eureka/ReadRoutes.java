@@ -23,7 +23,7 @@ final class ReadRoutes {
 
   /** State shared by all of a member's event loops. */
   record Shared(
-      Applications applications, Deltas deltas, DeltaCoverage coverage, InitialSync firstCopy) {}
+      Applications applications, Deltas deltas, DeltaCoverage coverage, InitialSync initialSync) {}
 
   /** Looks up one application or instance. Runs on a reader thread. */
   @FunctionalInterface
@@ -37,7 +37,7 @@ final class ReadRoutes {
   private final Applications applications;
   private final Deltas deltas;
   private final DeltaCoverage coverage;
-  private final InitialSync firstCopy;
+  private final InitialSync initialSync;
 
   ReadRoutes(RegistryAccess registry, DialectLoop loop, Shared shared) {
     this.registry = registry;
@@ -45,7 +45,7 @@ final class ReadRoutes {
     this.applications = shared.applications;
     this.deltas = shared.deltas;
     this.coverage = shared.coverage;
-    this.firstCopy = shared.firstCopy;
+    this.initialSync = shared.initialSync;
   }
 
   void addTo(RouteTable routes) {
@@ -162,7 +162,7 @@ final class ReadRoutes {
   private Future<ListRequest> read(
       Exchange exchange, ResponseFormat format, Consistency consistency) {
     // Check before the read, so that the view contains everything that the initial sync copied.
-    if (!firstCopy.allowsLists(registry)) {
+    if (!initialSync.allowsLists(registry)) {
       throw Exchange.error(
           Code.UNAVAILABLE, "the initial sync from the Eureka servers has not finished");
     }

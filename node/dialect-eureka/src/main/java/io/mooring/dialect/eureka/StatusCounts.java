@@ -14,10 +14,10 @@ final class StatusCounts {
 
   private final Map<InstanceStatus, Integer> counts = new EnumMap<>(InstanceStatus.class);
 
-  static StatusCounts of(InstanceCounts tally) {
+  static StatusCounts of(InstanceCounts instanceCounts) {
     StatusCounts counts = new StatusCounts();
     for (Status status : Status.values()) {
-      counts.add(InstanceStatus.of(status), tally.count(status));
+      counts.add(InstanceStatus.of(status), instanceCounts.count(status));
     }
     return counts;
   }

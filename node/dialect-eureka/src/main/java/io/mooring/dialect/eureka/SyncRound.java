@@ -156,12 +156,13 @@ final class SyncRound {
         .compose(stored -> reconcile(candidate, name, registry.view().instance(stored)).mapEmpty());
   }
 
-  private Future<?> reconcile(Candidate candidate, InstanceName name, @Nullable Instance here) {
+  private Future<?> reconcile(
+      Candidate candidate, InstanceName name, @Nullable Instance localInstance) {
     Entry listed = candidate.entry;
-    if (here == null) {
+    if (localInstance == null) {
       return listed.deleted() ? Future.succeededFuture() : copy(candidate);
     }
-    InstanceDetails.Summary stored = InstanceDetails.Summary.of(here);
+    InstanceDetails.Summary stored = InstanceDetails.Summary.of(localInstance);
     if (stored == null) {
       return Future.succeededFuture();
     }
@@ -177,11 +178,11 @@ final class SyncRound {
           : remove(candidate, name);
     }
     boolean differs =
-        stored.unconfirmed() || !listed.state().equals(PeerList.State.of(here, stored));
+        stored.unconfirmed() || !listed.state().equals(PeerList.State.of(localInstance, stored));
     if (differs && !candidate.conflicting && listed.dirtyMs() == stored.dirtyMs()) {
       return copy(candidate);
     }
-    return registry.instances().renewLease(root(), here.leaseId());
+    return registry.instances().renewLease(root(), localInstance.leaseId());
   }
 
   private Future<?> copy(Candidate candidate) {

@@ -29,7 +29,7 @@ enum WeightMode {
   private static final String METADATA_KEY = "weight";
 
   static WeightMode of(List<Service> services) {
-    return new WeightRatios(services).weights();
+    return new WeightRatios(services).mode();
   }
 
   /**
@@ -39,12 +39,12 @@ enum WeightMode {
    * @param services the application's services after the changes
    */
   static boolean wasSwitchedBy(List<Change> newestFirst, List<Service> services) {
-    WeightRatios scales = new WeightRatios(services);
-    WeightMode now = scales.weights();
+    WeightRatios ratios = new WeightRatios(services);
+    WeightMode currentMode = ratios.mode();
     for (Change change : newestFirst) {
-      scales.add(change.after(), -1);
-      scales.add(change.before(), 1);
-      if (scales.weights() != now || isReweighted(change)) {
+      ratios.add(change.after(), -1);
+      ratios.add(change.before(), 1);
+      if (ratios.mode() != currentMode || isReweighted(change)) {
         return true;
       }
     }
@@ -77,20 +77,20 @@ enum WeightMode {
 
     void add(@Nullable Instance instance, int count) {
       if (instance != null) {
-        double scale = (double) instance.weight() / weightInMetadata(instance);
-        counts.merge(scale, count, (old, added) -> old + added == 0 ? null : old + added);
+        double ratio = (double) instance.weight() / weightInMetadata(instance);
+        counts.merge(ratio, count, (old, added) -> old + added == 0 ? null : old + added);
         foreignCount += isForeign(instance) ? count : 0;
       }
     }
 
-    WeightMode weights() {
+    WeightMode mode() {
       return counts.size() > 1 && foreignCount > 0 ? STATED : AS_REGISTERED;
     }
 
     private static boolean isForeign(Instance instance) {
-      InstanceOverride control = instance.override();
+      InstanceOverride override = instance.override();
       return !instance.origin().via().equals(EurekaFlags.NAME)
-          || (control != null && control.weight() > 0);
+          || (override != null && override.weight() > 0);
     }
 
     /**

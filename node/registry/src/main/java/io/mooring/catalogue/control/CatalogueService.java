@@ -124,8 +124,9 @@ public final class CatalogueService {
     View view = consensus.view();
     AuthTable auth = view.auth();
     if (auth.enabled() && auth.user(reader.user()) == null) {
-      EtcdError gone = reader.user().isEmpty() ? EtcdError.USER_EMPTY : EtcdError.PERMISSION_DENIED;
-      return Future.failedFuture(gone.exception());
+      EtcdError error =
+          reader.user().isEmpty() ? EtcdError.USER_EMPTY : EtcdError.PERMISSION_DENIED;
+      return Future.failedFuture(error.exception());
     }
     return Future.succeededFuture(new AuthorizedCaller(Caller.neverOutdated(reader.user()), view));
   }
@@ -171,14 +172,14 @@ public final class CatalogueService {
     long deadlineNs = context.loop().nowNs() + LEADER_WAIT_NS;
     Map<Long, Long> times = new HashMap<>();
     Iterator<Long> ids = leaseIds.iterator();
-    List<Future<Void>> lanes =
+    List<Future<Void>> queryChains =
         Stream.generate(() -> queryEach(ids, deadlineNs, times))
             .limit(MAX_PARALLEL_QUERIES)
             .toList();
     // A leader that has lost its quorum can delay its responses past the deadline.
     Promise<Map<Long, Long>> result = context.loop().promise();
     var timer = context.loop().timer(LEADER_WAIT_NS, () -> result.tryComplete(Map.copyOf(times)));
-    Future.join(lanes)
+    Future.join(queryChains)
         .onComplete(
             done -> {
               timer.cancel();

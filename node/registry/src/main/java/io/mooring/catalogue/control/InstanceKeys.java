@@ -109,16 +109,16 @@ final class InstanceKeys {
    * Returns a transaction that stores the draft if the keys are unchanged, or null if there is
    * nothing to write. A null draft removes the instance.
    */
-  @Nullable TxnBuilder write(@Nullable InstanceDraft wanted) {
-    if (wanted == null) {
+  @Nullable TxnBuilder write(@Nullable InstanceDraft desired) {
+    if (desired == null) {
       return before == null ? null : removal();
     }
-    if (!wanted.isEditable()) {
+    if (!desired.isEditable()) {
       return null;
     }
-    recordFailures(wanted);
-    InstanceRecord value = wanted.toStored(override());
-    return isStored(value, wanted.leaseId()) ? null : replacement(wanted, value);
+    recordFailures(desired);
+    InstanceRecord value = desired.toStored(override());
+    return isStored(value, desired.leaseId()) ? null : replacement(desired, value);
   }
 
   /**
@@ -126,20 +126,20 @@ final class InstanceKeys {
    * it. Only compatibility API sessions need this field, so it is omitted from other values, whose
    * readers compare their bytes.
    */
-  private void recordFailures(InstanceDraft wanted) {
-    if (before == null || !InstanceOwnership.belongsToCompatibilityApi(wanted)) {
+  private void recordFailures(InstanceDraft desired) {
+    if (before == null || !InstanceOwnership.belongsToCompatibilityApi(desired)) {
       return;
     }
     long modRevision = stored().modRevision();
     Map<String, HealthCheck> earlierChecks = new HashMap<>();
     before.checks().forEach(check -> earlierChecks.put(check.id(), check));
-    for (HealthCheck check : wanted.checks()) {
+    for (HealthCheck check : desired.checks()) {
       HealthCheck earlier = earlierChecks.get(check.id());
       if (earlier != null) {
         boolean recovers = earlier.isFailing() && !check.isFailing();
         long revision = recovers ? modRevision : earlier.lastFailure(modRevision);
         if (revision != check.failedAtRevision()) {
-          wanted.put(check.withFailedAtRevision(revision));
+          desired.put(check.withFailedAtRevision(revision));
         }
       }
     }
@@ -160,16 +160,16 @@ final class InstanceKeys {
     return write;
   }
 
-  private TxnBuilder replacement(InstanceDraft wanted, InstanceRecord value) {
+  private TxnBuilder replacement(InstanceDraft desired, InstanceRecord value) {
     StoredKey target = value.isServing() ? serving : standby;
     StoredKey other = value.isServing() ? standby : serving;
-    TxnBuilder write = ifUnchanged().put(target.key(), value.encode(), wanted.leaseId());
-    for (HealthCheck check : wanted.renewingChecks()) {
+    TxnBuilder write = ifUnchanged().put(target.key(), value.encode(), desired.leaseId());
+    for (HealthCheck check : desired.renewingChecks()) {
       write.put(name.aliveKey(check), "", check.leaseId());
     }
     deleteIfPresent(other, write);
-    deleteAliveKeysNotIn(wanted, write);
-    return write.claiming(claimOf(wanted, value));
+    deleteAliveKeysNotIn(desired, write);
+    return write.claiming(claimOf(desired, value));
   }
 
   /**
@@ -177,19 +177,19 @@ final class InstanceKeys {
    * instances, but the statuses of existing ones must stay accurate. An instance that is out of
    * service may also be modified, because its value determines when it returns.
    */
-  private Claim claimOf(InstanceDraft wanted, InstanceRecord value) {
+  private Claim claimOf(InstanceDraft desired, InstanceRecord value) {
     if (before == null) {
-      boolean takesInstancesOut = name.service().ofNodes() && !value.isServing();
-      return takesInstancesOut ? Claim.RECOVERY : Claim.NONE;
+      boolean isFailingNode = name.service().ofNodes() && !value.isServing();
+      return isFailingNode ? Claim.RECOVERY : Claim.NONE;
     }
     if (serving.exists() && !value.isServing()) {
       return Claim.REMOVAL;
     }
-    return !serving.exists() || resultsChange(before, wanted) ? Claim.RECOVERY : Claim.NONE;
+    return !serving.exists() || resultsChange(before, desired) ? Claim.RECOVERY : Claim.NONE;
   }
 
-  private static boolean resultsChange(InstanceDraft before, InstanceDraft wanted) {
-    return before.checks().stream().anyMatch(check -> !check.equals(wanted.check(check.id())));
+  private static boolean resultsChange(InstanceDraft before, InstanceDraft desired) {
+    return before.checks().stream().anyMatch(check -> !check.equals(desired.check(check.id())));
   }
 
   private TxnBuilder ifUnchanged() {
@@ -203,12 +203,12 @@ final class InstanceKeys {
   }
 
   /** Deletes the keys of TTL checks that had a lease and are being removed or losing that lease. */
-  private void deleteAliveKeysNotIn(@Nullable InstanceDraft wanted, TxnBuilder write) {
+  private void deleteAliveKeysNotIn(@Nullable InstanceDraft desired, TxnBuilder write) {
     if (before == null) {
       return;
     }
     for (HealthCheck check : before.checks()) {
-      HealthCheck after = wanted == null ? null : wanted.check(check.id());
+      HealthCheck after = desired == null ? null : desired.check(check.id());
       if (check.leaseId() != 0 && (after == null || after.leaseId() == 0)) {
         write.delete(name.aliveKey(check));
       }

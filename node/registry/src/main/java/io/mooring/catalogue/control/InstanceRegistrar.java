@@ -91,16 +91,16 @@ public final class InstanceRegistrar {
     /**
      * Returns the instance to store.
      *
-     * @param own the stored instance if the same API registered it, and otherwise null
+     * @param existing the stored instance if the same API registered it, and otherwise null
      */
-    InstanceDraft apply(@Nullable InstanceDraft own);
+    InstanceDraft apply(@Nullable InstanceDraft existing);
   }
 
   /** Modifies an instance on behalf of the API that registered it. */
   @FunctionalInterface
   public interface Update {
     /** Returns the instance to store, which may be the argument, or null to remove it. */
-    @Nullable InstanceDraft apply(InstanceDraft own);
+    @Nullable InstanceDraft apply(InstanceDraft existing);
   }
 
   /** Modifies, adds or removes an instance, regardless of which API registered it. */
@@ -233,7 +233,7 @@ public final class InstanceRegistrar {
   }
 
   private Future<?> requireWrite(Requester requester, String key) {
-    return access.local(requester.context(), () -> Access.writing(Keys.key(key).range()));
+    return access.authorizeLocal(requester.context(), () -> Access.writing(Keys.key(key).range()));
   }
 
   /** Provides a lease with a given TTL. */
@@ -254,13 +254,13 @@ public final class InstanceRegistrar {
     private final Edit edit;
 
     /** The catalog memory reserved for this edit; null until it needs any. */
-    private RegistrationAdmission.@Nullable Grant admitted;
+    private RegistrationAdmission.@Nullable Grant memoryGrant;
 
     /** The leases granted by any attempt so far. */
-    private final Set<Long> granted = new HashSet<>();
+    private final Set<Long> grantedLeases = new HashSet<>();
 
     /** The leases to revoke if the latest attempt succeeds. */
-    private final Set<Long> unused = new HashSet<>();
+    private final Set<Long> leasesToRevoke = new HashSet<>();
 
     /** Whether the optimistic attempt's write was applied. */
     private boolean written;
@@ -281,7 +281,7 @@ public final class InstanceRegistrar {
       return (mayBeOptimistic(seemsNew) ? editOptimistically(seemsNew) : editSequentially())
           .andThen(done -> releaseGrantWhenIndexed())
           .onSuccess(existed -> requester.markCaughtUp())
-          .compose(existed -> revokeUnused(requester, unused).map(existed));
+          .compose(existed -> revokeUnused(requester, leasesToRevoke).map(existed));
     }
 
     /**
@@ -329,7 +329,7 @@ public final class InstanceRegistrar {
               return access.authorizeRenewal(requester.context(), reusableId).map(reusableId);
             }
             long leaseId = transactions.beginGrant(requester, ttlSeconds, claim);
-            granted.add(leaseId);
+            grantedLeases.add(leaseId);
             return Future.succeededFuture(leaseId);
           });
     }
@@ -378,8 +378,8 @@ public final class InstanceRegistrar {
      * retry fails.
      */
     private Future<Boolean> fallBack() {
-      Future<?> released = revokeUnused(requester, written ? unused : granted);
-      granted.clear();
+      Future<?> released = revokeUnused(requester, written ? leasesToRevoke : grantedLeases);
+      grantedLeases.clear();
       // Once a write has been applied, the error must not imply that nothing was (P7).
       return editSequentially()
           .recover(cause -> Future.failedFuture(written ? EtcdError.TIMEOUT.exception() : cause))
@@ -398,7 +398,7 @@ public final class InstanceRegistrar {
     }
 
     private void releaseGrantWhenIndexed() {
-      RegistrationAdmission.Grant grant = admitted;
+      RegistrationAdmission.Grant grant = memoryGrant;
       if (grant != null) {
         catalogue.current(loop).onComplete(listed -> catalogue.admissions().release(grant));
       }
@@ -409,48 +409,49 @@ public final class InstanceRegistrar {
         BiFunction<ServiceName, Integer, RegistrationAdmission.Grant> admission,
         LeaseSource source) {
       InstanceDraft before = keys.before();
-      InstanceDraft wanted = apply(edit, keys.draft());
-      if (wanted == null) {
+      InstanceDraft desired = apply(edit, keys.draft());
+      if (desired == null) {
         return Future.succeededFuture(decision(keys, null));
       }
-      int growthBytes = wanted.sizeBytes() - (before == null ? 0 : before.sizeBytes());
-      if (admitted == null && (before == null || growthBytes > FREE_GROWTH_BYTES)) {
-        admitted = admission.apply(wanted.name().service(), growthBytes);
+      int growthBytes = desired.sizeBytes() - (before == null ? 0 : before.sizeBytes());
+      if (memoryGrant == null && (before == null || growthBytes > FREE_GROWTH_BYTES)) {
+        memoryGrant = admission.apply(desired.name().service(), growthBytes);
       }
       if (before != null) {
-        restartRemovalTimers(wanted, before);
+        restartRemovalTimers(desired, before);
       }
-      return attachLeases(wanted, before, source).map(ready -> decision(keys, wanted));
+      return attachLeases(desired, before, source).map(ready -> decision(keys, desired));
     }
 
-    private Decision<Boolean> decision(InstanceKeys keys, @Nullable InstanceDraft wanted) {
-      unused.clear();
-      unused.addAll(granted);
-      unused.addAll(leasesOf(keys.before()));
-      unused.removeAll(leasesOf(wanted));
-      return new Decision<>(keys.write(wanted), keys.before() != null);
+    private Decision<Boolean> decision(InstanceKeys keys, @Nullable InstanceDraft desired) {
+      leasesToRevoke.clear();
+      leasesToRevoke.addAll(grantedLeases);
+      leasesToRevoke.addAll(leasesOf(keys.before()));
+      leasesToRevoke.removeAll(leasesOf(desired));
+      return new Decision<>(keys.write(desired), keys.before() != null);
     }
 
     /** Renews or grants the leases that the draft requests, and attaches them to it. */
     private Future<?> attachLeases(
-        InstanceDraft wanted, @Nullable InstanceDraft before, LeaseSource source) {
+        InstanceDraft desired, @Nullable InstanceDraft before, LeaseSource source) {
       List<Future<?>> attached = new ArrayList<>();
-      if (wanted.ownLeaseSeconds() > 0) {
+      if (desired.ownLeaseSeconds() > 0) {
         long leaseId =
-            before != null && InstanceOwnership.belongsTo(wanted.via(), before)
+            before != null && InstanceOwnership.belongsTo(desired.via(), before)
                 ? before.leaseId()
                 : 0;
         attached.add(
-            obtainLease(source, leaseId, wanted.ownLeaseSeconds(), Claim.NONE).map(wanted::lease));
+            obtainLease(source, leaseId, desired.ownLeaseSeconds(), Claim.NONE)
+                .map(desired::lease));
       }
-      for (HealthCheck check : wanted.renewingChecks()) {
+      for (HealthCheck check : desired.renewingChecks()) {
         HealthCheck earlier = before == null ? null : before.check(check.id());
         long leaseId = earlier == null ? 0 : earlier.leaseId();
         // An expired check needs a new lease to recover, even if the store is full.
         Claim claim = earlier == null ? Claim.NONE : Claim.RECOVERY;
         attached.add(
             obtainLease(source, leaseId, check.ttlSeconds(), claim)
-                .map(lease -> wanted.put(check.withLease(lease))));
+                .map(lease -> desired.put(check.withLease(lease))));
       }
       return Future.all(attached);
     }
@@ -470,15 +471,17 @@ public final class InstanceRegistrar {
               alive ->
                   alive
                       ? Future.succeededFuture(leaseId)
-                      : transactions.grant(requester, ttlSeconds, claim).onSuccess(granted::add));
+                      : transactions
+                          .grant(requester, ttlSeconds, claim)
+                          .onSuccess(grantedLeases::add));
     }
   }
 
-  private static void restartRemovalTimers(InstanceDraft wanted, InstanceDraft before) {
-    for (HealthCheck check : wanted.registeredChecks()) {
+  private static void restartRemovalTimers(InstanceDraft desired, InstanceDraft before) {
+    for (HealthCheck check : desired.registeredChecks()) {
       HealthCheck earlier = before.check(check.id());
       if (earlier != null) {
-        wanted.put(check.replacing(earlier));
+        desired.put(check.replacing(earlier));
       }
     }
   }
@@ -505,19 +508,19 @@ public final class InstanceRegistrar {
 
   private static @Nullable InstanceDraft apply(Edit edit, @Nullable InstanceDraft stored) {
     boolean wasTooLarge = stored != null && !stored.fitsCatalogue();
-    InstanceDraft wanted;
+    InstanceDraft desired;
     try {
-      wanted = edit.apply(stored);
+      desired = edit.apply(stored);
     } catch (IllegalArgumentException e) {
       throw new TransportError(Code.INVALID_ARGUMENT, "mooring: " + e.getMessage()).exception();
     }
-    if (wanted == null || wanted.fitsCatalogue()) {
-      return wanted;
+    if (desired == null || desired.fitsCatalogue()) {
+      return desired;
     }
     // An oversized value that was written directly must still receive its check results.
-    boolean changedInPlace = wanted.equals(stored);
+    boolean changedInPlace = desired.equals(stored);
     if (wasTooLarge && changedInPlace) {
-      return wanted;
+      return desired;
     }
     throw TOO_LARGE.exception();
   }
@@ -588,8 +591,8 @@ public final class InstanceRegistrar {
    */
   public Future<Optional<Instance>> renew(
       Requester requester, InstanceName name, ToLongFunction<Instance> leaseOf) {
-    Instance known = catalogue.view().instance(name);
-    long triedId = known == null ? 0 : leaseOf.applyAsLong(known);
+    Instance cached = catalogue.view().instance(name);
+    long triedId = cached == null ? 0 : leaseOf.applyAsLong(cached);
     Future<Boolean> tried = renewAndCatchUp(requester, triedId);
     return tried
         .compose(any -> catalogue.current(loop))
@@ -599,7 +602,8 @@ public final class InstanceRegistrar {
               if (current == null) {
                 return Future.succeededFuture(Optional.empty());
               }
-              long leaseId = isSameVersion(current, known) ? triedId : leaseOf.applyAsLong(current);
+              long leaseId =
+                  isSameVersion(current, cached) ? triedId : leaseOf.applyAsLong(current);
               return (leaseId == triedId ? tried : renewLease(requester, leaseId))
                   .map(alive -> alive ? Optional.of(current) : Optional.empty());
             });
@@ -626,8 +630,8 @@ public final class InstanceRegistrar {
           HealthCheck check = instance.check(checkId);
           return check != null && isLiveWithState(state, check) ? check.leaseId() : 0;
         };
-    Instance known = catalogue.view().instance(name);
-    if (known != null && leaseIfUnchanged.applyAsLong(known) == 0) {
+    Instance cached = catalogue.view().instance(name);
+    if (cached != null && leaseIfUnchanged.applyAsLong(cached) == 0) {
       return writeCheck(requester, name, checkId, state, reason);
     }
     return renew(requester, name, leaseIfUnchanged)

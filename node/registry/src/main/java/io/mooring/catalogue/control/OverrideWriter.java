@@ -43,13 +43,13 @@ public final class OverrideWriter {
   public interface Undrainer {
 
     /** Clears the API-specific drain. A drain that the application itself reports remains. */
-    default void undrain(InstanceDraft own) {}
+    default void undrain(InstanceDraft instance) {}
 
     /**
      * Returns a message saying that the instance's node is drained and how to undrain it, or an
      * empty string if the node is not drained.
      */
-    default String nodeDrainMessage(InstanceDraft own) {
+    default String nodeDrainMessage(InstanceDraft instance) {
       return "";
     }
   }
@@ -98,23 +98,23 @@ public final class OverrideWriter {
       Requester requester,
       InstanceName name,
       UnaryOperator<String> edit) {
-    Read control = Read.key(name.overrideKey());
+    Read override = Read.key(name.overrideKey());
     return transactions.update(
         requester,
-        List.of(control),
-        found -> new Decision<>(write(found.one(control), edit), true));
+        List.of(override),
+        found -> new Decision<>(write(found.one(override), edit), true));
   }
 
   private static @Nullable TxnBuilder write(StoredKey stored, UnaryOperator<String> edit) {
-    String wanted = edit.apply(stored.text());
-    if (wanted.equals(stored.text())) {
+    String newValue = edit.apply(stored.text());
+    if (newValue.equals(stored.text())) {
       return null;
     }
     TxnBuilder write = new TxnBuilder().ifUnchanged(stored);
-    if (wanted.isEmpty()) {
+    if (newValue.isEmpty()) {
       return write.delete(stored.key());
     }
-    return write.put(stored.key(), wanted).claiming(claimOf(stored.text(), wanted));
+    return write.put(stored.key(), newValue).claiming(claimOf(stored.text(), newValue));
   }
 
   private static Claim claimOf(String before, String after) {
@@ -124,8 +124,8 @@ public final class OverrideWriter {
     return after.length() < before.length() ? Claim.RECOVERY : Claim.NONE;
   }
 
-  private static boolean drains(String control) {
-    return OverrideValue.parseOrNone(control).drain();
+  private static boolean drains(String override) {
+    return OverrideValue.parseOrNone(override).drain();
   }
 
   /** Deletes an override, and returns whether it existed. */

@@ -53,19 +53,19 @@ public final class Reconciler {
 
   /** Starts processing the queue. */
   public void start() {
-    queue.setListener(() -> loop.execute(this::pump));
-    pump();
+    queue.setListener(() -> loop.execute(this::processQueue));
+    processQueue();
   }
 
   /** Returns a future that completes when the queue is empty and nothing is in progress. */
   public Future<Void> whenIdle() {
     Promise<Void> idle = loop.promise();
     awaitingIdle.add(idle);
-    pump();
+    processQueue();
     return idle.future();
   }
 
-  private void pump() {
+  private void processQueue() {
     while (active < MAX_ACTIVE) {
       InstanceName instance = queue.poll();
       if (instance == null) {
@@ -108,6 +108,6 @@ public final class Reconciler {
 
   private void release() {
     active--;
-    pump();
+    processQueue();
   }
 }

@@ -51,20 +51,20 @@ final class PerKeyQueue {
   <T> Future<T> enqueue(Loop loop, List<Read> reads, Supplier<Future<T>> update) {
     List<ByteString> keys = keysOf(reads);
     List<Future<Void>> ahead = keys.stream().map(tails::get).filter(Objects::nonNull).toList();
-    Promise<Void> turn = loop.promise();
-    keys.forEach(key -> tails.put(key, turn.future()));
+    Promise<Void> dequeued = loop.promise();
+    keys.forEach(key -> tails.put(key, dequeued.future()));
     Runnable leave =
         () -> {
-          keys.forEach(key -> tails.remove(key, turn.future()));
-          turn.complete();
+          keys.forEach(key -> tails.remove(key, dequeued.future()));
+          dequeued.complete();
         };
     return Future.all(ahead)
         .compose(
             atHead -> {
-              long beganNs = loop.nowNs();
+              long startNs = loop.nowNs();
               return Future.succeededFuture()
                   .compose(now -> update.get())
-                  .andThen(ended -> pause(loop, loop.nowNs() - beganNs, leave));
+                  .andThen(ended -> pause(loop, loop.nowNs() - startNs, leave));
             });
   }
 

@@ -79,7 +79,7 @@ public final class CatalogueApi {
 
   Future<Buffer> list(
       CallContext context, Arguments arguments, Function<ListBuilder, JsonObject> list) {
-    return lists(context, arguments)
+    return listBuilder(context, arguments)
         .compose(lists -> onReaderThread(() -> encode(list.apply(lists))));
   }
 
@@ -109,12 +109,12 @@ public final class CatalogueApi {
   }
 
   Future<HttpReply> prometheus(CallContext context, Arguments arguments) {
-    return lists(context, arguments)
+    return listBuilder(context, arguments)
         .compose(lists -> onReaderThread(() -> lists.prometheusTargets(shared.budget())))
         .map(body -> HttpReply.of(200, HttpReply.JSON, body));
   }
 
-  private Future<ListBuilder> lists(CallContext context, Arguments arguments) {
+  private Future<ListBuilder> listBuilder(CallContext context, Arguments arguments) {
     // Get the catalog view first, so that the reader's state is at least as new and includes the
     // view's leases.
     return catalogue
@@ -137,7 +137,7 @@ public final class CatalogueApi {
   Future<Buffer> instances(CallContext context, Arguments arguments) {
     boolean ttl = arguments.isTrue("ttl");
     boolean held = arguments.isTrue("held");
-    return lists(context, arguments)
+    return listBuilder(context, arguments)
         .compose(
             lists ->
                 held
@@ -154,7 +154,9 @@ public final class CatalogueApi {
         .compose(
             page ->
                 remainingNs(context, page, held != null, ttl)
-                    .compose(times -> onReaderThread(() -> encode(lists.toJson(page, times)))));
+                    .compose(
+                        remainingNsByLease ->
+                            onReaderThread(() -> encode(lists.toJson(page, remainingNsByLease)))));
   }
 
   private Future<Map<Long, Long>> remainingNs(
@@ -203,18 +205,18 @@ public final class CatalogueApi {
                     .compose(
                         view -> {
                           if (!context.isAbandoned()) {
-                            admit(context.holder(), stream, routing);
+                            admit(context.clientIdentity(), stream, routing);
                             stream.start(view, continues);
                           }
                           return Future.succeededFuture();
                         }));
   }
 
-  private void admit(ClientIdentity holder, ChangeStream stream, RoutingContext routing) {
+  private void admit(ClientIdentity client, ChangeStream stream, RoutingContext routing) {
     if (stopping) {
       throw EtcdError.STOPPED.exception();
     }
-    if (!holder.tryAcquire(Resource.CATALOGUE_STREAMS)) {
+    if (!client.tryAcquire(Resource.CATALOGUE_STREAMS)) {
       throw BackPressure.Reason.CATALOGUE_STREAMS.exception();
     }
     shared.streams().incrementAndGet();
@@ -223,7 +225,7 @@ public final class CatalogueApi {
         ended -> {
           if (streams.remove(stream)) {
             stream.close();
-            holder.release(Resource.CATALOGUE_STREAMS);
+            client.release(Resource.CATALOGUE_STREAMS);
             shared.streams().decrementAndGet();
           }
         });

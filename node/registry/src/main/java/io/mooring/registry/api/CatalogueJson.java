@@ -67,20 +67,20 @@ public final class CatalogueJson {
     return response.put("cluster", Long.toHexString(clusterId));
   }
 
-  static JsonObject service(String name, InstanceCounts tally) {
+  static JsonObject service(String name, InstanceCounts counts) {
     return new JsonObject()
         .put("name", name)
-        .put("instances", tally.total())
-        .put("up", tally.count(Status.UP))
-        .put("starting", tally.count(Status.STARTING))
-        .put("down", tally.count(Status.DOWN))
-        .put("drained", tally.count(Status.DRAINED))
-        .put("frameworks", new JsonArray(tally.layouts().stream().map(Layout::text).toList()));
+        .put("instances", counts.total())
+        .put("up", counts.count(Status.UP))
+        .put("starting", counts.count(Status.STARTING))
+        .put("down", counts.count(Status.DOWN))
+        .put("drained", counts.count(Status.DRAINED))
+        .put("frameworks", new JsonArray(counts.layouts().stream().map(Layout::text).toList()));
   }
 
   JsonObject instance(ServiceName service, Instance instance) {
     Endpoint main = instance.endpoint();
-    InstanceOverride control = instance.override();
+    InstanceOverride instanceOverride = instance.override();
     return new JsonObject()
         .put("namespace", service.namespace().name())
         .put("service", service.name())
@@ -98,10 +98,14 @@ public final class CatalogueJson {
         .put("metadata", new JsonObject(new LinkedHashMap<>(instance.metadata())))
         .put("modRevision", instance.modRevision())
         .put("lease", lease(instance.leaseId()))
-        .put("ownerObeys", instance.ownerObeys())
+        .put("ownerObeys", instance.storesOverridesInKey())
         .put("via", instance.origin().via().isEmpty() ? null : instance.origin().via())
         .put("checks", new JsonArray(instance.checks().stream().map(CatalogueJson::check).toList()))
-        .put("control", control != null && mayRead(control) ? override(control, false) : null);
+        .put(
+            "control",
+            instanceOverride != null && mayRead(instanceOverride)
+                ? override(instanceOverride, false)
+                : null);
   }
 
   private static JsonObject check(HealthCheck check) {
@@ -121,7 +125,7 @@ public final class CatalogueJson {
         departure != null
             ? OptionalLong.of(departure.unixMs())
             : times.unixMs(problem.service(), problem.example());
-    return service(problem.service().name(), problem.tally())
+    return service(problem.service().name(), problem.counts())
         .put("problem", problem.kind().text())
         .put("reason", reason(problem))
         .put("since", since.isEmpty() ? null : Instant.ofEpochMilli(since.getAsLong()).toString())
@@ -136,10 +140,10 @@ public final class CatalogueJson {
       DeleteCause cause = Objects.requireNonNullElse(departure.cause(), DeleteCause.UNKNOWN);
       return "the last instance, " + instance.id() + ", left: " + describe(cause, instance);
     }
-    InstanceOverride control = instance.override();
+    InstanceOverride instanceOverride = instance.override();
     String cause =
-        control != null && control.drain()
-            ? (mayRead(control) ? control.reason() : "")
+        instanceOverride != null && instanceOverride.drain()
+            ? (mayRead(instanceOverride) ? instanceOverride.reason() : "")
             : instance.checks().stream()
                 .filter(check -> check.state() == HealthCheck.State.CRITICAL)
                 .map(HealthCheck::reason)
@@ -167,8 +171,8 @@ public final class CatalogueJson {
     };
   }
 
-  private boolean mayRead(InstanceOverride control) {
-    byte[] key = control.key().getBytes(UTF_8);
+  private boolean mayRead(InstanceOverride instanceOverride) {
+    byte[] key = instanceOverride.key().getBytes(UTF_8);
     return reader.mayRead(new KeyRange(key, null, true));
   }
 
@@ -209,18 +213,18 @@ public final class CatalogueJson {
         : json;
   }
 
-  static JsonObject override(InstanceOverride control, boolean orphaned) {
+  static JsonObject override(InstanceOverride instanceOverride, boolean orphaned) {
     return new JsonObject()
-        .put("namespace", control.service().namespace().name())
-        .put("service", control.service().name())
-        .put("id", control.id())
-        .put("key", control.key())
-        .put("drain", control.drain())
-        .put("weight", control.weight() == 0 ? null : control.weight())
-        .put("by", control.by())
-        .put("reason", control.reason())
-        .put("time", control.time())
-        .put("modRevision", control.modRevision())
+        .put("namespace", instanceOverride.service().namespace().name())
+        .put("service", instanceOverride.service().name())
+        .put("id", instanceOverride.id())
+        .put("key", instanceOverride.key())
+        .put("drain", instanceOverride.drain())
+        .put("weight", instanceOverride.weight() == 0 ? null : instanceOverride.weight())
+        .put("by", instanceOverride.by())
+        .put("reason", instanceOverride.reason())
+        .put("time", instanceOverride.time())
+        .put("modRevision", instanceOverride.modRevision())
         .put("orphaned", orphaned);
   }
 
@@ -230,9 +234,9 @@ public final class CatalogueJson {
    */
   public static JsonObject overrideResponse(
       CatalogueView view, InstanceName name, boolean orphaned) {
-    InstanceOverride control = view.overrides().get(name.overrideKey().getBytes(UTF_8));
+    InstanceOverride instanceOverride = view.overrides().get(name.overrideKey().getBytes(UTF_8));
     return header(view, name.service().namespace())
-        .put("control", control == null ? null : override(control, orphaned));
+        .put("control", instanceOverride == null ? null : override(instanceOverride, orphaned));
   }
 
   /**
@@ -240,28 +244,28 @@ public final class CatalogueJson {
    * instances' callers, with a warning if it may not.
    */
   public static JsonObject withEffect(JsonObject response, List<Instance> instances) {
-    List<String> foreign =
+    List<String> otherFrameworks =
         instances.stream()
-            .filter(instance -> !instance.ownerObeys())
+            .filter(instance -> !instance.storesOverridesInKey())
             .map(instance -> instance.layout().text())
             .distinct()
             .toList();
-    response.put("ownerObeys", foreign.isEmpty());
-    return foreign.isEmpty()
+    response.put("ownerObeys", otherFrameworks.isEmpty());
+    return otherFrameworks.isEmpty()
         ? response
         : response.put(
             "warning",
             "The instance's key is unchanged, so clients that read keys directly and ignore"
                 + " overrides, such as "
-                + String.join(" and ", foreign)
+                + String.join(" and ", otherFrameworks)
                 + " clients, still send it traffic.");
   }
 
   /** Returns whether the user can see no instance that the override applies to. */
-  boolean isOrphaned(CatalogueView view, InstanceOverride control) {
-    Service service = view.service(control.service());
+  boolean isOrphaned(CatalogueView view, InstanceOverride instanceOverride) {
+    Service service = view.service(instanceOverride.service());
     return service == null
-        || service.withId(control.id()).stream()
+        || service.withId(instanceOverride.id()).stream()
             .noneMatch(instance -> reader.mayRead(new KeyRange(instance.key(), null, true)));
   }
 

@@ -50,7 +50,7 @@ public final class CatalogueRoutes extends JsonApi {
 
   /** The route handlers of one event loop. */
   public record Handlers(
-      CatalogueApi lists, OverrideHandlers controls, RegistrationHandlers registrations) {}
+      CatalogueApi lists, OverrideHandlers overrides, RegistrationHandlers registrations) {}
 
   /** Every route, with the names of its arguments. */
   enum Route {
@@ -164,7 +164,7 @@ public final class CatalogueRoutes extends JsonApi {
       case WATCH ->
           api.watch(context, arguments, exchange.routing())
               .map(open -> countStream(exchange, arguments));
-      case CONTROLS -> ok(api.list(context, arguments, ListBuilder::controls));
+      case CONTROLS -> ok(api.list(context, arguments, ListBuilder::overrides));
       case SKIPPED -> ok(api.list(context, arguments, ListBuilder::skipped));
       case PREFIXES -> ok(api.prefixes(context));
       case NAMESPACES -> ok(api.namespaces(context, arguments));
@@ -173,10 +173,10 @@ public final class CatalogueRoutes extends JsonApi {
       case REGISTER -> ok(handlers.registrations.register(context, arguments));
       case RENEW -> ok(handlers.registrations.renew(context, arguments));
       case DEREGISTER -> ok(handlers.registrations.deregister(context, arguments));
-      case DRAIN -> ok(handlers.controls.drain(context, arguments));
-      case UNDRAIN -> ok(handlers.controls.undrain(context, arguments));
-      case WEIGHT -> ok(handlers.controls.weight(context, arguments));
-      case DELETE_CONTROL -> ok(handlers.controls.deleteOverride(context, arguments));
+      case DRAIN -> ok(handlers.overrides.drain(context, arguments));
+      case UNDRAIN -> ok(handlers.overrides.undrain(context, arguments));
+      case WEIGHT -> ok(handlers.overrides.weight(context, arguments));
+      case DELETE_CONTROL -> ok(handlers.overrides.deleteOverride(context, arguments));
     };
   }
 
@@ -204,8 +204,8 @@ public final class CatalogueRoutes extends JsonApi {
    * proxy.
    */
   @Override
-  public PresentedCredentials login(HttpServerRequest request) {
-    PresentedCredentials token = super.login(request);
+  public PresentedCredentials credentialsOf(HttpServerRequest request) {
+    PresentedCredentials token = super.credentialsOf(request);
     return token.isNone() && request.getHeader(BrowserGuard.CONSOLE_HEADER) == null
         ? PresentedCredentials.basic(request.getHeader(HttpHeaders.AUTHORIZATION))
         : token;

@@ -44,7 +44,7 @@ final class ChangeStream {
   private final Loop loop;
   private final CallContext context;
   private final CoalescingTask nextBatch;
-  private final CatalogueService access;
+  private final CatalogueService catalogueService;
   private final HttpServerResponse response;
   private final Arguments arguments;
   private final @Nullable String service;
@@ -60,7 +60,7 @@ final class ChangeStream {
    * The client's starting revision if that is ahead of the catalog's last change, and otherwise 0.
    * Changes up to it are not sent.
    */
-  private long knownUpTo;
+  private long skipUpToRevision;
 
   private boolean progressDue;
   private boolean checkingCredentials;
@@ -71,7 +71,7 @@ final class ChangeStream {
   ChangeStream(
       CallContext context,
       Subscriptions subscriptions,
-      CatalogueService access,
+      CatalogueService catalogueService,
       AuthorizedCaller reader,
       Arguments arguments,
       HttpServerResponse response) {
@@ -79,15 +79,15 @@ final class ChangeStream {
     this.context = context;
     this.nextBatch = CoalescingTask.soon(loop, this::sendBatch);
     this.subscriptions = subscriptions;
-    this.access = access;
+    this.catalogueService = catalogueService;
     this.reader = reader;
     this.arguments = arguments;
     this.response = response;
     this.service = arguments.optional("service");
     this.namespace = arguments.namespace();
     this.requestedRevision = arguments.number("revision", 0, Long.MAX_VALUE, -1);
-    this.requestedCluster = arguments.hexadecimal("cluster", access.clusterId());
-    var unused = ListBuilder.selection(reader, arguments);
+    this.requestedCluster = arguments.hexadecimal("cluster", catalogueService.clusterId());
+    var unused = ListBuilder.filter(reader, arguments);
   }
 
   /** Returns the subjects that streams can subscribe to: the change's service and its namespace. */
@@ -102,8 +102,8 @@ final class ChangeStream {
    * latest revisions.
    */
   Future<Boolean> continuesHistory() {
-    return requestedCluster == access.clusterId()
-        ? access.hasReached(context, requestedRevision)
+    return requestedCluster == catalogueService.clusterId()
+        ? catalogueService.hasReached(context, requestedRevision)
         : Future.succeededFuture(false);
   }
 
@@ -121,7 +121,7 @@ final class ChangeStream {
     JsonObject first = statusEvent("progress", view).put("revision", after);
     append(lines, CatalogueJson.withCluster(first, requestedCluster));
     if (continuesHistory && cursor.seekAfter(view, after)) {
-      knownUpTo = after > view.revision() ? after : 0;
+      skipUpToRevision = after > view.revision() ? after : 0;
     } else {
       append(lines, statusEvent("reset", view));
       cursor.skipTo(view);
@@ -152,7 +152,7 @@ final class ChangeStream {
       return;
     }
     checkingCredentials = true;
-    access
+    catalogueService
         .refresh(context, reader)
         .andThen(checked -> checkingCredentials = false)
         .onComplete(this::deliver, cause -> end(StatusMapper.errorOf(cause, "a change stream")));
@@ -176,7 +176,8 @@ final class ChangeStream {
       progressDue = false;
       append(
           lines,
-          statusEvent("progress", view).put("revision", Math.max(knownUpTo, view.revision())));
+          statusEvent("progress", view)
+              .put("revision", Math.max(skipUpToRevision, view.revision())));
     }
     if (lines.length() > 0) {
       write(lines);
@@ -184,14 +185,14 @@ final class ChangeStream {
   }
 
   private void write(Buffer lines) {
-    context.holder().countSent(lines.length());
+    context.clientIdentity().countSent(lines.length());
     response.write(lines);
   }
 
   /** Encodes changes as JSON lines until there are enough for one write. */
   private final class BatchEncoder implements CatalogueCursor.ChangeConsumer {
     private final Buffer lines;
-    private final InstanceFilter selection = ListBuilder.selection(reader, arguments);
+    private final InstanceFilter filter = ListBuilder.filter(reader, arguments);
     private final CatalogueJson json = new CatalogueJson(reader);
     private int changeCount;
 
@@ -207,8 +208,8 @@ final class ChangeStream {
     @Override
     public void changed(Change change) {
       changeCount++;
-      Change visible = selection.filterChange(change, namespace, service);
-      if (visible != null && visible.revision() > knownUpTo) {
+      Change visible = filter.filterChange(change, namespace, service);
+      if (visible != null && visible.revision() > skipUpToRevision) {
         append(lines, json.change(visible));
       }
     }
@@ -250,7 +251,7 @@ final class ChangeStream {
   private JsonObject statusEvent(String type, CatalogueView view) {
     JsonObject line =
         new JsonObject().put("type", type).mergeIn(CatalogueJson.header(view, namespace));
-    return CatalogueJson.withCluster(line, access.clusterId());
+    return CatalogueJson.withCluster(line, catalogueService.clusterId());
   }
 
   private static void append(Buffer lines, JsonObject json) {

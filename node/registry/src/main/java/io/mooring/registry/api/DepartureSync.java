@@ -53,8 +53,8 @@ public final class DepartureSync {
   }
 
   /** Serves this member's departures to the other members. */
-  public void addTo(PeerQueries inquiries) {
-    inquiries.register(
+  public void addTo(PeerQueries peerQueries) {
+    peerQueries.register(
         TOPIC,
         Privilege.ROOT,
         (context, query) -> catalogue.current(context.loop()).map(view -> page(query)));
@@ -120,8 +120,8 @@ public final class DepartureSync {
 
   private final class Peer {
     private final long memberId;
-    private byte[] next = new byte[0];
-    private Future<Void> running = Future.succeededFuture();
+    private byte[] nextPosition = new byte[0];
+    private Future<Void> currentPull = Future.succeededFuture();
 
     /** The catalog's reload count when the last successful pull started. */
     private long pulledAtReloads = -1;
@@ -134,14 +134,14 @@ public final class DepartureSync {
       if (cluster.links().connectedNs(memberId) < 0) {
         return Future.failedFuture("not connected");
       }
-      if (running.isComplete()) {
+      if (currentPull.isComplete()) {
         long reloads = catalogue.reloads();
-        running =
+        currentPull =
             nextPage()
                 .onSuccess(done -> pulledAtReloads = reloads)
                 .onFailure(cause -> LOG.debug("failed to copy a member's departures", cause));
       }
-      return running;
+      return currentPull;
     }
 
     Future<Void> pullMissed() {
@@ -150,9 +150,9 @@ public final class DepartureSync {
     }
 
     private Future<Void> nextPage() {
-      JsonObject query = new JsonObject().put("from", next);
+      JsonObject query = new JsonObject().put("from", nextPosition);
       return cluster
-          .inquiries()
+          .peerQueries()
           .get()
           .query(Requester.member(loop).context(), memberId, TOPIC, query)
           .compose(this::add);
@@ -165,7 +165,7 @@ public final class DepartureSync {
               .toList();
       if (!departures.isEmpty()) {
         catalogue.addDepartures(departures);
-        next = positionAfter(departures);
+        nextPosition = positionAfter(departures);
       }
       return page.getBoolean("more") ? nextPage() : Future.succeededFuture();
     }

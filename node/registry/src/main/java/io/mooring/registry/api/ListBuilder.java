@@ -51,7 +51,7 @@ final class ListBuilder {
   }
 
   /** Selects the instances that the user may read and that match the {@code meta} arguments. */
-  static InstanceFilter selection(AuthorizedCaller reader, Arguments arguments) {
+  static InstanceFilter filter(AuthorizedCaller reader, Arguments arguments) {
     InstanceFilter selection = InstanceFilter.of(reader::mayRead);
     for (String entry : arguments.all("meta")) {
       String[] parts = entry.split("=", 2);
@@ -64,18 +64,20 @@ final class ListBuilder {
   }
 
   JsonObject services() {
-    InstanceFilter selection = selection(reader, arguments);
+    InstanceFilter selection = filter(reader, arguments);
     String search = arguments.optional("search");
-    Predicate<String> named =
+    Predicate<String> nameMatches =
         search == null ? name -> true : InstanceFilter.containsIgnoringCase(search);
     Page<Map.Entry<String, InstanceCounts>> page = new Page<>(arguments);
     long instances = 0;
     for (TreeCursor<Service> all = view.serviceCursor(namespace); all.next(); ) {
       Service service = all.value();
-      InstanceCounts tally = named.test(service.name()) ? selection.count(service) : null;
-      if (tally != null && tally.total() > 0) {
-        page.offer(all.key(), Page.NO_BYTES, Map.entry(service.name(), tally), all.key().length);
-        instances += tally.total();
+      InstanceCounts serviceCounts =
+          nameMatches.test(service.name()) ? selection.count(service) : null;
+      if (serviceCounts != null && serviceCounts.total() > 0) {
+        page.offer(
+            all.key(), Page.NO_BYTES, Map.entry(service.name(), serviceCounts), all.key().length);
+        instances += serviceCounts.total();
       }
     }
     long skipped = 0;
@@ -95,7 +97,7 @@ final class ListBuilder {
    *     restriction
    */
   Page<InstanceEntry> instances(@Nullable LongSet leases) {
-    InstanceFilter ofAnyStatus = selectionOfAnyStatus(leases);
+    InstanceFilter ofAnyStatus = filterOfAnyStatus(leases);
     Status status = status();
     InstanceFilter selection = withStatus(ofAnyStatus, status);
     String id = arguments.optional("id");
@@ -107,9 +109,12 @@ final class ListBuilder {
       Service service = all.value();
       byte[] group = all.key();
       Consumer<Instance> offer =
-          one ->
+          candidate ->
               page.offer(
-                  group, one.key(), new InstanceEntry(service.fullName(), one), one.sizeBytes());
+                  group,
+                  candidate.key(),
+                  new InstanceEntry(service.fullName(), candidate),
+                  candidate.sizeBytes());
       if (id != null) {
         service.withId(id).stream().filter(selection::matches).forEach(offer);
       } else if (ofAnyStatus.isUnrestricted(service)) {
@@ -127,17 +132,20 @@ final class ListBuilder {
    */
   private static void addToPage(
       Page<InstanceEntry> page, byte[] group, Service service, @Nullable Status status) {
-    int count = status == null ? service.tally().total() : service.tally().count(status);
+    int count = status == null ? service.counts().total() : service.counts().count(status);
     page.count(count);
     byte[] from = page.firstKeyIn(group);
     if (count == 0 || from == null) {
       return;
     }
     for (TreeCursor<Instance> rest = service.instances().cursor(from, null); rest.next(); ) {
-      Instance one = rest.value();
-      if ((status == null || one.status() == status)
+      Instance candidate = rest.value();
+      if ((status == null || candidate.status() == status)
           && !page.add(
-              group, one.key(), new InstanceEntry(service.fullName(), one), one.sizeBytes())) {
+              group,
+              candidate.key(),
+              new InstanceEntry(service.fullName(), candidate),
+              candidate.sizeBytes())) {
         return;
       }
     }
@@ -195,7 +203,7 @@ final class ListBuilder {
 
   /** Not paginated, because Prometheus does not support pagination. */
   List<byte[]> prometheusTargets(HttpMemory budget) {
-    InstanceFilter selection = withStatus(selectionOfAnyStatus(null), status());
+    InstanceFilter selection = withStatus(filterOfAnyStatus(null), status());
     try (EncodingBuffer groups = new EncodingBuffer(budget)) {
       for (TreeCursor<Service> all = namedServices(); all.next(); ) {
         ServiceName service = all.value().fullName();
@@ -210,8 +218,8 @@ final class ListBuilder {
     }
   }
 
-  private InstanceFilter selectionOfAnyStatus(@Nullable LongSet leases) {
-    InstanceFilter selection = selection(reader, arguments);
+  private InstanceFilter filterOfAnyStatus(@Nullable LongSet leases) {
+    InstanceFilter selection = filter(reader, arguments);
     if (leases != null) {
       selection = selection.and(instance -> leases.contains(instance.leaseId()));
     }
@@ -244,7 +252,7 @@ final class ListBuilder {
   }
 
   JsonObject changes(DepartureLog departures, List<String> unresponsive) {
-    InstanceFilter selection = selection(reader, arguments);
+    InstanceFilter selection = filter(reader, arguments);
     String service = arguments.optional("service");
     boolean onlyDeparted = arguments.isTrue("departed");
     int limit = Page.limit(arguments);
@@ -270,19 +278,19 @@ final class ListBuilder {
         .put("unresponsive", new JsonArray(unresponsive));
   }
 
-  JsonObject controls() {
+  JsonObject overrides() {
     InstanceFilter selection = InstanceFilter.of(reader::mayRead);
     String service = arguments.optional("service");
     boolean onlyOrphaned = arguments.isTrue("orphaned");
     CatalogueJson json = new CatalogueJson(reader);
     Page<InstanceOverride> page = new Page<>(arguments);
     for (TreeCursor<InstanceOverride> all = view.overrides().cursor(); all.next(); ) {
-      InstanceOverride control = all.value();
-      if (control.service().namespace().equals(namespace)
-          && (service == null || service.equals(control.service().name()))
+      InstanceOverride override = all.value();
+      if (override.service().namespace().equals(namespace)
+          && (service == null || service.equals(override.service().name()))
           && selection.mayRead(all.key())
-          && (!onlyOrphaned || json.isOrphaned(view, control))) {
-        page.offer(Page.NO_BYTES, all.key(), control, control.sizeBytes());
+          && (!onlyOrphaned || json.isOrphaned(view, override))) {
+        page.offer(Page.NO_BYTES, all.key(), override, override.sizeBytes());
       }
     }
     return page.toJson(

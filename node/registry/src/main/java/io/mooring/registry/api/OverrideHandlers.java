@@ -53,7 +53,7 @@ public final class OverrideHandlers {
 
   Future<Buffer> drain(CallContext context, Arguments arguments) {
     String reason = Objects.requireNonNullElse(arguments.optional("reason"), "");
-    String claimed = Objects.requireNonNullElse(arguments.optional("by"), "");
+    String claimedUser = Objects.requireNonNullElse(arguments.optional("by"), "");
     String time =
         Instant.ofEpochMilli(catalogue.unixMs()).truncatedTo(ChronoUnit.SECONDS).toString();
     return edit(
@@ -61,7 +61,7 @@ public final class OverrideHandlers {
         arguments,
         (caller, old) ->
             OverrideValue.drained(
-                old, caller.user().isEmpty() ? claimed : caller.user(), reason, time));
+                old, caller.user().isEmpty() ? claimedUser : caller.user(), reason, time));
   }
 
   Future<Buffer> weight(CallContext context, Arguments arguments) {
@@ -126,16 +126,17 @@ public final class OverrideHandlers {
 
   private Future<JsonObject> undrained(
       AuthorizedCaller caller, InstanceName name, OverrideWriter.UndrainResult outcome) {
-    String obstacle = outcome.remainingDrainReason();
-    if (obstacle.isEmpty()) {
+    String remainingReason = outcome.remainingDrainReason();
+    if (remainingReason.isEmpty()) {
       return describeOverride(caller, name);
     }
     if (!outcome.clearedAny()) {
-      throw new TransportError(Code.ABORTED, "mooring: " + obstacle).exception();
+      throw new TransportError(Code.ABORTED, "mooring: " + remainingReason).exception();
     }
     return describeOverride(caller, name)
         .map(
-            response -> response.put("warning", "The instance remains drained: " + obstacle + "."));
+            response ->
+                response.put("warning", "The instance remains drained: " + remainingReason + "."));
   }
 
   Future<Buffer> deleteOverride(CallContext context, Arguments arguments) {
@@ -151,9 +152,9 @@ public final class OverrideHandlers {
         .current(loop)
         .map(
             view -> {
-              InstanceOverride control = view.overrides().get(name.overrideKey().getBytes(UTF_8));
+              InstanceOverride override = view.overrides().get(name.overrideKey().getBytes(UTF_8));
               boolean orphaned =
-                  control != null && new CatalogueJson(caller).isOrphaned(view, control);
+                  override != null && new CatalogueJson(caller).isOrphaned(view, override);
               return CatalogueJson.overrideResponse(view, name, orphaned);
             });
   }

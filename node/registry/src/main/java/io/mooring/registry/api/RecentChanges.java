@@ -59,13 +59,14 @@ final class RecentChanges {
    * it happened between that version and the reload.
    */
   private static boolean isLogged(Change change, Map<InstanceName, List<Change>> logged) {
-    long written = change.instance().modRevision();
+    long modRevision = change.instance().modRevision();
     return change.cause() != null
         && logged.getOrDefault(nameOf(change), List.of()).stream()
             .anyMatch(
                 other ->
-                    other.instance().modRevision() == written
-                        || (written < other.revision() && other.revision() <= change.revision()));
+                    other.instance().modRevision() == modRevision
+                        || (modRevision < other.revision()
+                            && other.revision() <= change.revision()));
   }
 
   private static InstanceName nameOf(Change change) {

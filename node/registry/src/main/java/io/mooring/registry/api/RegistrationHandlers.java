@@ -76,16 +76,16 @@ public final class RegistrationHandlers {
   }
 
   Future<Buffer> register(CallContext context, Arguments arguments) {
-    InstanceDraft wanted = draft(arguments);
-    InstanceName name = wanted.name();
+    InstanceDraft requested = draft(arguments);
+    InstanceName name = requested.name();
     Requester requester = Requester.of(context);
     return registrar
         .requireWrite(requester, name)
-        .compose(allowed -> policy.validateProbes(loop.context(), wanted.checks()))
+        .compose(allowed -> policy.validateProbes(loop.context(), requested.checks()))
         .compose(
             admitted ->
                 registrar.register(
-                    requester, name, VIA, own -> keepProbeResults(own, draft(arguments))))
+                    requester, name, VIA, existing -> keepProbeResults(existing, draft(arguments))))
         .compose(stored -> describe(context, name));
   }
 
@@ -94,8 +94,8 @@ public final class RegistrationHandlers {
    * address.
    */
   Future<Buffer> create(CallContext context, Arguments arguments) {
-    InstanceDraft wanted = draft(arguments);
-    InstanceName name = wanted.name();
+    InstanceDraft requested = draft(arguments);
+    InstanceName name = requested.name();
     String address =
         InstanceDraft.endpoint(arguments.array("endpoints", String.class).get(0)).address();
     EtcdException exists =
@@ -111,7 +111,7 @@ public final class RegistrationHandlers {
     Requester requester = Requester.of(context);
     return registrar
         .requireWrite(requester, name)
-        .compose(allowed -> policy.validateProbes(loop.context(), wanted.checks()))
+        .compose(allowed -> policy.validateProbes(loop.context(), requested.checks()))
         .compose(admitted -> isListed(context, name.service(), address))
         .compose(
             listed ->
@@ -141,14 +141,14 @@ public final class RegistrationHandlers {
    * Carries over the stored probe results, so that registering again does not change the status.
    */
   private static InstanceDraft keepProbeResults(
-      @Nullable InstanceDraft stored, InstanceDraft wanted) {
-    for (HealthCheck check : wanted.checks()) {
+      @Nullable InstanceDraft stored, InstanceDraft requested) {
+    for (HealthCheck check : requested.checks()) {
       HealthCheck earlier = stored == null ? null : stored.check(check.id());
       if (check.probe() != null && earlier != null && earlier.hasSameTarget(check)) {
-        wanted.put(check.withResult(earlier.state(), earlier.reason()));
+        requested.put(check.withResult(earlier.state(), earlier.reason()));
       }
     }
-    return wanted;
+    return requested;
   }
 
   private static InstanceDraft draft(Arguments arguments) {

@@ -44,7 +44,7 @@ final class AddressSockets {
   private static final long SCAN_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** Listing thousands of interfaces is slow, so scans get at most 1/100 of the loop's time. */
-  private static final int PAUSE_PER_SCAN_TIME = 100;
+  private static final int PAUSE_FACTOR = 100;
 
   /** Lists the addresses to bind, the most important first. */
   interface Addresses {
@@ -83,7 +83,7 @@ final class AddressSockets {
    * Lists the host's addresses. Interfaces with the fewest addresses come first, so that an
    * interface with an address for every Kubernetes service cannot crowd out the others.
    */
-  static List<InetAddress> ofHost() throws SocketException {
+  static List<InetAddress> hostAddresses() throws SocketException {
     return NetworkInterface.networkInterfaces()
         .map(one -> withoutSoleLinkLocal(one.inetAddresses().toList()))
         .sorted(Comparator.comparingInt(List::size))
@@ -105,7 +105,7 @@ final class AddressSockets {
   void start() {
     long startNs = System.nanoTime();
     scan();
-    long pauseNs = Math.max(SCAN_INTERVAL_NS, PAUSE_PER_SCAN_TIME * (System.nanoTime() - startNs));
+    long pauseNs = Math.max(SCAN_INTERVAL_NS, PAUSE_FACTOR * (System.nanoTime() - startNs));
     wildcard.eventLoop().schedule(this::start, pauseNs, TimeUnit.NANOSECONDS);
   }
 
@@ -126,15 +126,15 @@ final class AddressSockets {
           Limits.DNS_ADDRESSES,
           current.size());
     }
-    List<ScopedAddress> wanted = current.subList(0, Math.min(current.size(), Limits.DNS_ADDRESSES));
+    List<ScopedAddress> toBind = current.subList(0, Math.min(current.size(), Limits.DNS_ADDRESSES));
     sockets.forEach(
         (address, socket) -> {
-          if (!wanted.contains(address)) {
+          if (!toBind.contains(address)) {
             socket.close();
           }
         });
     sockets.values().removeIf(socket -> !socket.isOpen());
-    for (ScopedAddress address : wanted) {
+    for (ScopedAddress address : toBind) {
       if (!sockets.containsKey(address)) {
         open(address);
       }

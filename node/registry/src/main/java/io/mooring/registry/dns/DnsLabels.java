@@ -46,8 +46,8 @@ final class DnsLabels {
     crc.update(name.getBytes(StandardCharsets.UTF_8));
     String checksum = HexFormat.of().toHexDigits((int) crc.getValue());
     String plain = sanitize(name);
-    int kept = Math.min(plain.length(), MAX_LENGTH - 1 - CHECKSUM_LENGTH);
-    return kept == 0 ? checksum : plain.substring(0, kept) + "-" + checksum;
+    int keptChars = Math.min(plain.length(), MAX_LENGTH - 1 - CHECKSUM_LENGTH);
+    return keptChars == 0 ? checksum : plain.substring(0, keptChars) + "-" + checksum;
   }
 
   /**

@@ -135,20 +135,23 @@ public final class DnsServer implements AutoCloseable {
   private void listen(DnsSettings settings, MemoryAccount connectionMemory) {
     Responder responder = new Responder(settings, zone, meter);
     TcpConnections connections = new TcpConnections(connectionMemory, meter);
-    ResponseRateLimiter limit =
+    ResponseRateLimiter rateLimiter =
         new ResponseRateLimiter(settings.rateLimit(), random.nextLong(), System.nanoTime());
     for (int attempt = 1; ; attempt++) {
       Channel tcp = awaitBound(tcp(responder, connections).bind(address));
       int port = ((InetSocketAddress) tcp.localAddress()).getPort();
       ChannelFuture udp =
-          udp(responder, limit).channel(NioDatagramChannel.class).bind(address.getAddress(), port);
+          udp(responder, rateLimiter)
+              .channel(NioDatagramChannel.class)
+              .bind(address.getAddress(), port);
       if (udp.awaitUninterruptibly().isSuccess()
           || address.getPort() != 0
           || attempt == ANY_PORT_ATTEMPTS) {
         Channel socket = awaitBound(udp);
         if (address.getAddress().isAnyLocalAddress()) {
           AddressSockets sockets =
-              new AddressSockets(socket, () -> udp(responder, limit), AddressSockets::ofHost);
+              new AddressSockets(
+                  socket, () -> udp(responder, rateLimiter), AddressSockets::hostAddresses);
           loop.submit(sockets::start).syncUninterruptibly();
         }
         address = new InetSocketAddress(address.getAddress(), port);
@@ -186,7 +189,7 @@ public final class DnsServer implements AutoCloseable {
             });
   }
 
-  private Bootstrap udp(Responder responder, ResponseRateLimiter limit) {
+  private Bootstrap udp(Responder responder, ResponseRateLimiter rateLimiter) {
     return new Bootstrap()
         .group(loop)
         .option(ChannelOption.SO_RCVBUF, UDP_BUFFER_BYTES)
@@ -195,7 +198,7 @@ public final class DnsServer implements AutoCloseable {
             ChannelOption.WRITE_BUFFER_WATER_MARK,
             new WriteBufferWaterMark(UDP_BUFFER_BYTES / 2, UDP_BUFFER_BYTES))
         .option(ChannelOption.RECVBUF_ALLOCATOR, readLimitAllocator(UDP_BATCH))
-        .handler(new UdpHandler(responder, limit, random, meter));
+        .handler(new UdpHandler(responder, rateLimiter, random, meter));
   }
 
   private static RecvByteBufAllocator readLimitAllocator(int reads) {
@@ -230,10 +233,10 @@ public final class DnsServer implements AutoCloseable {
   @Override
   public void close() {
     loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
-    Thread ending = thread;
+    Thread serverThread = thread;
     try {
-      if (ending != null) {
-        ending.join();
+      if (serverThread != null) {
+        serverThread.join();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

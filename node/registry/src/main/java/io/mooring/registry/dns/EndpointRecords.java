@@ -81,15 +81,15 @@ final class EndpointRecords {
         weights.merge(target, weight, Long::sum);
       }
     }
-    Map<ByteBuffer, Integer> numbers = new HashMap<>();
-    v4.keySet().forEach(address -> numbers.put(address, numbers.size()));
-    v6.keySet().forEach(address -> numbers.put(address, numbers.size()));
+    Map<ByteBuffer, Integer> addressIndexes = new HashMap<>();
+    v4.keySet().forEach(address -> addressIndexes.put(address, addressIndexes.size()));
+    v6.keySet().forEach(address -> addressIndexes.put(address, addressIndexes.size()));
     this.ipv4 = new RecordSet(Wire.A, v4);
     this.ipv6 = new RecordSet(Wire.AAAA, v6);
     this.srvRecords = new RecordSet(Wire.SRV, encode(weights));
     this.targets =
         weights.keySet().stream()
-            .mapToInt(target -> numbers.getOrDefault(target.address(), NO_ADDRESS))
+            .mapToInt(target -> addressIndexes.getOrDefault(target.address(), NO_ADDRESS))
             .toArray();
   }
 

@@ -113,13 +113,13 @@ final class RecordSet {
       return;
     }
     int length = offsets[1];
-    int whole = out.completeAnswerCount(size());
-    int count = Math.min(whole, out.capacityFor(length));
+    int completeCount = out.completeAnswerCount(size());
+    int count = Math.min(completeCount, out.capacityFor(length));
     for (int position = 0; position < count; position++) {
       draw(position, random);
     }
     out.addAddresses(type, data, length, order, count);
-    if (count < whole) {
+    if (count < completeCount) {
       out.truncate();
     }
   }

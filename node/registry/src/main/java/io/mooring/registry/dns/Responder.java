@@ -52,11 +52,11 @@ final class Responder {
     Rcode rcode;
     try {
       rcode = answer(query);
-    } catch (RuntimeException defect) {
+    } catch (RuntimeException failure) {
       if (!failureLogged) {
         failureLogged = true; // log only once, or a client could flood the server log
         LOG.error(
-            "failed to answer a DNS query; later failures will be counted but not logged", defect);
+            "failed to answer a DNS query; later failures will be counted but not logged", failure);
       }
       out.begin(query, maxBytes);
       rcode = Rcode.SERVFAIL;
@@ -78,8 +78,11 @@ final class Responder {
     if (!query.wellFormed || query.type == Wire.OPT) {
       return Rcode.FORMERR;
     }
-    boolean internet = query.recordClass == Wire.CLASS_IN || query.recordClass == Wire.ANY;
-    if (!internet || !zone.contains(query) || query.type == Wire.AXFR || query.type == Wire.IXFR) {
+    boolean isInternetClass = query.recordClass == Wire.CLASS_IN || query.recordClass == Wire.ANY;
+    if (!isInternetClass
+        || !zone.contains(query)
+        || query.type == Wire.AXFR
+        || query.type == Wire.IXFR) {
       return Rcode.REFUSED;
     }
     if (query.type >= FIRST_META_TYPE && query.type < Wire.ANY) {

@@ -18,11 +18,12 @@ final class ServedKeys {
   /** Disjoint, so that no instance is counted twice. */
   private final List<KeyRange> ranges;
 
-  ServedKeys(List<String> named) {
-    List<String> prefixes = named.stream().flatMap(ServedKeys::withStandby).distinct().toList();
+  ServedKeys(List<String> configuredPrefixes) {
+    List<String> prefixes =
+        configuredPrefixes.stream().flatMap(ServedKeys::withStandby).distinct().toList();
     this.ranges =
         prefixes.stream()
-            .filter(own -> prefixes.stream().noneMatch(other -> isWithin(own, other)))
+            .filter(candidate -> prefixes.stream().noneMatch(other -> isWithin(candidate, other)))
             .map(prefix -> KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix)))
             .toList();
   }

@@ -41,7 +41,7 @@ final class ServiceIndex {
   private final BoundedCache subsets;
 
   /** The services that have been reported to {@link #owners} as present. */
-  private final Set<ServiceName> names = new HashSet<>();
+  private final Set<ServiceName> presentServices = new HashSet<>();
 
   private final Map<ServiceName, ServiceRecords> recordsByName = new HashMap<>();
 
@@ -148,9 +148,9 @@ final class ServiceIndex {
         view,
         new CatalogueCursor.ChangeConsumer() {
           @Override
-          public void reset(CatalogueView whole) {
-            changed.addAll(names);
-            changed.addAll(servedNames(whole));
+          public void reset(CatalogueView fullView) {
+            changed.addAll(presentServices);
+            changed.addAll(servedNames(fullView));
           }
 
           @Override
@@ -160,11 +160,11 @@ final class ServiceIndex {
             }
           }
         });
-    changed.stream().filter(names::add).forEach(owners::onServiceAdded);
+    changed.stream().filter(presentServices::add).forEach(owners::onServiceAdded);
     for (ServiceName name : changed) {
       Service service = view.service(name);
       if (service == null || !served.includesAnyInstanceOf(service)) {
-        names.remove(name);
+        presentServices.remove(name);
         recordsByName.remove(name);
         owners.onServiceRemoved(name);
       }

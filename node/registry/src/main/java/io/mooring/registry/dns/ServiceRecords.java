@@ -216,16 +216,17 @@ final class ServiceRecords {
    * sample, which bounds how long a change to a very large service can delay other queries.
    */
   private List<Instance> instances(Service current) {
-    List<List<Instance>> parts = served.upInstances(current);
-    int step = (parts.stream().mapToInt(List::size).sum() - 1) / Limits.DNS_INSTANCES + 1;
+    List<List<Instance>> instancesByRange = served.upInstances(current);
+    int step =
+        (instancesByRange.stream().mapToInt(List::size).sum() - 1) / Limits.DNS_INSTANCES + 1;
     sampled = step > 1;
     List<Instance> chosen = new ArrayList<>();
     int next = random.nextInt(step);
-    for (List<Instance> part : parts) {
-      for (; next < part.size(); next += step) {
-        chosen.add(part.get(next));
+    for (List<Instance> rangeInstances : instancesByRange) {
+      for (; next < rangeInstances.size(); next += step) {
+        chosen.add(rangeInstances.get(next));
       }
-      next -= part.size();
+      next -= rangeInstances.size();
     }
     return chosen;
   }

@@ -17,14 +17,17 @@ final class UdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
   private static final Logger LOG = LoggerFactory.getLogger(UdpHandler.class);
 
   private final Responder responder;
-  private final ResponseRateLimiter limit;
+  private final ResponseRateLimiter rateLimiter;
   private final RandomGenerator random;
   private final DnsMeter meter;
 
   UdpHandler(
-      Responder responder, ResponseRateLimiter limit, RandomGenerator random, DnsMeter meter) {
+      Responder responder,
+      ResponseRateLimiter rateLimiter,
+      RandomGenerator random,
+      DnsMeter meter) {
     this.responder = responder;
-    this.limit = limit;
+    this.rateLimiter = rateLimiter;
     this.random = random;
     this.meter = meter;
   }
@@ -37,7 +40,7 @@ final class UdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
       meter.malformed.increment();
     } else if (!context.channel().isWritable()) {
       meter.overloaded.increment();
-    } else if (limit.tryAcquire(client.getAddress(), System.nanoTime())) {
+    } else if (rateLimiter.tryAcquire(client.getAddress(), System.nanoTime())) {
       send(context, responder.overUdp(query), client);
     } else {
       meter.rateLimited.increment();

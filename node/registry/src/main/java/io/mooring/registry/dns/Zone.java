@@ -72,10 +72,10 @@ final class Zone {
   /** Returns the service's DNS name, without the trailing dot. */
   Optional<String> nameOf(ServiceName service) {
     Namespace namespace = service.namespace();
-    String between = namespace.isDefault() ? "" : "." + namespace.name() + "." + NS_LABEL;
+    String namespaceLabels = namespace.isDefault() ? "" : "." + namespace.name() + "." + NS_LABEL;
     return index
         .labelOf(service)
-        .map(label -> label + "." + SERVICES + between + "." + String.join(".", domain));
+        .map(label -> label + "." + SERVICES + namespaceLabels + "." + String.join(".", domain));
   }
 
   boolean contains(Query query) {
@@ -122,9 +122,9 @@ final class Zone {
 
   /** Encodes a name that consists of one label followed by a pointer to its parent. */
   private static byte[] encodeChildName(String label, int parentOffset) {
-    byte[] alone = Wire.name(List.of(label));
-    return ByteBuffer.allocate(alone.length + 1)
-        .put(alone, 0, alone.length - 1)
+    byte[] encodedLabel = Wire.name(List.of(label));
+    return ByteBuffer.allocate(encodedLabel.length + 1)
+        .put(encodedLabel, 0, encodedLabel.length - 1)
         .putShort((short) (Wire.POINTER | parentOffset))
         .array();
   }
@@ -167,9 +167,9 @@ final class Zone {
     if ((hex.length() != 8 && hex.length() != 32) || !hex.chars().allMatch(HexFormat::isHexDigit)) {
       return Rcode.NXDOMAIN;
     }
-    int own = hex.length() == 8 ? Wire.A : Wire.AAAA;
-    if (type == own || type == Wire.ANY) {
-      out.add(Section.ANSWER, Wire.HEADER_BYTES, own, HexFormat.of().parseHex(hex));
+    int addressType = hex.length() == 8 ? Wire.A : Wire.AAAA;
+    if (type == addressType || type == Wire.ANY) {
+      out.add(Section.ANSWER, Wire.HEADER_BYTES, addressType, HexFormat.of().parseHex(hex));
     }
     return Rcode.NOERROR;
   }
@@ -203,9 +203,9 @@ final class Zone {
     }
     boolean plain = size == 1;
     boolean underscored = size == 2 && last.equals(TCP) && first.startsWith("_");
-    boolean aboveSchemes = size == 2 && !underscored && first.equals(TCP);
+    boolean isSchemeParent = size == 2 && !underscored && first.equals(TCP);
     boolean scheme = size == 3 && name.get(1).equals(TCP) && first.startsWith("_");
-    if (!plain && !underscored && !aboveSchemes && !scheme) {
+    if (!plain && !underscored && !isSchemeParent && !scheme) {
       return resolveTagged(namespace, name, type, out);
     }
     CatalogueView view = index.view();
@@ -218,7 +218,7 @@ final class Zone {
     if (plain) {
       records.writeAddresses(type, out, random);
     }
-    if (!aboveSchemes && (type == Wire.SRV || (type == Wire.ANY && !out.hasAnswers()))) {
+    if (!isSchemeParent && (type == Wire.SRV || (type == Wire.ANY && !out.hasAnswers()))) {
       records.writeSrvRecords(out, random);
     }
     return Rcode.NOERROR;

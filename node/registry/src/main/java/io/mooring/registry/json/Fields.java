@@ -104,7 +104,7 @@ public class Fields {
         new Syntax(
             NameMatching.EXACT,
             TypeHandling.TOLERANT,
-            fault -> new IllegalArgumentException(fault.text())));
+            fieldError -> new IllegalArgumentException(fieldError.text())));
   }
 
   /** Parses a Go duration, such as {@code 1m30s}. Returns null if it is malformed. */
@@ -133,8 +133,8 @@ public class Fields {
         }
       }
     }
-    String spelled = foldedNames.get(fold(name));
-    return spelled == null ? null : json.getValue(spelled);
+    String actualName = foldedNames.get(fold(name));
+    return actualName == null ? null : json.getValue(actualName);
   }
 
   private static String fold(String name) {
@@ -216,10 +216,10 @@ public class Fields {
   }
 
   /** Returns an integer, which may be negative. */
-  public final long number(String name, long absent) {
+  public final long number(String name, long defaultValue) {
     Object value = nonStringValue(name);
     if (value == null) {
-      return absent;
+      return defaultValue;
     }
     if (mayBeNumber(value)) {
       try {
@@ -229,7 +229,7 @@ public class Fields {
       }
     }
     reject(FieldError.Kind.TYPE, name, "must be an integer");
-    return absent;
+    return defaultValue;
   }
 
   /**
@@ -237,21 +237,23 @@ public class Fields {
    *
    * @param min must not be negative
    */
-  public final long number(String name, long min, long max, long absent) {
+  public final long number(String name, long min, long max, long defaultValue) {
     Object value = nonStringValue(name);
     if (value == null) {
-      return absent;
+      return defaultValue;
     }
     boolean digits = mayBeNumber(value) && isDigits(value.toString());
     long number = digits ? Long.parseLong(value.toString()) : -1;
     if (number >= min && number <= max) {
       return number;
     }
-    boolean whole = digits || value instanceof Integer || value instanceof Long;
+    boolean isInteger = digits || value instanceof Integer || value instanceof Long;
     String range = max == Long.MAX_VALUE ? "of at least " + min : "from " + min + " to " + max;
     reject(
-        whole ? FieldError.Kind.RANGE : FieldError.Kind.TYPE, name, "must be an integer " + range);
-    return absent;
+        isInteger ? FieldError.Kind.RANGE : FieldError.Kind.TYPE,
+        name,
+        "must be an integer " + range);
+    return defaultValue;
   }
 
   private boolean mayBeNumber(Object value) {

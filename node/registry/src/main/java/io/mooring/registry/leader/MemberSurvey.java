@@ -43,7 +43,7 @@ public final class MemberSurvey {
       Consensus consensus,
       MemberLinks links,
       TaskAssignment duties,
-      Supplier<PeerQueries> inquiries) {}
+      Supplier<PeerQueries> peerQueries) {}
 
   /**
    * The outcome of querying another member.
@@ -129,7 +129,7 @@ public final class MemberSurvey {
     if (disconnected) {
       publish();
     }
-    List<Future<?>> firstInquiries = new ArrayList<>();
+    List<Future<?>> awaitedQueries = new ArrayList<>();
     for (Member member : cluster.consensus.view().members().list()) {
       long id = member.getID();
       if (id == cluster.memberId || cluster.links.connectedNs(id) < 0) {
@@ -138,18 +138,18 @@ public final class MemberSurvey {
       PeerState other = others.computeIfAbsent(id, any -> new PeerState(loop.nowNs()));
       if (other.query.isComplete() && (other.response == null || !other.response.definite)) {
         other.query = query(id, other);
-        firstInquiries.add(other.query);
+        awaitedQueries.add(other.query);
       } else if (other.response == null) {
-        firstInquiries.add(other.query);
+        awaitedQueries.add(other.query);
       }
     }
-    return Future.join(firstInquiries);
+    return Future.join(awaitedQueries);
   }
 
   private Future<?> query(long memberId, PeerState other) {
     Requester root = Requester.member(loop);
     return cluster
-        .inquiries
+        .peerQueries
         .get()
         .query(root.context(), memberId, TOPIC, new JsonObject())
         .map(this::parseResponse)

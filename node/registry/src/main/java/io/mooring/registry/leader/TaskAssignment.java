@@ -54,15 +54,16 @@ public final class TaskAssignment {
    * LeaderTask#STANDING_BY}.
    */
   public long termIfResponsible(String duty) {
-    RaftStatus now = status.get();
-    boolean responsible = now.leaderId() == memberId || standsIn(duty, now.leaderId());
-    return responsible ? now.term() : LeaderTask.STANDING_BY;
+    RaftStatus raftStatus = status.get();
+    boolean responsible =
+        raftStatus.leaderId() == memberId || standsIn(duty, raftStatus.leaderId());
+    return responsible ? raftStatus.term() : LeaderTask.STANDING_BY;
   }
 
   private boolean standsIn(String duty, long leaderId) {
     Map<Long, Set<String>> others = offeredByOthers;
-    Set<String> ofLeader = others.get(leaderId);
-    if (ofLeader == null || ofLeader.contains(duty) || !offered.contains(duty)) {
+    Set<String> leaderOffers = others.get(leaderId);
+    if (leaderOffers == null || leaderOffers.contains(duty) || !offered.contains(duty)) {
       return false;
     }
     return others.entrySet().stream()

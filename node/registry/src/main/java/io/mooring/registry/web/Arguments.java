@@ -31,9 +31,10 @@ public final class Arguments extends Fields {
       new Syntax(
           NameMatching.EXACT,
           TypeHandling.CONVERTED,
-          fault -> invalid("\"" + fault.name() + "\" " + fault.rule()));
+          fieldError -> invalid("\"" + fieldError.name() + "\" " + fieldError.rule()));
   private static final Syntax LENIENT =
-      new Syntax(NameMatching.EXACT, TypeHandling.CONVERTED, fault -> invalid(fault.text()));
+      new Syntax(
+          NameMatching.EXACT, TypeHandling.CONVERTED, fieldError -> invalid(fieldError.text()));
 
   /** All values of each query parameter, since parameters can repeat; empty for a body. */
   private final Map<String, List<String>> query;
@@ -44,10 +45,10 @@ public final class Arguments extends Fields {
   }
 
   /** Parses query parameters strictly. */
-  public static Arguments ofQuery(Map<String, List<String>> query, List<String> known) {
+  public static Arguments ofQuery(Map<String, List<String>> query, List<String> allowedNames) {
     Arguments arguments = new Arguments(new JsonObject(), query, STRICT);
     for (String name : query.keySet()) {
-      checkKnown(name, known);
+      checkKnown(name, allowedNames);
       arguments.all(name).forEach(value -> arguments.json().put(name, value));
     }
     return arguments;
@@ -58,7 +59,7 @@ public final class Arguments extends Fields {
    *
    * @param typed the known fields that may have a type other than string
    */
-  public static Arguments ofJson(JsonObject json, List<String> known, Set<String> typed) {
+  public static Arguments ofJson(JsonObject json, List<String> allowedNames, Set<String> typed) {
     JsonObject values = new JsonObject();
     for (Map.Entry<String, Object> field : json) {
       String name = field.getKey();
@@ -66,7 +67,7 @@ public final class Arguments extends Fields {
       if (value == null) {
         continue;
       }
-      checkKnown(name, known);
+      checkKnown(name, allowedNames);
       if (!(value instanceof String || typed.contains(name))) {
         throw invalid("\"" + name + "\" must be a quoted string");
       }
@@ -96,12 +97,13 @@ public final class Arguments extends Fields {
     return new Arguments(body, Map.of(), LENIENT);
   }
 
-  private static void checkKnown(String name, List<String> known) {
-    if (!known.contains(name)) {
+  private static void checkKnown(String name, List<String> allowedNames) {
+    if (!allowedNames.contains(name)) {
       // Echo only plain words, because anything else may be a misplaced value, such as
       // USER:PASSWORD.
       String shown = name.matches("[A-Za-z_]{1,32}") ? " \"" + name + "\"" : "";
-      String expected = known.isEmpty() ? "" : "; expected one of " + String.join(", ", known);
+      String expected =
+          allowedNames.isEmpty() ? "" : "; expected one of " + String.join(", ", allowedNames);
       throw invalid("unknown parameter" + shown + expected);
     }
   }
@@ -137,8 +139,10 @@ public final class Arguments extends Fields {
 
   /** Returns all non-empty values of a repeatable query parameter. */
   public List<String> all(String name) {
-    List<String> given = query.get(name);
-    return given == null ? List.of() : given.stream().filter(text -> !text.isEmpty()).toList();
+    List<String> parameterValues = query.get(name);
+    return parameterValues == null
+        ? List.of()
+        : parameterValues.stream().filter(text -> !text.isEmpty()).toList();
   }
 
   /** Returns the {@code namespace} argument, or the default namespace if it is absent. */
@@ -161,10 +165,10 @@ public final class Arguments extends Fields {
   }
 
   /** Returns a positive duration such as {@code 1m30s}, rounded up to milliseconds. */
-  public long millis(String name, long absent) {
+  public long millis(String name, long defaultValue) {
     String text = optional(name);
     if (text == null) {
-      return absent;
+      return defaultValue;
     }
     Long ns = parseDurationNs(text);
     if (ns == null || ns <= 0) {
@@ -174,7 +178,7 @@ public final class Arguments extends Fields {
   }
 
   /** Returns a hexadecimal lease ID or cluster ID. */
-  public long hexadecimal(String name, long absent) {
+  public long hexadecimal(String name, long defaultValue) {
     String text = optional(name);
     if (text != null && !text.matches("\\p{XDigit}{1,16}")) {
       // The JSON gateway formats the same IDs in decimal.
@@ -185,7 +189,7 @@ public final class Arguments extends Fields {
               : "";
       throw error(FieldError.Kind.TYPE, name, "must be up to 16 hexadecimal digits" + hint);
     }
-    return text == null ? absent : Long.parseUnsignedLong(text, 16);
+    return text == null ? defaultValue : Long.parseUnsignedLong(text, 16);
   }
 
   /** Decodes a base64 argument. The result is empty if the argument is absent. */

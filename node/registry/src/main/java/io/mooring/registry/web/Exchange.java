@@ -161,11 +161,11 @@ public final class Exchange {
    */
   public @Nullable Object jsonValue() {
     Buffer text = body();
-    JsonParseCost shape = JsonParseCost.of(text);
-    if (shape.depth() > Limits.JSON_DEPTH) {
+    JsonParseCost cost = JsonParseCost.of(text);
+    if (cost.depth() > Limits.JSON_DEPTH) {
       throw invalid("the body is nested more than " + Limits.JSON_DEPTH + " levels deep");
     }
-    reserve(shape.heapBytes());
+    reserve(cost.heapBytes());
     try {
       return JsonText.value(text.getBytes());
     } catch (DecodeException malformed) {
@@ -199,7 +199,7 @@ public final class Exchange {
    * @throws EtcdException "too many requests" if it does not fit
    */
   public void retain(HttpReply reply) {
-    if (!call.reservation.tryRetain(call.holder(), reply.body())) {
+    if (!call.reservation.tryRetain(call.clientIdentity(), reply.body())) {
       throw BackPressure.Reason.HTTP_MEMORY.exception();
     }
   }
@@ -208,12 +208,12 @@ public final class Exchange {
    * Parks the request, so that it can wait past its deadline. While it waits, all of its memory is
    * charged to the shares of its client and its namespace.
    *
-   * @param kept a response that stays in memory during the wait
+   * @param retainedReply a response that stays in memory during the wait
    * @param onDisconnect runs if the client disconnects before the response is sent
    * @throws EtcdException "too many requests" if the share is exhausted
    */
-  public void park(Namespace namespace, HttpReply kept, Runnable onDisconnect) {
-    call.park(namespace.name(), kept, onDisconnect);
+  public void park(Namespace namespace, HttpReply retainedReply, Runnable onDisconnect) {
+    call.park(namespace.name(), retainedReply, onDisconnect);
   }
 
   /**

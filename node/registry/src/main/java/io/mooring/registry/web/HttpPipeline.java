@@ -110,8 +110,8 @@ public final class HttpPipeline implements Handler<RoutingContext> {
 
     private final HttpServerRequest request;
     private final HttpTraffic.Kind kind;
-    private final long beganNs = parts.loop.nowNs();
-    private final long deadlineNs = beganNs + api.timeoutNs();
+    private final long startNs = parts.loop.nowNs();
+    private final long deadlineNs = startNs + api.timeoutNs();
     private final Loop.Timer deadline;
 
     /** Null until the credentials have been checked. */
@@ -131,14 +131,14 @@ public final class HttpPipeline implements Handler<RoutingContext> {
 
     HttpTraffic.Interest interest = HttpTraffic.Interest.NONE;
     private String user = "";
-    private ClientIdentity holder;
-    private boolean counted;
+    private ClientIdentity clientIdentity;
+    private boolean requestCounted;
     private boolean replied;
 
     private Call(RoutingContext routing) {
       this.routing = routing;
       this.request = routing.request();
-      this.holder = ClientIdentities.of(request);
+      this.clientIdentity = ClientIdentities.of(request);
       this.path = api.routedPath(Objects.requireNonNullElse(request.path(), ""));
       this.route = routes.find(request.method().name(), path);
       this.kind =
@@ -155,7 +155,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         request.response().closeHandler(closed -> disconnected());
       }
       Future.succeededFuture(request)
-          .compose(any -> authenticate(api.login(request)))
+          .compose(any -> authenticate(api.credentialsOf(request)))
           .compose(this::serve)
           .onComplete(reply -> reply(reply, null), this::fail);
     }
@@ -179,9 +179,9 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
       // A password has been verified by now, but a token has not.
       Future<?> allowed =
-          found.need == Access.Privilege.NOTHING && credentials.token() == null
+          found.requiredPrivilege == Access.Privilege.NOTHING && credentials.token() == null
               ? Future.succeededFuture()
-              : parts.access.local(caller, () -> Access.need(found.need));
+              : parts.access.authorizeLocal(caller, () -> Access.need(found.requiredPrivilege));
       return allowed
           .compose(any -> readBody())
           .compose(read -> found.handler.serve(new Exchange(this, caller, read)));
@@ -206,14 +206,14 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     @Override
-    public ClientIdentity holder() {
-      return holder;
+    public ClientIdentity clientIdentity() {
+      return clientIdentity;
     }
 
     @Override
     public void authenticated(String user) {
       this.user = user;
-      holder = holder.withUser(user);
+      clientIdentity = clientIdentity.withUser(user);
     }
 
     @Override
@@ -222,8 +222,9 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     /** See {@link Exchange#park}. */
-    void park(String namespace, HttpReply kept, Runnable whenDisconnected) {
-      if (!reservation.tryMoveToWaiting(holder.withNamespace(namespace), kept.body())) {
+    void park(String namespace, HttpReply retainedReply, Runnable whenDisconnected) {
+      if (!reservation.tryMoveToWaiting(
+          clientIdentity.withNamespace(namespace), retainedReply.body())) {
         throw BackPressure.Reason.WAITING_QUERIES.exception();
       }
       deadline.cancel();
@@ -241,9 +242,9 @@ public final class HttpPipeline implements Handler<RoutingContext> {
 
     /** Counts the request for its client once, as late as possible so that the user is known. */
     private void countRequest() {
-      if (!counted) {
-        counted = true;
-        holder.countRequest(body == null ? 0 : body.receivedBytes());
+      if (!requestCounted) {
+        requestCounted = true;
+        clientIdentity.countRequest(body == null ? 0 : body.receivedBytes());
       }
     }
 
@@ -253,7 +254,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
 
     private void countReply(int status, @Nullable WireError error) {
       long endNs = onDisconnect == null ? parts.loop.nowNs() : parkedAtNs;
-      parts.traffic.replied(kind, status, error, endNs - beganNs);
+      parts.traffic.replied(kind, status, error, endNs - startNs);
     }
 
     /** See {@link Exchange#startStreaming}. */
@@ -304,7 +305,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     private void fail(Throwable cause) {
-      holder.recordIfRejected(cause);
+      clientIdentity.recordIfRejected(cause);
       WireError error =
           StatusMapper.errorOf(cause, route == null ? "an unknown route" : route.pattern());
       // The store's response budget is exhausted. To the client, that is the same overload as
@@ -349,12 +350,12 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         reservation.close();
       } else if (ReplyWriter.isSmall(reply)) {
         ReplyWriter.writeSmall(request.response(), reply);
-        holder.countSent(reply.sizeBytes());
+        clientIdentity.countSent(reply.sizeBytes());
         reservation.close();
       } else {
-        ReplyWriter large = new ReplyWriter(parts, request, reply, reservation, holder);
+        ReplyWriter large = new ReplyWriter(parts, request, reply, reservation, clientIdentity);
         if (!large.tryReserve()) {
-          holder.recordRejection(BackPressure.Reason.HTTP_MEMORY);
+          clientIdentity.recordRejection(BackPressure.Reason.HTTP_MEMORY);
           return false;
         }
         writer = large;

@@ -92,9 +92,9 @@ public final class HttpTraffic {
     return failures.sum();
   }
 
-  public long count(Predicate<Reply> wanted) {
+  public long count(Predicate<Reply> filter) {
     return replies.entrySet().stream()
-        .filter(entry -> wanted.test(entry.getKey()))
+        .filter(entry -> filter.test(entry.getKey()))
         .mapToLong(entry -> entry.getValue().sum())
         .sum();
   }

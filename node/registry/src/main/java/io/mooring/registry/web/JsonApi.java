@@ -77,7 +77,7 @@ public abstract class JsonApi implements WebApi {
   }
 
   @Override
-  public PresentedCredentials login(HttpServerRequest request) {
+  public PresentedCredentials credentialsOf(HttpServerRequest request) {
     return PresentedCredentials.token(CallMetadata.of(request::getHeader).token());
   }
 

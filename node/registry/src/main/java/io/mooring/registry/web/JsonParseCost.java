@@ -56,11 +56,11 @@ record JsonParseCost(long heapBytes, int depth) {
    */
   private static int afterComment(byte[] text, int afterSlash) {
     for (int at = afterSlash + 1; at < text.length; at++) {
-      boolean ends =
+      boolean isCommentEnd =
           text[afterSlash] == '*'
               ? text[at] == '/' && text[at - 1] == '*' && at > afterSlash + 1
               : text[at] == '\n' || text[at] == '\r';
-      if (ends) {
+      if (isCommentEnd) {
         return at + 1;
       }
     }

@@ -65,11 +65,11 @@ final class RequestBody {
     return received.length();
   }
 
-  private void append(Buffer part) {
-    if (received.length() + part.length() > maxBytes) {
+  private void append(Buffer chunk) {
+    if (received.length() + chunk.length() > maxBytes) {
       reject(api.tooLarge(maxBytes));
-    } else if (reservation.tryReserve((long) GROWTH_FACTOR * part.length())) {
-      received.appendBuffer(part);
+    } else if (reservation.tryReserve((long) GROWTH_FACTOR * chunk.length())) {
+      received.appendBuffer(chunk);
     } else {
       read.tryFail(BackPressure.Reason.HTTP_MEMORY.exception());
     }

@@ -30,7 +30,7 @@ public final class RouteTable {
   /** Matches any method that has no route of its own with the same pattern. */
   public static final String ANY_METHOD = "*";
 
-  private static final String REST = "...}";
+  private static final String WILDCARD_SUFFIX = "...}";
 
   /** Serves a route's requests on their event loop. */
   @FunctionalInterface
@@ -49,7 +49,7 @@ public final class RouteTable {
     private final List<String> segments;
     final Handler handler;
     int maxBodyBytes;
-    Privilege need = Privilege.NOTHING;
+    Privilege requiredPrivilege = Privilege.NOTHING;
     HttpTraffic.Type type;
 
     private Route(String method, String pattern, Handler handler) {
@@ -66,21 +66,21 @@ public final class RouteTable {
      */
     public Route body(int maxBytes) {
       maxBodyBytes = maxBytes;
-      return need == Privilege.NOTHING ? needs(Privilege.USER) : this;
+      return requiredPrivilege == Privilege.NOTHING ? needs(Privilege.USER) : this;
     }
 
     /**
      * Sets the minimum access that a caller needs when authentication is enabled. The handler must
      * still check permissions on the keys that it reads and writes.
      */
-    public Route needs(Privilege least) {
-      need = least;
+    public Route needs(Privilege privilege) {
+      requiredPrivilege = privilege;
       return this;
     }
 
     /** Sets the request type for metrics, if the HTTP method does not imply it. */
-    public Route countsAs(HttpTraffic.Type counted) {
-      type = counted;
+    public Route countsAs(HttpTraffic.Type trafficType) {
+      type = trafficType;
       return this;
     }
 
@@ -101,7 +101,7 @@ public final class RouteTable {
           if (segment.length() == name.length() + "{}".length()) {
             return path.substring(start, end);
           }
-          if (segment.startsWith(REST, 1 + name.length())) {
+          if (segment.startsWith(WILDCARD_SUFFIX, 1 + name.length())) {
             return path.substring(start);
           }
         }
@@ -145,12 +145,13 @@ public final class RouteTable {
   public Route add(String method, String pattern, Handler handler) {
     Check.that(pattern.startsWith("/"), "a pattern must begin with a slash");
     Route route = new Route(method, pattern, handler);
-    boolean takesRest = pattern.endsWith(REST);
+    boolean hasWildcard = pattern.endsWith(WILDCARD_SUFFIX);
     Node node = root;
-    for (String segment : route.segments.subList(0, route.segments.size() - (takesRest ? 1 : 0))) {
+    for (String segment :
+        route.segments.subList(0, route.segments.size() - (hasWildcard ? 1 : 0))) {
       node = node.child(segment);
     }
-    Map<String, Route> byMethod = takesRest ? node.wildcardRoutes : node.exactRoutes;
+    Map<String, Route> byMethod = hasWildcard ? node.wildcardRoutes : node.exactRoutes;
     Check.that(byMethod.put(method, route) == null, "a route with two handlers");
     routes.add(route);
     return route;

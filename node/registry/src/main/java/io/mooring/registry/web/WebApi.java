@@ -16,7 +16,7 @@ public interface WebApi {
   RouteTable routes();
 
   /** Extracts the credentials from a request. May throw an {@code EtcdException}. */
-  PresentedCredentials login(HttpServerRequest request);
+  PresentedCredentials credentialsOf(HttpServerRequest request);
 
   /**
    * Returns the request timeout, which does not apply once a request is {@link Exchange#park

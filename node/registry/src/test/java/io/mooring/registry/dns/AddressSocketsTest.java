@@ -93,7 +93,7 @@ class AddressSocketsTest {
 
   @Test
   void theHostsAddressesIncludeLoopback() throws IOException {
-    assertThat(AddressSockets.ofHost()).contains(loopback(1));
+    assertThat(AddressSockets.hostAddresses()).contains(loopback(1));
   }
 
   private Bootstrap bootstrap() {

@@ -119,7 +119,7 @@ class HttpMemoryTest {
     HttpMemory.Reservation filtered = budget.open();
     assertThat(filtered.tryReserve(2 * MIB)).isTrue();
     assertThat(tryWait(filtered, "blue")).isTrue();
-    assertThat(shares.held(ClientShares.Resource.MEMORY)).isGreaterThan(2L * MIB);
+    assertThat(shares.totalUsage(ClientShares.Resource.MEMORY)).isGreaterThan(2L * MIB);
     assertThat(budget.open().tryReserve(6 * MIB)).isTrue();
   }
 

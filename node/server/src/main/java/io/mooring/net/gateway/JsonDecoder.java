@@ -267,7 +267,7 @@ final class JsonDecoder {
   private void writeBytes(int field, byte[] value) {
     writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
     writeVarint(value.length);
-    ensure(value.length);
+    ensureCapacity(value.length);
     System.arraycopy(value, 0, out, used, value.length);
     used += value.length;
   }
@@ -282,7 +282,7 @@ final class JsonDecoder {
     message(type);
     int length = used - start;
     int prefixBytes = WireBuffer.varintSize(length);
-    ensure(prefixBytes);
+    ensureCapacity(prefixBytes);
     System.arraycopy(out, start, out, start + prefixBytes, length);
     used = WireBuffer.putVarint(out, start, length) + length;
   }
@@ -292,11 +292,11 @@ final class JsonDecoder {
   }
 
   private void writeVarint(long value) {
-    ensure(MAX_VARINT_BYTES);
+    ensureCapacity(MAX_VARINT_BYTES);
     used = WireBuffer.putVarint(out, used, value);
   }
 
-  private void ensure(int bytes) {
+  private void ensureCapacity(int bytes) {
     if (used + bytes > out.length) {
       out = Arrays.copyOf(out, used + Math.max(bytes, used / 2));
     }

@@ -41,7 +41,7 @@ final class JsonEncoder {
    */
   private static final int SLICE_BYTES = 48 << 10;
 
-  private static final int FIRST_BYTES = 256;
+  private static final int INITIAL_CAPACITY_BYTES = 256;
   private static final int MAX_DIGITS = 20;
 
   /** The value of {@link #bytesLeft} outside a bytes value. */
@@ -111,7 +111,7 @@ final class JsonEncoder {
         parts.size() == 1
             ? CodedInputStream.newInstance(parts.get(0))
             : CodedInputStream.newInstance(parts);
-    ensure(FIRST_BYTES + Math.min(3 * message.size(), SLICE_BYTES));
+    ensureCapacity(INITIAL_CAPACITY_BYTES + Math.min(3 * message.size(), SLICE_BYTES));
     put(prefix);
     open(type, 0);
   }
@@ -280,7 +280,7 @@ final class JsonEncoder {
   }
 
   private void putString(byte[] utf8) {
-    ensure(utf8.length + 2);
+    ensureCapacity(utf8.length + 2);
     put('"');
     for (byte b : utf8) {
       if (b == '"' || b == '\\') {
@@ -321,17 +321,17 @@ final class JsonEncoder {
   }
 
   private void put(byte b) {
-    ensure(1);
+    ensureCapacity(1);
     out[used++] = b;
   }
 
   private void put(byte[] text, int from, int length) {
-    ensure(length);
+    ensureCapacity(length);
     System.arraycopy(text, from, out, used, length);
     used += length;
   }
 
-  private void ensure(int byteCount) {
+  private void ensureCapacity(int byteCount) {
     if (out.length - used < byteCount) {
       out = Arrays.copyOf(out, Math.max(used + byteCount, 2 * out.length));
     }

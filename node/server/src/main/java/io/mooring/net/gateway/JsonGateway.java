@@ -100,7 +100,7 @@ public final class JsonGateway {
   private void serve(HttpServerRequest request, Route route) {
     boolean webSocket = "websocket".equalsIgnoreCase(request.getHeader(HttpHeaders.UPGRADE));
     String timeout = request.getHeader("Grpc-Timeout");
-    ClientIdentity holder = ClientIdentities.of(request);
+    ClientIdentity clientIdentity = ClientIdentities.of(request);
     int maxTextBytes = JsonTransport.maxTextBytes(calls);
     CallMetadata metadata = metadata(request, webSocket);
     if (!webSocket && !request.method().equals(HttpMethod.POST)) {
@@ -126,7 +126,7 @@ public final class JsonGateway {
                           metadata,
                           new WebSocketChannel(socket),
                           client,
-                          holder)
+                          clientIdentity)
                       .start())
           .onFailure(
               cause ->
@@ -142,7 +142,7 @@ public final class JsonGateway {
               metadata,
               new HttpChannel(request),
               request.remoteAddress(),
-              holder)
+              clientIdentity)
           .start();
     }
   }

@@ -71,7 +71,7 @@ final class JsonTransport implements CallTransport {
   private final Route route;
   private final TextChannel channel;
   private final @Nullable SocketAddress client;
-  private final ClientIdentity holder;
+  private final ClientIdentity clientIdentity;
   private final int maxMessageBytes;
   private final Call<?> call;
 
@@ -79,10 +79,10 @@ final class JsonTransport implements CallTransport {
   private final boolean clientStreaming;
   private final MemoryAccount memory;
   private final SlowReaders slowClients;
-  private long heldBytes;
+  private long reservedBytes;
 
   /** Non-null while an incomplete request is counted against the memory account. */
-  private SlowReaders.@Nullable Reader sender;
+  private SlowReaders.@Nullable Reader stalledSenderMonitor;
 
   private long bytesSinceProgress;
   private boolean requestDelivered;
@@ -96,7 +96,7 @@ final class JsonTransport implements CallTransport {
   private boolean writing;
 
   /** Whether the head of {@link #replies} is partly converted. */
-  private boolean inReply;
+  private boolean replyPartlyConverted;
 
   /** Whether any text has been written to the client. */
   private boolean responseStarted;
@@ -118,8 +118,8 @@ final class JsonTransport implements CallTransport {
       CallMetadata metadata,
       TextChannel channel,
       @Nullable SocketAddress client,
-      ClientIdentity holder) {
-    this.holder = holder;
+      ClientIdentity clientIdentity) {
+    this.clientIdentity = clientIdentity;
     this.client = client;
     this.memory = memory;
     this.slowClients = calls.slowReaders();
@@ -140,8 +140,8 @@ final class JsonTransport implements CallTransport {
   }
 
   @Override
-  public ClientIdentity holder() {
-    return holder;
+  public ClientIdentity clientIdentity() {
+    return clientIdentity;
   }
 
   @Override
@@ -163,7 +163,7 @@ final class JsonTransport implements CallTransport {
         deliver();
         monitorStalledSender(text.length());
       } else {
-        call.holder().recordRejection(BackPressure.Reason.HTTP_MEMORY);
+        call.clientIdentity().recordRejection(BackPressure.Reason.HTTP_MEMORY);
         call.rejectMessage(RequestMemoryLimiter.NO_MEMORY);
       }
     }
@@ -175,14 +175,14 @@ final class JsonTransport implements CallTransport {
    */
   private boolean reserveInputMemory() {
     long bytes = input.capacity() <= UNCOUNTED_TEXT_BYTES ? 0 : (long) COPIES * input.capacity();
-    if (bytes < heldBytes) {
-      memory.release(heldBytes - bytes);
-    } else if (bytes > heldBytes && memory.usedBytes() == heldBytes) {
-      memory.acquire(bytes - heldBytes);
-    } else if (bytes > heldBytes && !memory.tryAcquire(bytes - heldBytes)) {
+    if (bytes < reservedBytes) {
+      memory.release(reservedBytes - bytes);
+    } else if (bytes > reservedBytes && memory.usedBytes() == reservedBytes) {
+      memory.acquire(bytes - reservedBytes);
+    } else if (bytes > reservedBytes && !memory.tryAcquire(bytes - reservedBytes)) {
       return false;
     }
-    heldBytes = bytes;
+    reservedBytes = bytes;
     return true;
   }
 
@@ -191,14 +191,15 @@ final class JsonTransport implements CallTransport {
    */
   private void monitorStalledSender(int receivedBytes) {
     bytesSinceProgress += receivedBytes;
-    boolean waits = heldBytes > 0 && !requestDelivered;
-    if (sender != null && (!waits || bytesSinceProgress >= SlowReaders.PROGRESS_BYTES)) {
-      sender.end();
-      sender = null;
+    boolean awaitingMoreInput = reservedBytes > 0 && !requestDelivered;
+    if (stalledSenderMonitor != null
+        && (!awaitingMoreInput || bytesSinceProgress >= SlowReaders.PROGRESS_BYTES)) {
+      stalledSenderMonitor.end();
+      stalledSenderMonitor = null;
     }
-    if (waits && sender == null) {
+    if (awaitingMoreInput && stalledSenderMonitor == null) {
       bytesSinceProgress = 0;
-      sender = slowClients.watch(memory, SlowReaders.NO_TIMEOUT, this::reset);
+      stalledSenderMonitor = slowClients.watch(memory, SlowReaders.NO_TIMEOUT, this::reset);
     }
   }
 
@@ -340,17 +341,17 @@ final class JsonTransport implements CallTransport {
   /** Converts the next piece of a response, and returns whether the response is complete. */
   private boolean convert(WireBuffer message) {
     boolean stream = route.method().kind() != GrpcMethod.Kind.UNARY;
-    if (!inReply) {
+    if (!replyPartlyConverted) {
       encoder.begin(route.reply(), message, stream ? RESULT : NOTHING);
     }
     boolean complete = encoder.encode(PIECE_BYTES);
     if (complete && stream) {
       encoder.put(RESULT_END);
-    } else if (stream && !inReply) {
+    } else if (stream && !replyPartlyConverted) {
       channel.beginLongMessage(
           () -> RESULT.length + JsonEncoder.measure(route.reply(), message) + RESULT_END.length);
     }
-    inReply = !complete;
+    replyPartlyConverted = !complete;
     return complete;
   }
 

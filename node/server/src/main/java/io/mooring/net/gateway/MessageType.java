@@ -50,20 +50,20 @@ final class MessageType {
   /**
    * Returns the type for a descriptor.
    *
-   * @param known the types built so far, to which new ones are added. Types may be recursive, as
-   *     transactions are
+   * @param typeCache the types built so far, to which new ones are added. Types may be recursive,
+   *     as transactions are
    */
-  static MessageType of(Descriptor descriptor, Map<Descriptor, MessageType> known) {
-    MessageType type = known.get(descriptor);
+  static MessageType of(Descriptor descriptor, Map<Descriptor, MessageType> typeCache) {
+    MessageType type = typeCache.get(descriptor);
     if (type == null) {
       type = new MessageType(descriptor);
-      known.put(descriptor, type);
-      type.addFields(known);
+      typeCache.put(descriptor, type);
+      type.addFields(typeCache);
     }
     return type;
   }
 
-  private void addFields(Map<Descriptor, MessageType> known) {
+  private void addFields(Map<Descriptor, MessageType> typeCache) {
     Check.that(descriptor.getFields().size() <= MAX_FIELDS, "a message with too many fields");
     for (FieldDescriptor field : descriptor.getFields()) {
       Check.that(!field.isMapField(), "maps have no JSON form here");
@@ -75,7 +75,7 @@ final class MessageType {
               field.getType(),
               field.isRepeated(),
               key,
-              message ? of(field.getMessageType(), known) : null);
+              message ? of(field.getMessageType(), typeCache) : null);
       byNumber[field.getNumber()] = added;
       byName.put(field.getName(), added);
       byName.put(field.getJsonName(), added);

@@ -18,7 +18,7 @@ final class WebSocketChannel implements TextChannel {
   private final ServerWebSocket socket;
 
   /** Whether a message is partly written. */
-  private boolean inMessage;
+  private boolean messagePartlyWritten;
 
   WebSocketChannel(ServerWebSocket socket) {
     this.socket = socket;
@@ -35,15 +35,15 @@ final class WebSocketChannel implements TextChannel {
   @Override
   public Future<Void> write(Buffer text, boolean last) {
     Buffer part = last ? withoutNewline(text) : text;
-    if (last && !inMessage) {
+    if (last && !messagePartlyWritten) {
       return socket.writeFinalTextFrame(part.toString(StandardCharsets.UTF_8));
     }
-    if (!inMessage) {
+    if (!messagePartlyWritten) {
       // Only the first frame marks the message as text. It must not end in the middle of a
       // character, so send it empty.
       socket.writeFrame(WebSocketFrame.textFrame("", false));
     }
-    inMessage = !last;
+    messagePartlyWritten = !last;
     return socket.writeFrame(WebSocketFrame.continuationFrame(part, last));
   }
 
@@ -59,7 +59,7 @@ final class WebSocketChannel implements TextChannel {
 
   private Future<Void> close(Buffer text, WebSocketCloseStatus status) {
     Future<Void> written =
-        text.length() > 0 || inMessage ? write(text, true) : Future.succeededFuture();
+        text.length() > 0 || messagePartlyWritten ? write(text, true) : Future.succeededFuture();
     socket.close((short) status.code());
     return written;
   }

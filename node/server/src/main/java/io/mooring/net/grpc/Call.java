@@ -47,14 +47,14 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   private final CallTransport transport;
   private final CallContext context;
   private @Nullable WireError rejection;
-  private ClientIdentity holder;
+  private ClientIdentity clientIdentity;
   private boolean goClient;
 
   /** Non-null while the call waits in the {@link LeaderGate}. */
   private LeaderGate.@Nullable Waiter leaderWaiter;
 
   private boolean closed;
-  private long beganNs;
+  private long startNs;
 
   /**
    * The memory acquired from {@link RequestMemoryLimiter} for requests that the service still uses.
@@ -80,7 +80,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     this.calls = calls;
     this.route = route;
     this.transport = transport;
-    this.holder = transport.holder();
+    this.clientIdentity = transport.clientIdentity();
     this.context = context;
     this.rejection = rejection;
     this.stats = calls.stats().method(route.method());
@@ -98,8 +98,8 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   }
 
   @Override
-  public final ClientIdentity holder() {
-    return holder;
+  public final ClientIdentity clientIdentity() {
+    return clientIdentity;
   }
 
   @Override
@@ -113,7 +113,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
 
   @Override
   public final void authenticated(String user) {
-    holder = holder.withUser(user);
+    clientIdentity = clientIdentity.withUser(user);
   }
 
   @Override
@@ -134,7 +134,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   abstract void onClosed();
 
   /** Returns whether the call runs until the client ends it, as a watch does. */
-  abstract boolean endless();
+  abstract boolean isLongLived();
 
   /** Returns grpc-go's prefix for a decoding error in this kind of call. */
   abstract String decodeErrorPrefix();
@@ -147,7 +147,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     context.setOrigin(this);
     stats.started.increment();
     if (calls.stats().timed()) {
-      beganNs = calls.loop().nowNs();
+      startNs = calls.loop().nowNs();
     }
     calls.opened(this);
     if (closed) {
@@ -160,7 +160,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     if (rejection == null && context.requireLeader() && !calls.leaderGate().hasLeader()) {
       leaderWaiter = this::onLeaderWaitEnded;
       transport.pauseRequests();
-      calls.leaderGate().hold(leaderWaiter);
+      calls.leaderGate().awaitLeader(leaderWaiter);
     } else {
       onStart();
     }
@@ -196,7 +196,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
       requestBytes +=
           calls
               .requestMemoryLimiter()
-              .acquire(size, counted ? 0 : bytes.length, route.unary() == null, holder);
+              .acquire(size, counted ? 0 : bytes.length, route.unary() == null, clientIdentity);
       decoded = route.request().decode(bytes, decodeErrorPrefix());
     } catch (EtcdException rejection) {
       rejectMessage(rejection.error());
@@ -204,8 +204,8 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     }
     try {
       onMessage(decoded);
-    } catch (RuntimeException defect) {
-      finishWithFailure(defect);
+    } catch (RuntimeException unexpected) {
+      finishWithFailure(unexpected);
     }
     if (route.bidi() != null) {
       countRequest();
@@ -214,7 +214,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
 
   /** Counts each message of a bidirectional stream as a request, and any other call as one. */
   private void countRequest() {
-    holder.countRequest(uncountedBytes);
+    clientIdentity.countRequest(uncountedBytes);
     uncountedBytes = 0;
   }
 
@@ -293,10 +293,10 @@ public abstract class Call<Q extends Message> implements CallOrigin {
       return;
     }
     countSent(reply);
-    SlowReaders.@Nullable Reader unread =
-        endless() && reply.account() == null ? null : monitorUnread(reply);
+    SlowReaders.@Nullable Reader readMonitor =
+        isLongLived() && reply.account() == null ? null : monitorUnread(reply);
     Future<Void> written = send(() -> transport.write(reply.bytes()));
-    closeWhenWritten(reply, written, unread);
+    closeWhenWritten(reply, written, readMonitor);
     if (written.failed()) {
       clientLeft();
     }
@@ -315,7 +315,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
       stats.sent.increment();
     }
     calls.stats().sentBytes.add(part.size());
-    holder.countSent(part.size());
+    clientIdentity.countSent(part.size());
     Future<Void> written = send(() -> transport.writePart(part.bytes(), messageBytes));
     closeWhenWritten(part, written, null);
     if (written.failed()) {
@@ -334,9 +334,9 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     }
     close(GrpcStatus.OK);
     countSent(reply);
-    SlowReaders.@Nullable Reader unread = monitorUnread(reply);
-    Runnable progress = unread == null ? () -> {} : unread::progress;
-    closeWhenWritten(reply, send(() -> transport.finish(reply.bytes(), progress)), unread);
+    SlowReaders.@Nullable Reader readMonitor = monitorUnread(reply);
+    Runnable progress = readMonitor == null ? () -> {} : readMonitor::progress;
+    closeWhenWritten(reply, send(() -> transport.finish(reply.bytes(), progress)), readMonitor);
   }
 
   /** Ends the call with status OK, after all messages written so far. */
@@ -363,7 +363,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
 
   /** Ends the call with the status that corresponds to {@code failure}. */
   final void finishWithFailure(Throwable failure) {
-    holder.recordIfRejected(failure);
+    clientIdentity.recordIfRejected(failure);
     finish(StatusMapper.errorOf(failure, route.method().path()));
   }
 
@@ -394,7 +394,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   private void countSent(ReplyBuffer reply) {
     stats.sent.increment();
     calls.stats().sentBytes.add(reply.size());
-    holder.countSent(reply.size());
+    clientIdentity.countSent(reply.size());
   }
 
   /**
@@ -405,7 +405,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     if (!reply.needsClose()) {
       return null;
     }
-    long timeoutNs = endless() ? SlowReaders.NO_TIMEOUT : UNREAD_REPLY_NS;
+    long timeoutNs = isLongLived() ? SlowReaders.NO_TIMEOUT : UNREAD_REPLY_NS;
     return calls.slowReaders().watch(reply.account(), timeoutNs, this::resetUnread);
   }
 
@@ -417,7 +417,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   }
 
   private static void closeWhenWritten(
-      ReplyBuffer reply, Future<Void> written, SlowReaders.@Nullable Reader unread) {
+      ReplyBuffer reply, Future<Void> written, SlowReaders.@Nullable Reader readMonitor) {
     if (reply.needsClose()) {
       written.onComplete(
           done -> {
@@ -426,8 +426,8 @@ public abstract class Call<Q extends Message> implements CallOrigin {
             } else {
               reply.abandon();
             }
-            if (unread != null) {
-              unread.end();
+            if (readMonitor != null) {
+              readMonitor.end();
             }
           });
     }
@@ -449,7 +449,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
       countRequest();
     }
     if (calls.stats().timed()) {
-      stats.handlingNs.record(calls.loop().nowNs() - beganNs);
+      stats.handlingNs.record(calls.loop().nowNs() - startNs);
     }
     calls.closed(this);
     transport.closed();

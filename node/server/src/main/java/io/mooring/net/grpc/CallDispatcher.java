@@ -34,7 +34,7 @@ public final class CallDispatcher {
   private final Deadlines deadlines;
 
   /** Open calls that run until the client ends them, such as watches. */
-  private final Set<Call<?>> endlessCalls = new HashSet<>();
+  private final Set<Call<?>> longLivedCalls = new HashSet<>();
 
   /** The number of open calls that complete on their own. */
   private int finiteCallCount;
@@ -79,7 +79,7 @@ public final class CallDispatcher {
   public Call<?> create(
       GrpcMethod method, CallMetadata metadata, Credentials credentials, CallTransport transport) {
     Route<?> route = Check.present(routes.byPath().get(method.path()), "the RPC is not served");
-    stats.clientCall(metadata.clientVersion(), method.kind() == GrpcMethod.Kind.UNARY);
+    stats.countClientCall(metadata.clientVersion(), method.kind() == GrpcMethod.Kind.UNARY);
     long deadlineNs =
         metadata.timeoutNs() < 0 ? CallContext.NO_DEADLINE : loop.nowNs() + metadata.timeoutNs();
     CallContext context = new CallContext(loop, deadlineNs, credentials, metadata.requireLeader());
@@ -127,8 +127,8 @@ public final class CallDispatcher {
   }
 
   void opened(Call<?> call) {
-    if (call.endless()) {
-      endlessCalls.add(call);
+    if (call.isLongLived()) {
+      longLivedCalls.add(call);
       endStreamsIfDrained();
     } else {
       finiteCallCount++;
@@ -136,8 +136,8 @@ public final class CallDispatcher {
   }
 
   void closed(Call<?> call) {
-    if (call.endless()) {
-      endlessCalls.remove(call);
+    if (call.isLongLived()) {
+      longLivedCalls.remove(call);
     } else {
       finiteCallCount--;
       endStreamsIfDrained();
@@ -145,8 +145,8 @@ public final class CallDispatcher {
   }
 
   private void endStreamsIfDrained() {
-    if (draining && finiteCallCount == 0 && !endlessCalls.isEmpty()) {
-      List.copyOf(endlessCalls).forEach(Call::endAtShutdown);
+    if (draining && finiteCallCount == 0 && !longLivedCalls.isEmpty()) {
+      List.copyOf(longLivedCalls).forEach(Call::endAtShutdown);
     }
   }
 

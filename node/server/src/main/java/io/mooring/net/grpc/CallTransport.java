@@ -28,7 +28,7 @@ public interface CallTransport {
   String clientAddress();
 
   /** Returns the identity of the connection's client. */
-  ClientIdentity holder();
+  ClientIdentity clientIdentity();
 
   /** Returns whether the transport supports {@link #writePart}. */
   default boolean supportsParts() {

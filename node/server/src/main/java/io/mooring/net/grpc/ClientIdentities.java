@@ -15,8 +15,8 @@ public final class ClientIdentities {
 
   private ClientIdentities() {}
 
-  public static void attach(Channel channel, ClientIdentity holder) {
-    channel.attr(KEY).set(holder);
+  public static void attach(Channel channel, ClientIdentity clientIdentity) {
+    channel.attr(KEY).set(clientIdentity);
   }
 
   /**
@@ -24,8 +24,8 @@ public final class ClientIdentities {
    * connection to a client port.
    */
   public static ClientIdentity of(@Nullable Channel channel) {
-    ClientIdentity holder = channel == null ? null : channel.attr(KEY).get();
-    return holder == null ? ClientIdentity.MEMBER : holder;
+    ClientIdentity clientIdentity = channel == null ? null : channel.attr(KEY).get();
+    return clientIdentity == null ? ClientIdentity.MEMBER : clientIdentity;
   }
 
   public static ClientIdentity of(HttpServerRequest request) {

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * event loop.
  */
 final class Deadlines {
-  static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(20);
+  static final long TIMER_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final Loop loop;
-  private final List<Deadline> unchecked = new ArrayList<>();
+  private final List<Deadline> withoutTimer = new ArrayList<>();
 
   Deadlines(Loop loop) {
     this.loop = loop;
@@ -29,20 +29,20 @@ final class Deadlines {
    */
   Loop.Timer at(long deadlineNs, Runnable action) {
     Deadline deadline = new Deadline(deadlineNs, action);
-    if (deadlineNs - loop.nowNs() <= CHECK_NS) {
+    if (deadlineNs - loop.nowNs() <= TIMER_DELAY_NS) {
       deadline.startTimer();
       return deadline;
     }
-    if (unchecked.isEmpty()) {
-      loop.timer(CHECK_NS, this::check);
+    if (withoutTimer.isEmpty()) {
+      loop.timer(TIMER_DELAY_NS, this::startPendingTimers);
     }
-    unchecked.add(deadline);
+    withoutTimer.add(deadline);
     return deadline;
   }
 
-  private void check() {
-    unchecked.forEach(Deadline::startTimer);
-    unchecked.clear();
+  private void startPendingTimers() {
+    withoutTimer.forEach(Deadline::startTimer);
+    withoutTimer.clear();
   }
 
   private final class Deadline implements Loop.Timer {

@@ -127,8 +127,9 @@ public final class EtcdRoutes {
             "/etcdserverpb.Maintenance/Downgrade",
             DowngradeRequest.parser(),
             maintenance::downgrade)
-        .longUnary("/etcdserverpb.Maintenance/Hash", HashRequest.parser(), maintenance::hash)
-        .longUnary("/etcdserverpb.Maintenance/HashKV", HashKVRequest.parser(), maintenance::hashKv)
+        .cancelableUnary("/etcdserverpb.Maintenance/Hash", HashRequest.parser(), maintenance::hash)
+        .cancelableUnary(
+            "/etcdserverpb.Maintenance/HashKV", HashKVRequest.parser(), maintenance::hashKv)
         .serverStream(
             "/etcdserverpb.Maintenance/Snapshot", SnapshotRequest.parser(), maintenance::snapshot)
         .unary(
@@ -289,14 +290,14 @@ public final class EtcdRoutes {
         .waitingUnary(service + "Campaign", CampaignRequest.parser(), election::campaign)
         .unary(service + "Proclaim", ProclaimRequest.parser(), election::proclaim)
         .unary(service + "Leader", LeaderRequest.parser(), election::leader)
-        .endlessStream(service + "Observe", LeaderRequest.parser(), election::observe)
+        .longLivedStream(service + "Observe", LeaderRequest.parser(), election::observe)
         .unary(service + "Resign", ResignRequest.parser(), election::resign);
   }
 
   private static void health(GrpcRoutes routes, HealthService health) {
     routes
         .unary("/grpc.health.v1.Health/Check", HealthCheckRequest.parser(), health::check)
-        .endlessStream("/grpc.health.v1.Health/Watch", HealthCheckRequest.parser(), health::watch)
+        .longLivedStream("/grpc.health.v1.Health/Watch", HealthCheckRequest.parser(), health::watch)
         .unary("/grpc.health.v1.Health/List", HealthListRequest.parser(), health::list);
   }
 }

@@ -24,25 +24,26 @@ public final class GrpcHandler {
   private static final AsciiString FROM_GATEWAY = AsciiString.cached("grpcgateway-accept");
 
   private final CallDispatcher calls;
-  private final LargeRequestQueue requests;
+  private final LargeRequestQueue largeRequests;
   private final GrpcRoutes routes;
 
   /**
    * Creates the handler for one event loop.
    *
-   * @param requests limits request messages; shared by all of the member's event loops, as is
+   * @param largeRequests limits request messages; shared by all of the member's event loops, as is
    *     {@code stats}
    */
   public GrpcHandler(
       Loop loop,
-      LargeRequestQueue requests,
-      RequestMemoryLimiter decoded,
+      LargeRequestQueue largeRequests,
+      RequestMemoryLimiter memoryLimiter,
       GrpcRoutes routes,
       GrpcStats stats,
       LeaderGate leaderGate) {
     this.calls =
-        new CallDispatcher(loop, requests.maxMessageBytes(), decoded, routes, stats, leaderGate);
-    this.requests = requests;
+        new CallDispatcher(
+            loop, largeRequests.maxMessageBytes(), memoryLimiter, routes, stats, leaderGate);
+    this.largeRequests = largeRequests;
     this.routes = routes;
   }
 
@@ -81,7 +82,7 @@ public final class GrpcHandler {
       return;
     }
     GrpcTransport transport =
-        new GrpcTransport(stream, encoding.equals(GZIP), requests, calls.loop());
+        new GrpcTransport(stream, encoding.equals(GZIP), largeRequests, calls.loop());
     // The certificate of a gateway in front of this member does not identify the gateway's clients.
     String user =
         certificateUser == null || headers.contains(FROM_GATEWAY) ? null : certificateUser;

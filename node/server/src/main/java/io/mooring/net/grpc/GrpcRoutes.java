@@ -42,14 +42,14 @@ public final class GrpcRoutes {
 
   /** A long-running {@link UnaryMethod} that stops working once its client has left. */
   @FunctionalInterface
-  public interface LongUnaryMethod<Q> {
+  public interface CancelableUnaryMethod<Q> {
     /**
      * Handles a request, like {@link UnaryMethod#call}.
      *
-     * @param ended whether the client has left or the deadline has expired; must be polled on the
-     *     event loop
+     * @param canceled whether the client has left or the deadline has expired; must be polled on
+     *     the event loop
      */
-    Future<ReplyBuffer> call(CallContext context, Q request, BooleanSupplier ended);
+    Future<ReplyBuffer> call(CallContext context, Q request, BooleanSupplier canceled);
   }
 
   /**
@@ -75,15 +75,15 @@ public final class GrpcRoutes {
   /**
    * One served RPC. Exactly one of the three service methods is non-null.
    *
-   * @param endless whether a call may stay open until the client ends it
+   * @param longLived whether a call may stay open until the client ends it
    */
   record Route<Q extends Message>(
       GrpcMethod method,
       RequestType<Q> request,
-      @Nullable LongUnaryMethod<Q> unary,
+      @Nullable CancelableUnaryMethod<Q> unary,
       @Nullable ServerStreamMethod<Q> serverStream,
       @Nullable BidiMethod<Q> bidi,
-      boolean endless) {}
+      boolean longLived) {}
 
   /**
    * Adds a unary RPC.
@@ -93,12 +93,13 @@ public final class GrpcRoutes {
    */
   public <Q extends Message> GrpcRoutes unary(
       String path, Parser<Q> parser, UnaryMethod<Q> handler) {
-    return longUnary(path, parser, (context, request, ended) -> handler.call(context, request));
+    return cancelableUnary(
+        path, parser, (context, request, canceled) -> handler.call(context, request));
   }
 
   /** Adds a long-running unary RPC that stops working once the client has left. */
-  public <Q extends Message> GrpcRoutes longUnary(
-      String path, Parser<Q> parser, LongUnaryMethod<Q> handler) {
+  public <Q extends Message> GrpcRoutes cancelableUnary(
+      String path, Parser<Q> parser, CancelableUnaryMethod<Q> handler) {
     return add(
         path,
         GrpcMethod.Kind.UNARY,
@@ -115,7 +116,7 @@ public final class GrpcRoutes {
   }
 
   /** Adds a server-streaming RPC whose stream stays open until the client ends it. */
-  public <Q extends Message> GrpcRoutes endlessStream(
+  public <Q extends Message> GrpcRoutes longLivedStream(
       String path, Parser<Q> parser, ServerStreamMethod<Q> handler) {
     return add(
         path,

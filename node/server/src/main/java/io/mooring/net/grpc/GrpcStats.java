@@ -90,16 +90,16 @@ public final class GrpcStats {
    * Counts a call under its client's API version. Clients can send arbitrary text as the version,
    * so only up to 32 short versions are counted separately.
    */
-  void clientCall(@Nullable String version, boolean unary) {
+  void countClientCall(@Nullable String version, boolean unary) {
     RequestsByClient client = unknownClient;
     if (version != null) {
-      RequestsByClient known = clients.get(version);
-      if (known == null
+      RequestsByClient counters = clients.get(version);
+      if (counters == null
           && clients.size() < MAX_CLIENT_VERSIONS
           && version.length() <= MAX_VERSION_LENGTH) {
-        known = clients.computeIfAbsent(version, v -> new RequestsByClient());
+        counters = clients.computeIfAbsent(version, v -> new RequestsByClient());
       }
-      client = known == null ? unknownClient : known;
+      client = counters == null ? unknownClient : counters;
     }
     (unary ? client.unary : client.stream).increment();
   }

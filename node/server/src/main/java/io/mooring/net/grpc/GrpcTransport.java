@@ -61,13 +61,13 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
    * Creates the transport for one request.
    *
    * @param gzip whether request messages may be compressed
-   * @param requests limits request messages
+   * @param largeRequests limits request messages
    */
-  GrpcTransport(ServerStream stream, boolean gzip, LargeRequestQueue requests, Loop loop) {
+  GrpcTransport(ServerStream stream, boolean gzip, LargeRequestQueue largeRequests, Loop loop) {
     this.stream = stream;
     this.gzip = gzip;
-    this.maxMessageBytes = requests.maxMessageBytes();
-    this.messages = new MessageReader(stream, requests, loop, this);
+    this.maxMessageBytes = largeRequests.maxMessageBytes();
+    this.messages = new MessageReader(stream, largeRequests, loop, this);
   }
 
   // From the client to the call
@@ -119,8 +119,8 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   }
 
   @Override
-  public void onError(WireError fault) {
-    call.rejectMessage(fault);
+  public void onError(WireError receiveError) {
+    call.rejectMessage(receiveError);
   }
 
   @Override
@@ -156,7 +156,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   }
 
   @Override
-  public ClientIdentity holder() {
+  public ClientIdentity clientIdentity() {
     return ClientIdentities.of(stream.connection().channel());
   }
 
@@ -262,7 +262,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
 
   @Override
   public boolean full() {
-    return stream.full();
+    return stream.isFull();
   }
 
   @Override

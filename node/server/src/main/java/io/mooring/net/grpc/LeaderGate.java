@@ -55,7 +55,7 @@ public final class LeaderGate {
    * Delays a call. If there has already been no leader for an election timeout, releases it before
    * returning.
    */
-  void hold(Waiter waiter) {
+  void awaitLeader(Waiter waiter) {
     waiters.add(waiter);
     check();
   }
@@ -66,11 +66,11 @@ public final class LeaderGate {
   }
 
   private void check() {
-    long missingNs = leaderlessNs.getAsLong();
-    if (missingNs == 0 || missingNs >= electionTimeoutNs) {
+    long withoutLeaderNs = leaderlessNs.getAsLong();
+    if (withoutLeaderNs == 0 || withoutLeaderNs >= electionTimeoutNs) {
       for (Waiter waiter : List.copyOf(waiters)) {
         if (waiters.remove(waiter)) {
-          waiter.released(missingNs == 0);
+          waiter.released(withoutLeaderNs == 0);
         }
       }
     } else if (!waiters.isEmpty()) {

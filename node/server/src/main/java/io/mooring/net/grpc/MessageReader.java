@@ -54,7 +54,7 @@ final class MessageReader {
   private boolean reading;
 
   /** Whether the request has ended but the receiver has not been notified yet. */
-  private boolean ended;
+  private boolean endPending;
 
   /** Whether further data is discarded. */
   private boolean stopped;
@@ -69,7 +69,7 @@ final class MessageReader {
     void onOversized(long bytes);
 
     /** Ends the call because a message cannot be received. */
-    void onError(WireError fault);
+    void onError(WireError receiveError);
 
     /** Called after the last message. */
     void onEnd();
@@ -89,7 +89,7 @@ final class MessageReader {
    * @param last whether this is the end of the request
    */
   void read(ByteBuf data, boolean last) {
-    ended |= last;
+    endPending |= last;
     ByteBuf kept = undelivered;
     ByteBuf all = kept == null ? data : kept.discardSomeReadBytes().writeBytes(data);
     int bytes = all.readableBytes();
@@ -102,15 +102,15 @@ final class MessageReader {
       }
     }
     reading = false;
-    int leftBytes = stopped ? 0 : all.readableBytes();
-    if (leftBytes == 0) {
+    int remainingBytes = stopped ? 0 : all.readableBytes();
+    if (remainingBytes == 0) {
       undelivered = null;
-    } else if (kept == null || leftBytes < kept.capacity() / 4) {
-      undelivered = Unpooled.buffer(leftBytes).writeBytes(all);
+    } else if (kept == null || remainingBytes < kept.capacity() / 4) {
+      undelivered = Unpooled.buffer(remainingBytes).writeBytes(all);
     }
-    stream.consumed(bytes - leftBytes);
-    if (ended && !blocked()) {
-      ended = false;
+    stream.consumed(bytes - remainingBytes);
+    if (endPending && !blocked()) {
+      endPending = false;
       if (body == null) {
         receiver.onEnd();
       } else {

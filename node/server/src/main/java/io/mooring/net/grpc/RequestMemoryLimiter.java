@@ -68,7 +68,7 @@ public final class RequestMemoryLimiter {
    * @return the amount to {@link #release} once the request is no longer needed
    * @throws EtcdException if the request must not be decoded
    */
-  long acquire(RequestType.Size size, int encodedBytes, boolean ofStream, ClientIdentity client) {
+  long acquire(RequestType.Size size, int encodedBytes, boolean streaming, ClientIdentity client) {
     long bytes = size.heapBytes() + encodedBytes;
     if (bytes <= UNCOUNTED_BYTES) {
       return 0;
@@ -81,7 +81,7 @@ public final class RequestMemoryLimiter {
       throw TOO_LARGE_FOR_HEAP.exception();
     }
     boolean fits =
-        ofStream && memory.usedBytes() > 0
+        streaming && memory.usedBytes() > 0
             ? memory.tryAcquire(bytes, STREAMS_FRACTION)
             : memory.tryAcquireOrIfEmpty(bytes);
     if (!fits) {

@@ -81,7 +81,7 @@ public final class StatusMapper {
   public static String percentEncode(String text) {
     int length = text.length();
     for (int i = 0; i < length; i++) {
-      if (!plain(text.charAt(i))) {
+      if (!needsNoEncoding(text.charAt(i))) {
         return encodeSlow(text);
       }
     }
@@ -92,7 +92,7 @@ public final class StatusMapper {
     StringBuilder out = new StringBuilder(text.length() + 16);
     for (byte b : text.getBytes(StandardCharsets.UTF_8)) {
       char c = (char) (b & 0xff);
-      if (plain(c)) {
+      if (needsNoEncoding(c)) {
         out.append(c);
       } else {
         out.append('%').append(HEX[c >> 4]).append(HEX[c & 0xf]);
@@ -101,7 +101,7 @@ public final class StatusMapper {
     return out.toString();
   }
 
-  private static boolean plain(char c) {
+  private static boolean needsNoEncoding(char c) {
     return c >= 0x20 && c <= 0x7e && c != '%';
   }
 }

@@ -86,8 +86,8 @@ final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream
   }
 
   @Override
-  boolean endless() {
-    return route().endless();
+  boolean isLongLived() {
+    return route().longLived();
   }
 
   @Override

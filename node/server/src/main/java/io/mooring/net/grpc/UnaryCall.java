@@ -17,7 +17,7 @@ final class UnaryCall<Q extends Message> extends Call<Q> {
   /** grpc-go's prefix for every unary RPC, including those that a {@link StreamCall} serves. */
   static final String DECODE_ERROR_PREFIX = "grpc: error unmarshalling request";
 
-  private final GrpcRoutes.LongUnaryMethod<Q> method;
+  private final GrpcRoutes.CancelableUnaryMethod<Q> method;
   private boolean received;
 
   /**
@@ -89,7 +89,7 @@ final class UnaryCall<Q extends Message> extends Call<Q> {
   }
 
   @Override
-  boolean endless() {
+  boolean isLongLived() {
     return false;
   }
 

@@ -138,8 +138,8 @@ public final class BrowserGuard implements Handler<RoutingContext> {
    */
   private static boolean mayChangeState(HttpServerRequest request) {
     HttpMethod method = request.method();
-    boolean reads = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
-    return !reads || request.getHeader(HttpHeaders.UPGRADE) != null;
+    boolean readOnly = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
+    return !readOnly || request.getHeader(HttpHeaders.UPGRADE) != null;
   }
 
   /** Returns whether the guard has marked the request as cross-site. */
@@ -159,9 +159,10 @@ public final class BrowserGuard implements Handler<RoutingContext> {
         || (request.getHeader(CONSOLE_HEADER) != null && isOwnHost(origin, request))) {
       return false;
     }
-    HostAndPort here = request.authority();
+    HostAndPort requestAuthority = request.authority();
     String scheme = origin.substring(0, Math.max(0, origin.indexOf("://")));
-    return here == null || !normalizeOrigin(scheme + "://" + here).equals(normalizeOrigin(origin));
+    return requestAuthority == null
+        || !normalizeOrigin(scheme + "://" + requestAuthority).equals(normalizeOrigin(origin));
   }
 
   /**

@@ -163,16 +163,16 @@ public final class ClientConnections {
    *     Limits#RESERVED_FILES}
    */
   public void applyOpenFileLimit(long reservedFiles) {
-    long ownFiles = OpenFiles.inUse() + Limits.RESERVED_FILES + reservedFiles;
-    long leftFiles = Math.max(1, OpenFiles.LIMIT - ownFiles);
-    maxDescriptors = leftFiles + SPARE_CONNECTIONS;
-    if (leftFiles < maxConnections) {
-      maxConnections = (int) leftFiles;
+    long memberFiles = OpenFiles.inUse() + Limits.RESERVED_FILES + reservedFiles;
+    long availableFiles = Math.max(1, OpenFiles.LIMIT - memberFiles);
+    maxDescriptors = availableFiles + SPARE_CONNECTIONS;
+    if (availableFiles < maxConnections) {
+      maxConnections = (int) availableFiles;
       LOG.info(
           "limiting client connections to {} because of the open file limit (ulimit -n); the member"
               + " reserves {} files for itself",
           maxConnections,
-          ownFiles);
+          memberFiles);
     }
   }
 
@@ -180,8 +180,8 @@ public final class ClientConnections {
    * Sets the shares against which connections and calls are counted. Called before the client ports
    * are bound.
    */
-  public void setShares(ClientShares ofMember) {
-    shares = ofMember;
+  public void setShares(ClientShares memberShares) {
+    shares = memberShares;
   }
 
   /** Starts counting and limiting connections to these ports. */
@@ -230,11 +230,11 @@ public final class ClientConnections {
 
   /** Reserves memory for a call. Returns false if no more is available to its client. */
   boolean tryAcquireStream(Channel channel, Margin margin) {
-    ClientIdentity holder = ClientIdentities.of(channel);
-    if (holder.tryAcquire(shares.ledger().account(MemoryUse.CALLS), STREAM_BYTES, margin)) {
+    ClientIdentity clientIdentity = ClientIdentities.of(channel);
+    if (clientIdentity.tryAcquire(shares.ledger().account(MemoryUse.CALLS), STREAM_BYTES, margin)) {
       return true;
     }
-    holder.recordRejection(BackPressure.Reason.CALLS);
+    clientIdentity.recordRejection(BackPressure.Reason.CALLS);
     return false;
   }
 
@@ -258,18 +258,18 @@ public final class ClientConnections {
     if (!isClientConnection(accepted)) {
       return true;
     }
-    ClientIdentity holder =
+    ClientIdentity clientIdentity =
         accepted.remoteAddress() instanceof InetSocketAddress from
             ? shares.connect(NetUtil.toAddressString(from.getAddress()), from.getPort())
             : shares.connect("", 0);
     MemoryAccount memory = shares.ledger().account(MemoryUse.CONNECTIONS);
-    if (!tryAcquire(holder, memory)) {
-      holder.recordRejection(BackPressure.Reason.CONNECTIONS);
+    if (!tryAcquire(clientIdentity, memory)) {
+      clientIdentity.recordRejection(BackPressure.Reason.CONNECTIONS);
       recordClose(Reason.TOO_MANY, accepted);
       accepted.unsafe().closeForcibly();
       return false;
     }
-    ClientIdentities.attach(accepted, holder);
+    ClientIdentities.attach(accepted, clientIdentity);
     open.incrementAndGet();
     channels.add(accepted);
     accepted
@@ -277,8 +277,8 @@ public final class ClientConnections {
         .addListener(
             closed -> {
               channels.remove(accepted);
-              holder.release(memory, ClientShares.CONNECTION_BYTES);
-              holder.release(Resource.CONNECTIONS);
+              clientIdentity.release(memory, ClientShares.CONNECTION_BYTES);
+              clientIdentity.release(Resource.CONNECTIONS);
               open.decrementAndGet();
             });
     accepted.pipeline().addFirst(FIRST_REQUEST, new FirstRequestTimeout());
@@ -291,12 +291,12 @@ public final class ClientConnections {
   }
 
   /** Acquires both a connection slot and memory, or neither. */
-  private boolean tryAcquire(ClientIdentity holder, MemoryAccount memory) {
-    if (open.get() >= maxDescriptors || !holder.tryAcquire(Resource.CONNECTIONS)) {
+  private boolean tryAcquire(ClientIdentity clientIdentity, MemoryAccount memory) {
+    if (open.get() >= maxDescriptors || !clientIdentity.tryAcquire(Resource.CONNECTIONS)) {
       return false;
     }
-    if (!holder.tryAcquire(memory, ClientShares.CONNECTION_BYTES)) {
-      holder.release(Resource.CONNECTIONS);
+    if (!clientIdentity.tryAcquire(memory, ClientShares.CONNECTION_BYTES)) {
+      clientIdentity.release(Resource.CONNECTIONS);
       return false;
     }
     return true;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxConcurrentStreams the maximum number of open calls per connection
  * @param streamWindowBytes see {@link Resources#streamWindowBytes}
  * @param tls null for plaintext
- * @param alsoPlain whether plaintext connections are accepted in addition to TLS; see {@link
+ * @param acceptsPlaintext whether plaintext connections are accepted in addition to TLS; see {@link
  *     OptionalTls}
  * @param dialect the name of the compatibility API that is served instead of etcd's; empty if none
  */
@@ -28,7 +28,7 @@ public record ClientListener(
     int maxConcurrentStreams,
     int streamWindowBytes,
     @Nullable TlsSupport tls,
-    boolean alsoPlain,
+    boolean acceptsPlaintext,
     String dialect) {
 
   /** The kinds of requests that a listener serves. It rejects all others. */
@@ -63,6 +63,6 @@ public record ClientListener(
                 .setMaxHeaderListSize(Limits.HEADERS_BYTES))
         .setHttp2ConnectionWindowSize(CONNECTION_WINDOW_BYTES)
         .setHttp2RstFloodMaxRstFramePerWindow(NO_RESET_LIMIT);
-    return tls == null || alsoPlain ? options : tls.secure(options);
+    return tls == null || acceptsPlaintext ? options : tls.enableTls(options);
   }
 }

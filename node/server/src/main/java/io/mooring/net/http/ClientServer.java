@@ -30,7 +30,7 @@ public final class ClientServer {
    * @param vertx must use the transport from a {@link ConnectionAcceptor}
    * @param loopCount the number of client event loops, at least 1
    * @param connections limits and guards the accepted connections
-   * @param handlersOf builds an event loop's handlers; called once per loop, on that loop
+   * @param handlerFactory builds an event loop's handlers; called once per loop, on that loop
    * @return the running server; if an address cannot be bound, fails with a message that names it
    */
   public static Future<ClientServer> start(
@@ -38,11 +38,11 @@ public final class ClientServer {
       List<ClientListener> listeners,
       int loopCount,
       ClientConnections connections,
-      Function<VertxLoop, ClientHandlers> handlersOf) {
+      Function<VertxLoop, ClientHandlers> handlerFactory) {
     List<ClientVerticle> verticles = new ArrayList<>();
     List<Future<String>> deployed = new ArrayList<>();
     for (int i = 0; i < loopCount; i++) {
-      ClientVerticle verticle = new ClientVerticle(listeners, connections, handlersOf);
+      ClientVerticle verticle = new ClientVerticle(listeners, connections, handlerFactory);
       verticles.add(verticle);
       deployed.add(VerticleLoops.deploy(vertx, verticle));
     }
@@ -78,9 +78,9 @@ public final class ClientServer {
 
   private static Future<Void> undeploy(Vertx vertx, List<Future<String>> deployed) {
     List<Future<Void>> undeployed = new ArrayList<>();
-    for (Future<String> one : deployed) {
-      if (one.succeeded()) {
-        undeployed.add(vertx.undeploy(one.result()));
+    for (Future<String> deployment : deployed) {
+      if (deployment.succeeded()) {
+        undeployed.add(vertx.undeploy(deployment.result()));
       }
     }
     return Future.join(undeployed).mapEmpty();

@@ -70,7 +70,7 @@ final class ClientVerticle extends VerticleBase {
 
   private final List<ClientListener> listeners;
   private final ClientConnections connections;
-  private final Function<VertxLoop, ClientHandlers> handlersOf;
+  private final Function<VertxLoop, ClientHandlers> handlerFactory;
   private final List<HttpServer> servers = new ArrayList<>();
   private final Set<ServerConnection> http2Connections = new HashSet<>();
   private Runnable drain = () -> {};
@@ -78,20 +78,20 @@ final class ClientVerticle extends VerticleBase {
   /**
    * Creates the verticle for one client event loop.
    *
-   * @param handlersOf builds the loop's handlers; called on the loop before it starts listening
+   * @param handlerFactory builds the loop's handlers; called on the loop before it starts listening
    */
   ClientVerticle(
       List<ClientListener> listeners,
       ClientConnections connections,
-      Function<VertxLoop, ClientHandlers> handlersOf) {
+      Function<VertxLoop, ClientHandlers> handlerFactory) {
     this.listeners = listeners;
     this.connections = connections;
-    this.handlersOf = handlersOf;
+    this.handlerFactory = handlerFactory;
   }
 
   @Override
   public Future<?> start() {
-    ClientHandlers handlers = handlersOf.apply(new VertxLoop(context));
+    ClientHandlers handlers = handlerFactory.apply(new VertxLoop(context));
     drain =
         () -> {
           handlers.grpc().drain();
@@ -122,7 +122,7 @@ final class ClientVerticle extends VerticleBase {
     connection.exceptionHandler(
         cause -> LOG.debug("client connection failed: {}", ParseFailure.ofConnection(cause)));
     if (listener.tls() != null) {
-      listener.tls().accepted(connection);
+      listener.tls().onAccepted(connection);
     }
     Channel channel = Check.present(NettyChannel.of(connection), "a connection without a channel");
     channel

@@ -49,7 +49,7 @@ public final class ConnectionAcceptor {
   private final HandshakeLimit otherHandshakes;
 
   private final ClientConnections connections;
-  private final List<OptionalTls> optional = new CopyOnWriteArrayList<>();
+  private final List<OptionalTls> optionalTlsAddresses = new CopyOnWriteArrayList<>();
   private final LongAdder tlsOnPlaintext = new LongAdder();
 
   /**
@@ -73,7 +73,7 @@ public final class ConnectionAcceptor {
    * Accepts TLS in addition to plaintext on an address. Must be called before the address is bound.
    */
   public void addOptionalTlsAddress(OptionalTls tls) {
-    optional.add(tls);
+    optionalTlsAddresses.add(tls);
   }
 
   /** Returns the number of connections closed for starting a TLS handshake on a plaintext port. */
@@ -84,7 +84,7 @@ public final class ConnectionAcceptor {
   private void handshakeStarted(Channel connection, SslHandler tls) {
     HandshakeLimit limit =
         connections.isClientConnection(connection) ? clientHandshakes : otherHandshakes;
-    limit.started(connection, tls);
+    limit.onHandshakeStarted(connection, tls);
   }
 
   private void report(@Nullable SocketAddress from) {
@@ -152,7 +152,7 @@ public final class ConnectionAcceptor {
      * it does.
      */
     private boolean addOptionalTls(ChannelHandlerContext context) {
-      for (OptionalTls offered : optional) {
+      for (OptionalTls offered : optionalTlsAddresses) {
         if (offered.matchesListener(context.channel().parent())) {
           SslHandler tls = offered.handler(context.channel());
           context.pipeline().addAfter(context.name(), null, tls);

@@ -34,7 +34,7 @@ final class Http2Guard implements ConnectionGuard {
   /** gRPC's default, used when the setting is 0. */
   private static final long DEFAULT_MIN_PING_NS = TimeUnit.MINUTES.toNanos(5);
 
-  private static final AsciiString RENEWALS =
+  private static final AsciiString LEASE_KEEPALIVE_PATH =
       AsciiString.cached("/etcdserverpb.Lease/LeaseKeepAlive");
 
   private final Channel channel;
@@ -56,9 +56,9 @@ final class Http2Guard implements ConnectionGuard {
   private int streams;
 
   private int peakStreams;
-  private boolean trimming;
+  private boolean trimScheduled;
 
-  private boolean pinged;
+  private boolean pingReceived;
 
   private long lastPingNs;
   private int excessPings;
@@ -122,10 +122,11 @@ final class Http2Guard implements ConnectionGuard {
     long nowNs = channel.eventLoop().ticker().nanoTime();
     if (responded) {
       excessPings = 0;
-    } else if (pinged && nowNs - lastPingNs < (hasStream ? minPingNs : PING_WITHOUT_CALL_NS)) {
+    } else if (pingReceived
+        && nowNs - lastPingNs < (hasStream ? minPingNs : PING_WITHOUT_CALL_NS)) {
       excessPings++;
     }
-    pinged = true;
+    pingReceived = true;
     lastPingNs = nowNs;
     if (excessPings > TOLERATED_PINGS) {
       throw connectionError(Reason.PINGS, "too_many_pings");
@@ -140,7 +141,7 @@ final class Http2Guard implements ConnectionGuard {
   @Override
   public boolean admitStream(CharSequence path, int openStreams) {
     if (openStreams >= reservedStreams) {
-      Margin margin = RENEWALS.contentEquals(path) ? Margin.RENEWAL : Margin.CALL;
+      Margin margin = LEASE_KEEPALIVE_PATH.contentEquals(path) ? Margin.RENEWAL : Margin.CALL;
       // A closed channel has already released its memory, and would not do so again.
       if (!channel.isOpen() || !connections.tryAcquireStream(channel, margin)) {
         return false;
@@ -159,8 +160,8 @@ final class Http2Guard implements ConnectionGuard {
   }
 
   private void scheduleTrim() {
-    if (!trimming && 2 * (streams + 1) < reservedStreams) {
-      trimming = true;
+    if (!trimScheduled && 2 * (streams + 1) < reservedStreams) {
+      trimScheduled = true;
       peakStreams = streams;
       var unused = channel.eventLoop().schedule(this::trim, TRIM_MS, TimeUnit.MILLISECONDS);
     }
@@ -171,7 +172,7 @@ final class Http2Guard implements ConnectionGuard {
    * batches.
    */
   private void trim() {
-    trimming = false;
+    trimScheduled = false;
     releaseReservations(peakStreams + 1);
     scheduleTrim();
   }

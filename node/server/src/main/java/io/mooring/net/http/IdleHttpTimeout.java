@@ -40,9 +40,9 @@ final class IdleHttpTimeout extends ConnectionTimer {
 
   @Override
   void expired(ChannelHandlerContext context) {
-    long leftNs = outstandingRequests > 0 ? limitNs : limitNs - (nowNs(context) - idleSinceNs);
-    if (leftNs > 0) {
-      schedule(context, leftNs);
+    long remainingNs = outstandingRequests > 0 ? limitNs : limitNs - (nowNs(context) - idleSinceNs);
+    if (remainingNs > 0) {
+      schedule(context, remainingNs);
     } else {
       connections.recordClose(Reason.IDLE, context.channel());
       ClientConnections.close(context.channel());

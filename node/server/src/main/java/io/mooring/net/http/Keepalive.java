@@ -26,7 +26,7 @@ final class Keepalive extends ConnectionTimer {
   private long lastReadNs;
 
   /** Whether a ping has been sent and nothing has been received since. */
-  private boolean pinged;
+  private boolean awaitingPingResponse;
 
   Keepalive(ServerConnection http2, ClientConnections connections) {
     this.http2 = http2;
@@ -45,17 +45,17 @@ final class Keepalive extends ConnectionTimer {
 
   @Override
   void expired(ChannelHandlerContext context) {
-    if (pinged) {
+    if (awaitingPingResponse) {
       connections.recordClose(Reason.VANISHED, context.channel());
       ClientConnections.close(context.channel());
       return;
     }
-    long leftNs = intervalNs - (nowNs(context) - lastReadNs);
-    if (leftNs > 0) {
-      schedule(context, leftNs);
+    long remainingNs = intervalNs - (nowNs(context) - lastReadNs);
+    if (remainingNs > 0) {
+      schedule(context, remainingNs);
       return;
     }
-    pinged = true;
+    awaitingPingResponse = true;
     http2.ping();
     schedule(context, timeoutNs);
   }
@@ -63,8 +63,8 @@ final class Keepalive extends ConnectionTimer {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     lastReadNs = nowNs(context);
-    if (pinged) {
-      pinged = false;
+    if (awaitingPingResponse) {
+      awaitingPingResponse = false;
       schedule(context, intervalNs);
     }
     context.fireChannelRead(message);

@@ -42,7 +42,8 @@ public final class OptionalTls {
           || inet.getAddress().getHostAddress().equals(address.hostAddress());
     }
     return address.isDomainSocket()
-        && ((bound instanceof DomainSocketAddress ofEpoll && ofEpoll.path().equals(address.path()))
+        && ((bound instanceof DomainSocketAddress domainSocket
+                && domainSocket.path().equals(address.path()))
             || bound.equals(UnixDomainSocketAddress.of(address.path())));
   }
 

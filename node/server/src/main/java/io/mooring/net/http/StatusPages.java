@@ -140,14 +140,14 @@ public final class StatusPages {
     StringBuilder lines = new StringBuilder();
     boolean failed = false;
     for (int i = 0; i < checks.size(); i++) {
-      String fault = done.get(i).result();
+      String failureReason = done.get(i).result();
       String label = checks.get(i).label();
-      probes.record(readiness, checks.get(i), fault.isEmpty());
-      if (fault.isEmpty()) {
+      probes.record(readiness, checks.get(i), failureReason.isEmpty());
+      if (failureReason.isEmpty()) {
         lines.append("[+]").append(label).append(" ok\n");
       } else {
         failed = true;
-        lines.append("[-]").append(label).append(" failed: ").append(fault).append('\n');
+        lines.append("[-]").append(label).append(" failed: ").append(failureReason).append('\n');
       }
     }
     // This check is listed only when it fails, so that a ready member's output matches etcd's.

@@ -53,17 +53,17 @@ public final class AccessControl {
    * @param access what the request reads; called only if authentication is enabled
    * @return the view; fails if the caller lacks permission
    */
-  public Future<View> local(CallContext context, Supplier<Access> access) {
+  public Future<View> authorizeLocal(CallContext context, Supplier<Access> access) {
     return authorize(context, consensus.view(), access);
   }
 
   /**
    * Returns a view that contains every write acknowledged before this call.
    *
-   * @param access as for {@link #local}
+   * @param access as for {@link #authorizeLocal}
    * @return the view; fails if it is not available in time, or if the caller lacks permission
    */
-  public Future<View> linearizable(CallContext context, Supplier<Access> access) {
+  public Future<View> authorizeLinearizable(CallContext context, Supplier<Access> access) {
     return consensus
         .linearizable(context.loop(), context.deadlineNs())
         .compose(view -> authorize(context, view, access));
@@ -73,7 +73,7 @@ public final class AccessControl {
    * Authorizes a read from a view that the request already has, such as of the keys attached to a
    * lease in that view.
    *
-   * @param access as for {@link #local}
+   * @param access as for {@link #authorizeLocal}
    * @return the view; fails if the caller lacks permission
    */
   public Future<View> authorize(CallContext context, View view, Supplier<Access> access) {

@@ -61,8 +61,8 @@ public sealed class CallContext {
   }
 
   /** Returns the client that is charged for the request's resources. */
-  public final ClientIdentity holder() {
-    return origin == null ? ClientIdentity.MEMBER : origin.holder();
+  public final ClientIdentity clientIdentity() {
+    return origin == null ? ClientIdentity.MEMBER : origin.clientIdentity();
   }
 
   /** Sets the {@link #origin}. Called before the context is passed to a service. */
@@ -84,8 +84,8 @@ public sealed class CallContext {
    * Returns the context for a request that has the same {@link #origin}, but continues even if this
    * call is abandoned.
    */
-  public final CallContext derive(long otherDeadlineNs, Credentials as) {
-    CallContext derived = new CallContext(loop, otherDeadlineNs, as, false);
+  public final CallContext derive(long otherDeadlineNs, Credentials actingCredentials) {
+    CallContext derived = new CallContext(loop, otherDeadlineNs, actingCredentials, false);
     derived.origin = origin;
     return derived;
   }
@@ -107,8 +107,8 @@ public sealed class CallContext {
    * Returns the context for a request that the member makes on behalf of this call. It has no
    * deadline, and is abandoned together with this call.
    */
-  public final CallContext subrequest(Credentials as) {
-    CallContext subrequest = new Subrequest(this, as);
+  public final CallContext subrequest(Credentials actingCredentials) {
+    CallContext subrequest = new Subrequest(this, actingCredentials);
     subrequest.origin = origin;
     return subrequest;
   }

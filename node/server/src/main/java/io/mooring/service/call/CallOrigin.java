@@ -37,7 +37,7 @@ public interface CallOrigin {
   Credentials credentials();
 
   /** Returns the client that is charged for the call's resources. */
-  default ClientIdentity holder() {
+  default ClientIdentity clientIdentity() {
     return ClientIdentity.MEMBER;
   }
 

@@ -77,13 +77,13 @@ public final class CredentialCache {
    * Returns the credentials for a password. With authentication enabled, fails if the password is
    * wrong.
    *
-   * @param login {@code user:password}, or null if there is none
+   * @param userAndPassword {@code user:password}, or null if there is none
    */
-  public Future<Credentials> check(Loop loop, long deadlineNs, @Nullable String login) {
-    if (login == null) {
+  public Future<Credentials> check(Loop loop, long deadlineNs, @Nullable String userAndPassword) {
+    if (userAndPassword == null) {
       return Future.succeededFuture(Credentials.NONE);
     }
-    Password password = new Password(login);
+    Password password = new Password(userAndPassword);
     Credentials credentials = new Credentials(null, null, null, password);
     return consensus.view().auth().enabled()
         ? password.check(loop, deadlineNs).map(credentials)
@@ -101,28 +101,29 @@ public final class CredentialCache {
       Loop loop, long deadlineNs, AuthTable auth, String user, String password) {
     ByteString hash = storedHash(auth, user);
     return passwords
-        .verify(loop, deadlineNs, user, password, hash.toStringUtf8(), matches(user, hash))
+        .verify(
+            loop, deadlineNs, user, password, hash.toStringUtf8(), verifiedPasswordsOf(user, hash))
         .compose(
-            right ->
-                right && !hash.isEmpty()
+            correct ->
+                correct && !hash.isEmpty()
                     ? Future.succeededFuture()
                     : Future.failedFuture(EtcdError.AUTH_FAILED.exception()));
   }
 
-  private PasswordHasher.VerifiedPasswords matches(String user, ByteString hash) {
+  private PasswordHasher.VerifiedPasswords verifiedPasswordsOf(String user, ByteString hash) {
     return new PasswordHasher.VerifiedPasswords() {
       @Override
       public boolean contains(byte[] password) {
         byte[] digest = digest(hash, password);
-        VerifiedPassword known = verified.get(user);
-        return known != null
-            && known.getHash().equals(hash)
-            && MessageDigest.isEqual(known.getDigest().toByteArray(), digest);
+        VerifiedPassword cached = verified.get(user);
+        return cached != null
+            && cached.getHash().equals(hash)
+            && MessageDigest.isEqual(cached.getDigest().toByteArray(), digest);
       }
 
       @Override
       public void add(byte[] password) {
-        remember(
+        cacheIfCurrent(
             VerifiedPassword.newBuilder()
                 .setUser(user)
                 .setHash(hash)
@@ -132,7 +133,7 @@ public final class CredentialCache {
     };
   }
 
-  private void remember(VerifiedPassword password) {
+  private void cacheIfCurrent(VerifiedPassword password) {
     if (isCurrent(password)) {
       verified.put(password.getUser(), password);
       version.incrementAndGet();
@@ -160,9 +161,9 @@ public final class CredentialCache {
    * member.
    */
   public void addFromPeer(VerifiedPassword password) {
-    VerifiedPassword known = verified.get(password.getUser());
-    if (known == null || !known.getHash().equals(password.getHash())) {
-      remember(password);
+    VerifiedPassword cached = verified.get(password.getUser());
+    if (cached == null || !cached.getHash().equals(password.getHash())) {
+      cacheIfCurrent(password);
     }
   }
 
@@ -199,11 +200,11 @@ public final class CredentialCache {
     /** The stored hash that this password is known to match; null before the first check. */
     private volatile @Nullable ByteString matchedHash;
 
-    private Password(String login) {
+    private Password(String userAndPassword) {
       // Without a colon, this is another system's token, which must not be shown as a user name.
-      int colon = login.indexOf(':');
-      this.user = colon < 0 ? "" : login.substring(0, colon);
-      this.text = login.substring(colon + 1);
+      int colon = userAndPassword.indexOf(':');
+      this.user = colon < 0 ? "" : userAndPassword.substring(0, colon);
+      this.text = userAndPassword.substring(colon + 1);
     }
 
     /** Returns the unverified user name. */
@@ -225,7 +226,7 @@ public final class CredentialCache {
       }
       return verify(loop, deadlineNs, auth, user, text)
           .compose(
-              right -> {
+              correct -> {
                 matchedHash = hash;
                 return check(loop, deadlineNs); // The password may have changed meanwhile.
               });

@@ -43,7 +43,7 @@ public final class PasswordSync {
     Future<PasswordsAnswer> passwords(long memberId, PasswordsRequest request, long timeoutNs);
   }
 
-  private final CredentialCache logins;
+  private final CredentialCache credentialCache;
   private final Supplier<AuthTable> users;
   private final Supplier<List<Long>> peers;
   private final LongUnaryOperator reportedVersions;
@@ -65,12 +65,12 @@ public final class PasswordSync {
    *     is not polled if that version has already been fetched
    */
   public PasswordSync(
-      CredentialCache logins,
+      CredentialCache credentialCache,
       Supplier<AuthTable> users,
       Supplier<List<Long>> peers,
       LongUnaryOperator reportedVersions,
       Network network) {
-    this.logins = logins;
+    this.credentialCache = credentialCache;
     this.users = users;
     this.peers = peers;
     this.reportedVersions = reportedVersions;
@@ -86,7 +86,7 @@ public final class PasswordSync {
     AuthTable auth = users.get();
     if (auth.revision() != authRevision) {
       authRevision = auth.revision();
-      logins.evictOutdated();
+      credentialCache.evictOutdated();
       versions
           .clear(); // Fetch again: entries for password changes not yet applied here were ignored.
     }
@@ -96,13 +96,15 @@ public final class PasswordSync {
   }
 
   private Future<Long> fetch(long memberId) {
-    long known = versions.getOrDefault(memberId, 0L);
-    boolean upToDate = known != 0 && known == reportedVersions.applyAsLong(memberId);
+    long fetchedVersion = versions.getOrDefault(memberId, 0L);
+    boolean upToDate =
+        fetchedVersion != 0 && fetchedVersion == reportedVersions.applyAsLong(memberId);
     if (upToDate || !fetching.add(memberId)) {
       return Future.succeededFuture();
     }
     long revisionAtStart = authRevision;
-    return fetchPages(memberId, PasswordsRequest.newBuilder().setKnownVersion(known).build())
+    return fetchPages(
+            memberId, PasswordsRequest.newBuilder().setKnownVersion(fetchedVersion).build())
         .onComplete(
             version -> {
               fetching.remove(memberId);
@@ -135,7 +137,7 @@ public final class PasswordSync {
       done.complete(firstVersion);
       return;
     }
-    page.getPasswordsList().forEach(logins::addFromPeer);
+    page.getPasswordsList().forEach(credentialCache::addFromPeer);
     String last = page.getPasswords(page.getPasswordsCount() - 1).getUser();
     network
         .passwords(memberId, PasswordsRequest.newBuilder().setAfterUser(last).build(), TIMEOUT_NS)

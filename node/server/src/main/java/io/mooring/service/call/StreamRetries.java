@@ -41,7 +41,7 @@ public final class StreamRetries {
   /**
    * The time of each token's first rejection, keyed by its hash code, least recently used first.
    */
-  private final Int2LongLinkedOpenHashMap rejectedNs = new Int2LongLinkedOpenHashMap();
+  private final Int2LongLinkedOpenHashMap firstRejectionNsByToken = new Int2LongLinkedOpenHashMap();
 
   /** Returns an error with the same meaning, which every client retries. */
   public static WireError retryable(WireError cause) {
@@ -68,7 +68,7 @@ public final class StreamRetries {
       return Future.failedFuture(cause);
     }
     EtcdException retry = retryable(failure.error()).exception();
-    if (!context.holder().recordIfRejected(cause)) {
+    if (!context.clientIdentity().recordIfRejected(cause)) {
       return Future.failedFuture(retry);
     }
     Promise<T> delayed = Promise.promise();
@@ -97,10 +97,10 @@ public final class StreamRetries {
   }
 
   private boolean isNewlyRejected(String token, long nowNs) {
-    long firstNs = rejectedNs.getOrDefault(token.hashCode(), nowNs);
-    rejectedNs.putAndMoveToLast(token.hashCode(), firstNs);
-    if (rejectedNs.size() > MAX_REJECTED_TOKENS) {
-      rejectedNs.removeFirstLong();
+    long firstNs = firstRejectionNsByToken.getOrDefault(token.hashCode(), nowNs);
+    firstRejectionNsByToken.putAndMoveToLast(token.hashCode(), firstNs);
+    if (firstRejectionNsByToken.size() > MAX_REJECTED_TOKENS) {
+      firstRejectionNsByToken.removeFirstLong();
     }
     return nowNs - firstNs < TOKEN_RETRY_NS;
   }

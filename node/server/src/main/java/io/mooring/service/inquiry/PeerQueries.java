@@ -51,7 +51,7 @@ public final class PeerQueries {
     Future<JsonObject> handle(CallContext context, JsonObject arguments);
   }
 
-  private record Topic(Privilege need, Handler handler) {}
+  private record Topic(Privilege requiredPrivilege, Handler handler) {}
 
   private final long memberId;
   private final AccessControl access;
@@ -65,9 +65,13 @@ public final class PeerQueries {
     this.network = network;
   }
 
-  /** Registers a topic. Its handler runs only for a user who satisfies {@code need}. */
-  public void register(String topic, Privilege need, Handler handler) {
-    Check.that(topics.put(topic, new Topic(need, handler)) == null, "a topic with two handlers");
+  /**
+   * Registers a topic. Its handler runs only for a user who satisfies {@code requiredPrivilege}.
+   */
+  public void register(String topic, Privilege requiredPrivilege, Handler handler) {
+    Check.that(
+        topics.put(topic, new Topic(requiredPrivilege, handler)) == null,
+        "a topic with two handlers");
   }
 
   /**
@@ -112,7 +116,7 @@ public final class PeerQueries {
     int number = response.getInteger("code", -1);
     Code code =
         Arrays.stream(Code.values())
-            .filter(known -> known.number() == number)
+            .filter(candidate -> candidate.number() == number)
             .findAny()
             .orElse(Code.UNKNOWN);
     throw new TransportError(code, response.getString("message", "")).exception();
@@ -128,13 +132,13 @@ public final class PeerQueries {
     return Future.succeededFuture(query)
         .map(JsonObject::new)
         .compose(
-            asked -> {
+            request -> {
               Caller caller =
-                  new Caller(asked.getString("user", ""), asked.getLong("authRevision", 0L));
+                  new Caller(request.getString("user", ""), request.getLong("authRevision", 0L));
               return handleLocally(
                   new CallContext(loop, deadlineNs, Credentials.of(caller), false),
-                  asked.getString("topic", ""),
-                  asked.getJsonObject("arguments", new JsonObject()));
+                  request.getString("topic", ""),
+                  request.getJsonObject("arguments", new JsonObject()));
             })
         .map(answer -> new JsonObject().put("answer", answer))
         .recover(
@@ -154,7 +158,7 @@ public final class PeerQueries {
       return Future.failedFuture(UNKNOWN_TOPIC.exception());
     }
     return access
-        .local(context, () -> Access.need(topic.need))
+        .authorizeLocal(context, () -> Access.need(topic.requiredPrivilege))
         .compose(view -> topic.handler.handle(context, arguments));
   }
 }

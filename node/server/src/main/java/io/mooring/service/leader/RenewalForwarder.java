@@ -143,9 +143,9 @@ public final class RenewalForwarder {
         (leader, leaderId, timeoutNs) -> leader.remainingNs(loop, leaderId, leaseId, timeoutNs));
   }
 
-  /** Returns the deadlines that this member tracks; see {@link LeaseExpiry#remaining}. */
+  /** Returns the deadlines that this member tracks; see {@link LeaseExpiry#remainingTimes}. */
   public Future<long[]> localRemaining() {
-    return local.remaining(loop);
+    return local.remainingTimes(loop);
   }
 
   /**

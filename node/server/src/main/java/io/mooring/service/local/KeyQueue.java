@@ -78,9 +78,10 @@ public final class KeyQueue {
    *
    * @param leaseId the key's lease; 0 to grant a new one
    * @param value the key's value; null keeps the value of an existing key
-   * @param lost the error to report if the key disappears while the call is waiting
+   * @param keyLostError the error to report if the key disappears while the call is waiting
    */
-  public record Claim(ByteString name, long leaseId, @Nullable ByteString value, EtcdError lost) {}
+  public record Claim(
+      ByteString name, long leaseId, @Nullable ByteString value, EtcdError keyLostError) {}
 
   /**
    * A name that a call has acquired.
@@ -106,10 +107,11 @@ public final class KeyQueue {
 
   /** Returns a request for the oldest key under a name. */
   public static RangeRequest.Builder oldest(ByteString name) {
-    return byAge(name, RangeRequest.SortOrder.ASCEND);
+    return byCreateRevision(name, RangeRequest.SortOrder.ASCEND);
   }
 
-  private static RangeRequest.Builder byAge(ByteString name, RangeRequest.SortOrder order) {
+  private static RangeRequest.Builder byCreateRevision(
+      ByteString name, RangeRequest.SortOrder order) {
     return RangeRequest.newBuilder()
         .setKey(name.concat(SLASH))
         .setRangeEnd(name.concat(AFTER_SLASH))
@@ -122,11 +124,14 @@ public final class KeyQueue {
    * Waits until the call owns the name, and then responds. A call that ends in any other way
    * removes its key, if that is safe.
    *
-   * @param answer builds the response
+   * @param responseBuilder builds the response
    */
   public void enter(
-      CallContext call, Claim claim, ReplyStream replies, Function<Ownership, ReplyBuffer> answer) {
-    new Candidate(call, claim, replies, answer).enter();
+      CallContext call,
+      Claim claim,
+      ReplyStream replies,
+      Function<Ownership, ReplyBuffer> responseBuilder) {
+    new Candidate(call, claim, replies, responseBuilder).enter();
   }
 
   /** One call, from its arrival until it ends. */
@@ -135,7 +140,7 @@ public final class KeyQueue {
     private final CallContext call;
     private final Claim claim;
     private final ReplyStream replies;
-    private final Function<Ownership, ReplyBuffer> answer;
+    private final Function<Ownership, ReplyBuffer> responseBuilder;
     private final List<LocalClient.Watch> watches = new ArrayList<>(2);
     private LocalClient.@Nullable Session session;
     private long leaseId;
@@ -152,11 +157,11 @@ public final class KeyQueue {
         CallContext call,
         Claim claim,
         ReplyStream replies,
-        Function<Ownership, ReplyBuffer> answer) {
+        Function<Ownership, ReplyBuffer> responseBuilder) {
       this.call = call;
       this.claim = claim;
       this.replies = replies;
-      this.answer = answer;
+      this.responseBuilder = responseBuilder;
       this.leaseId = claim.leaseId();
     }
 
@@ -186,17 +191,18 @@ public final class KeyQueue {
     /**
      * Creates the key, or rewrites it if it exists.
      *
-     * @param existing the existing key's create revision; 0 if the key is expected not to exist
+     * @param existingCreateRevision the existing key's create revision; 0 if the key is expected
+     *     not to exist
      * @param ownedRevision the store revision at which that key was found to be the oldest, or 0
      */
-    private void writeKey(long existing, long ownedRevision) {
+    private void writeKey(long existingCreateRevision, long ownedRevision) {
       if (replies.isClosed()) {
         remove();
         return;
       }
       PutRequest.Builder put = PutRequest.newBuilder().setKey(key);
       ByteString value = claim.value();
-      if (existing != 0 && value == null) {
+      if (existingCreateRevision != 0 && value == null) {
         put.setIgnoreValue(true).setIgnoreLease(true);
       } else {
         put.setValue(value == null ? ByteString.EMPTY : value).setLease(leaseId);
@@ -207,7 +213,7 @@ public final class KeyQueue {
                   Compare.newBuilder()
                       .setKey(key)
                       .setTarget(Compare.CompareTarget.CREATE)
-                      .setCreateRevision(existing))
+                      .setCreateRevision(existingCreateRevision))
               .addSuccess(range(oldest(claim.name())))
               .addSuccess(RequestOp.newBuilder().setRequestPut(put))
               .addFailure(range(RangeRequest.newBuilder().setKey(key)))
@@ -218,7 +224,7 @@ public final class KeyQueue {
           .onSuccess(
               response -> {
                 if (response.getSucceeded()) {
-                  entered(existing, ownedRevision, response);
+                  entered(existingCreateRevision, ownedRevision, response);
                 } else {
                   writeAgain(response);
                 }
@@ -228,28 +234,28 @@ public final class KeyQueue {
 
     /** Retries a write that found the key in an unexpected state. */
     private void writeAgain(TxnResponse response) {
-      List<KeyValue> own = found(response, 0);
-      if (own.isEmpty()) {
+      List<KeyValue> ownKey = rangeResult(response, 0);
+      if (ownKey.isEmpty()) {
         writeKey(0, 0);
       } else {
-        boolean owned = found(response, 1).get(0).getKey().equals(key);
-        writeKey(own.get(0).getCreateRevision(), owned ? response.getHeader().getRevision() : 0);
+        boolean owned = rangeResult(response, 1).get(0).getKey().equals(key);
+        writeKey(ownKey.get(0).getCreateRevision(), owned ? response.getHeader().getRevision() : 0);
       }
     }
 
-    private void entered(long existing, long ownedRevision, TxnResponse response) {
-      List<KeyValue> owner = found(response, 0);
+    private void entered(long existingCreateRevision, long ownedRevision, TxnResponse response) {
+      List<KeyValue> owner = rangeResult(response, 0);
       boolean owned;
       writtenRevision = response.getHeader().getRevision();
       // An owner that retries gets the revision before this write, because etcd writes nothing in
       // that case.
       enteredRevision = ownedRevision != 0 ? ownedRevision : writtenRevision;
-      if (existing == 0) {
+      if (existingCreateRevision == 0) {
         createRevision = writtenRevision;
         owned = owner.isEmpty();
       } else {
-        createRevision = existing;
-        owned = owner.get(0).getCreateRevision() == existing;
+        createRevision = existingCreateRevision;
+        owned = owner.get(0).getCreateRevision() == existingCreateRevision;
       }
       if (replies.isClosed()) {
         remove();
@@ -270,7 +276,7 @@ public final class KeyQueue {
               .addSuccess(range(RangeRequest.newBuilder().setKey(key)))
               .addSuccess(
                   range(
-                      byAge(claim.name(), RangeRequest.SortOrder.DESCEND)
+                      byCreateRevision(claim.name(), RangeRequest.SortOrder.DESCEND)
                           .setMaxCreateRevision(createRevision - 1)))
               .build();
       client
@@ -288,19 +294,19 @@ public final class KeyQueue {
 
     private void onQueueRead(TxnResponse response) {
       long revision = response.getHeader().getRevision();
-      List<KeyValue> own = found(response, 0);
-      List<KeyValue> before = found(response, 1);
+      List<KeyValue> ownKey = rangeResult(response, 0);
+      List<KeyValue> predecessor = rangeResult(response, 1);
       if (replies.isClosed()) {
         return;
       }
-      if (own.isEmpty() || own.get(0).getCreateRevision() != createRevision) {
+      if (ownKey.isEmpty() || ownKey.get(0).getCreateRevision() != createRevision) {
         writtenRevision = 0;
-        fail(claim.lost().exception());
-      } else if (before.isEmpty()) {
+        fail(claim.keyLostError().exception());
+      } else if (predecessor.isEmpty()) {
         succeed(revision);
       } else {
         watch(key, revision + 1);
-        watch(before.get(0).getKey(), revision + 1);
+        watch(predecessor.get(0).getKey(), revision + 1);
       }
     }
 
@@ -345,7 +351,7 @@ public final class KeyQueue {
 
     private void succeed(long ownedRevision) {
       replies.send(
-          answer.apply(
+          responseBuilder.apply(
               new Ownership(key, leaseId, createRevision, enteredRevision, ownedRevision)));
       // Sending may have revealed that the client is gone.
       if (!replies.isClosed()) {
@@ -425,7 +431,7 @@ public final class KeyQueue {
     return RequestOp.newBuilder().setRequestRange(request.setKeysOnly(true)).build();
   }
 
-  private static List<KeyValue> found(TxnResponse response, int operation) {
+  private static List<KeyValue> rangeResult(TxnResponse response, int operation) {
     return response.getResponses(operation).getResponseRange().getKvsList();
   }
 }

@@ -238,8 +238,9 @@ public final class LocalClient {
     private Caller currentCaller() {
       // A call that began while authentication was disabled has no user, but may have a
       // certificate.
-      String certified = call.credentials().certificateName();
-      String user = caller.user().isEmpty() && certified != null ? certified : caller.user();
+      String certificateUser = call.credentials().certificateName();
+      String user =
+          caller.user().isEmpty() && certificateUser != null ? certificateUser : caller.user();
       return Caller.neverOutdated(user);
     }
 
@@ -301,7 +302,7 @@ public final class LocalClient {
       this.session = hub.open(this);
       // Use fragments, so that a large revision is never entirely in memory.
       WatchSpec spec = new WatchSpec(0, keys, fromRevision, false, false, false, false, true);
-      if (!session.tryCreate(spec, call.holder())) {
+      if (!session.tryCreate(spec, call.clientIdentity())) {
         call.loop().timer(POLL_NS, this::poll);
       }
     }

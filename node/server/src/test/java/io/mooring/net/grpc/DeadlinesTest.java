@@ -1,6 +1,6 @@
 package io.mooring.net.grpc;
 
-import static io.mooring.net.grpc.Deadlines.CHECK_NS;
+import static io.mooring.net.grpc.Deadlines.TIMER_DELAY_NS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.eventloop.Loop;
@@ -22,16 +22,16 @@ class DeadlinesTest {
 
   @Test
   void nearAndFarDeadlinesPassUnlessTheyAreCanceled() {
-    after(CHECK_NS / 4, "near");
-    after(10 * CHECK_NS, "far");
-    Loop.Timer canceled = after(10 * CHECK_NS, "canceled");
+    after(TIMER_DELAY_NS / 4, "near");
+    after(10 * TIMER_DELAY_NS, "far");
+    Loop.Timer canceled = after(10 * TIMER_DELAY_NS, "canceled");
 
-    sim.advance(CHECK_NS / 2);
+    sim.advance(TIMER_DELAY_NS / 2);
     assertThat(passed).containsExactly("near");
-    sim.advance(9 * CHECK_NS);
+    sim.advance(9 * TIMER_DELAY_NS);
     assertThat(passed).containsExactly("near");
     canceled.cancel();
-    sim.advance(CHECK_NS);
+    sim.advance(TIMER_DELAY_NS);
     assertThat(passed).containsExactly("near", "far");
   }
 
@@ -39,12 +39,12 @@ class DeadlinesTest {
   void callsThatEndSoonShareOneTimer() {
     List<Loop.Timer> calls = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      calls.add(after(10 * CHECK_NS, "call"));
+      calls.add(after(10 * TIMER_DELAY_NS, "call"));
     }
     assertThat(sim.pendingTimers()).isOne();
 
     calls.forEach(Loop.Timer::cancel);
-    sim.advance(2 * CHECK_NS);
+    sim.advance(2 * TIMER_DELAY_NS);
     assertThat(sim.pendingTimers()).isZero();
   }
 }

@@ -72,12 +72,12 @@ final class LargeDelete {
   /** Entries that have not been handed to the delete thread yet. */
   private final ArrayDeque<Pending> backlog = new ArrayDeque<>();
 
-  private int deletes;
+  private int largeDeleteCount;
   private long entryBytes;
   private long maxPreviewBytes;
 
   /** The value of {@link #previewBytes} when the current round began. */
-  private long sentBytes;
+  private long previewBytesAtRoundStart;
 
   private boolean lastRound;
 
@@ -112,7 +112,7 @@ final class LargeDelete {
    * run has finished.
    */
   boolean acceptsLarge() {
-    return Math.max(deletes, preview.tombstoneCount()) < LargeDeleteDriver.MAX_DELETES;
+    return Math.max(largeDeleteCount, preview.tombstoneCount()) < LargeDeleteDriver.MAX_DELETES;
   }
 
   /**
@@ -143,7 +143,7 @@ final class LargeDelete {
    */
   void addLarge(Entry entry, @Nullable Reply<Outcome> reply) {
     add(new Pending(entry, true, reply));
-    deletes++;
+    largeDeleteCount++;
   }
 
   /** Starts the first round. Call it after adding the first entry. */
@@ -193,8 +193,8 @@ final class LargeDelete {
       entries.add(backlog.remove().entry());
     }
     if (backlog.isEmpty()) {
-      lastRound = previewBytes() - sentBytes <= LAST_ROUND_BYTES;
-      sentBytes = previewBytes();
+      lastRound = previewBytes() - previewBytesAtRoundStart <= LAST_ROUND_BYTES;
+      previewBytesAtRoundStart = previewBytes();
     }
     runRound(() -> replay(entries));
   }

@@ -87,7 +87,7 @@ public final class LargeDeleteDriver {
    * Reads that are waiting for the real engine. Unlike {@link #deferred}, they do not block later
    * entries.
    */
-  private final List<Runnable> reads = new ArrayList<>();
+  private final List<Runnable> deferredReads = new ArrayList<>();
 
   private @Nullable LargeDelete running;
 
@@ -154,11 +154,11 @@ public final class LargeDeleteDriver {
       List<DeleteTarget> targets,
       Machine machine,
       MvccEngine engine) {
-    LargeDelete before = running;
-    LargeDelete delete = before == null ? beginPreview(machine, engine) : before;
-    RangeTombstoneEngine.Batch hiding = delete.preview().begin(targets);
-    Outcome outcome = writer.execute(hiding, entry, command, reply);
-    KeyRange unlisted = hiding.changedRange();
+    LargeDelete alreadyRunning = running;
+    LargeDelete delete = alreadyRunning == null ? beginPreview(machine, engine) : alreadyRunning;
+    RangeTombstoneEngine.Batch tombstoneBatch = delete.preview().begin(targets);
+    Outcome outcome = writer.execute(tombstoneBatch, entry, command, reply);
+    KeyRange unlisted = tombstoneBatch.changedRange();
     // Only the real state machine finds out which keys a range contained. A lease revocation or
     // expiry doesn't report its keys, so the preview can respond to it.
     boolean respondsNow = unlisted == null || targets.get(0).isLease();
@@ -169,7 +169,7 @@ public final class LargeDeleteDriver {
     } else {
       delete.addLarge(entry, respondsNow ? null : reply);
     }
-    if (before == null) {
+    if (alreadyRunning == null) {
       delete.start();
     }
   }
@@ -184,7 +184,7 @@ public final class LargeDeleteDriver {
    * #defer}.
    */
   public void deferRead(Runnable read) {
-    reads.add(read);
+    deferredReads.add(read);
   }
 
   private LargeDelete beginPreview(Machine machine, MvccEngine engine) {
@@ -215,8 +215,8 @@ public final class LargeDeleteDriver {
       running = null;
       config.previewMemory().resize(0);
       writer.previewEnded(real, engine);
-      reads.forEach(Runnable::run);
-      reads.clear();
+      deferredReads.forEach(Runnable::run);
+      deferredReads.clear();
       // Copy the list, because a step may start the next large delete and be deferred again.
       List<Runnable> steps = List.copyOf(deferred);
       deferred.clear();

@@ -194,16 +194,17 @@ public final class BoltReader implements AutoCloseable {
     }
     ByteBuffer page = read(offset, META_BYTES);
     int at = PageFormat.HEADER_BYTES;
-    int stated = page.getInt(at + 8);
+    int declaredPageBytes = page.getInt(at + 8);
     Meta found =
-        new Meta(stated, page.getLong(at + 16), page.getLong(at + 40), page.getLong(at + 48));
+        new Meta(
+            declaredPageBytes, page.getLong(at + 16), page.getLong(at + 40), page.getLong(at + 48));
     boolean valid =
         page.getInt(at) == PageFormat.MAGIC
             && page.getInt(at + 4) == PageFormat.VERSION
             && page.getLong(at + PageFormat.CHECKED_META_BYTES) == PageFormat.metaChecksum(page, at)
-            && (pageBytes == 0 || pageBytes == stated)
-            && stated >= MIN_PAGE_BYTES
-            && stated <= MAX_PAGE_BYTES
+            && (pageBytes == 0 || pageBytes == declaredPageBytes)
+            && declaredPageBytes >= MIN_PAGE_BYTES
+            && declaredPageBytes <= MAX_PAGE_BYTES
             && found.pageCount > 0
             && found.pageCount <= Long.MAX_VALUE / MAX_PAGE_BYTES;
     return valid ? found : null;

@@ -44,7 +44,7 @@ public final class BoltSizer {
     }
   }
 
-  private final class PageCounter implements TreeLayout.Pages {
+  private final class PageCounter implements TreeLayout.PageListener {
     @Override
     public void leaf(long count) {
       lastPage = pageCount;

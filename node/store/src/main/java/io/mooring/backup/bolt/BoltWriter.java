@@ -146,7 +146,7 @@ public final class BoltWriter {
    * A B+tree under construction: the content of its next leaf, and the children that have no parent
    * yet.
    */
-  private final class Tree implements TreeLayout.Pages {
+  private final class Tree implements TreeLayout.PageListener {
     private final TreeLayout layout = new TreeLayout(this);
     private final int elementFlags;
     private final List<List<Child>> levels = new ArrayList<>();

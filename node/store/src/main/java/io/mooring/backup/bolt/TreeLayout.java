@@ -25,19 +25,19 @@ final class TreeLayout {
 
   private static final int MIN_CHILDREN = 2;
 
-  private final Pages pages;
+  private final PageListener pages;
   private final List<Children> levels = new ArrayList<>();
 
   private long leafBytes = PageFormat.HEADER_BYTES;
   private int leafEntryCount;
   private int firstKeyBytes;
 
-  TreeLayout(Pages pages) {
+  TreeLayout(PageListener pages) {
     this.pages = pages;
   }
 
   /** Notified of each completed page. */
-  interface Pages {
+  interface PageListener {
 
     /**
      * Completes a leaf page with all entries since the previous leaf. It becomes the next child on
@@ -93,14 +93,14 @@ final class TreeLayout {
     }
     Children waiting = levels.get(level);
     waiting.add(keyBytes);
-    if (waiting.fitting > 0 && waiting.count == waiting.fitting + MIN_CHILDREN) {
-      completeBranch(level, waiting, waiting.fitting);
+    if (waiting.childrenPerPage > 0 && waiting.count == waiting.childrenPerPage + MIN_CHILDREN) {
+      completeBranch(level, waiting, waiting.childrenPerPage);
     }
   }
 
   /** Distributes a level's remaining children over one or two pages. */
   private void completeRemaining(int level, Children waiting) {
-    if (waiting.fitting > MIN_CHILDREN) {
+    if (waiting.childrenPerPage > MIN_CHILDREN) {
       // There is one child too many for a page, so the last page gets two.
       completeBranch(level, waiting, waiting.count - MIN_CHILDREN);
     }
@@ -125,7 +125,7 @@ final class TreeLayout {
     private long pageBytes = PageFormat.HEADER_BYTES;
 
     /** The number of children that fit in one page, or 0 while all of them do. */
-    private int fitting;
+    private int childrenPerPage;
 
     void add(int length) {
       if (count == keyBytes.length) {
@@ -133,8 +133,8 @@ final class TreeLayout {
       }
       keyBytes[count++] = length;
       pageBytes += PageFormat.ELEMENT_BYTES + length;
-      if (fitting == 0 && pageBytes > PAGE_BYTES && count > MIN_CHILDREN) {
-        fitting = count - 1;
+      if (childrenPerPage == 0 && pageBytes > PAGE_BYTES && count > MIN_CHILDREN) {
+        childrenPerPage = count - 1;
       }
     }
 
@@ -149,7 +149,7 @@ final class TreeLayout {
       keyBytes = new int[old.length];
       count = 0;
       pageBytes = PageFormat.HEADER_BYTES;
-      fitting = 0;
+      childrenPerPage = 0;
       for (int i = childCount; i < oldCount; i++) {
         add(old[i]);
       }

@@ -282,9 +282,10 @@ public final class AuthTable {
     List<KeyRange> writes = new ArrayList<>();
     for (String name : roleNames) {
       Role role = role(name);
-      for (Permission one : role == null ? List.<Permission>of() : role.getKeyPermissionList()) {
-        KeyRange range = KeyRange.of(one.getKey(), one.getRangeEnd());
-        switch (one.getPermType()) {
+      for (Permission permission :
+          role == null ? List.<Permission>of() : role.getKeyPermissionList()) {
+        KeyRange range = KeyRange.of(permission.getKey(), permission.getRangeEnd());
+        switch (permission.getPermType()) {
           case READ -> reads.add(range);
           case WRITE -> writes.add(range);
           case READWRITE -> {

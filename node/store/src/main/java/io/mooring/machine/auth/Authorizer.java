@@ -115,7 +115,7 @@ public final class Authorizer {
     }
     KeyCheck keys = new KeyCheck(auth, user);
     boolean allowed = auth.isRoot(user) || keys.permits(access, leaseKeys);
-    if (access.reads().isEmpty() && access.writes().isEmpty() && !keys.foundAttached) {
+    if (access.reads().isEmpty() && access.writes().isEmpty() && !keys.foundAttachedKey) {
       return null; // the access covers only leases that have no keys
     }
     if (isOutdated(auth, caller)) {
@@ -136,7 +136,7 @@ public final class Authorizer {
   private static final class KeyCheck {
     private final AuthTable auth;
     private final String user;
-    private boolean foundAttached;
+    private boolean foundAttachedKey;
 
     KeyCheck(AuthTable auth, String user) {
       this.auth = auth;
@@ -152,11 +152,12 @@ public final class Authorizer {
           && permits(access.leasesWritten(), leaseKeys, mayWrite);
     }
 
-    private boolean permits(List<Long> leaseIds, AttachedKeys leaseKeys, Predicate<KeyRange> may) {
+    private boolean permits(
+        List<Long> leaseIds, AttachedKeys leaseKeys, Predicate<KeyRange> isAllowed) {
       Predicate<byte[]> test =
           key -> {
-            foundAttached = true;
-            return may.test(new KeyRange(key, null, true));
+            foundAttachedKey = true;
+            return isAllowed.test(new KeyRange(key, null, true));
           };
       for (long leaseId : leaseIds) {
         if (!leaseKeys.allMatch(leaseId, test)) {

@@ -32,17 +32,17 @@ public final class MemberIds {
    * recognize such an ID without an extra field in the replicated state.
    */
   public static long automatic(long directoryId) {
-    return withCheck(digest(bytes(directoryId)) >>> Integer.SIZE);
+    return withChecksum(digest(bytes(directoryId)) >>> Integer.SIZE);
   }
 
   /**
    * Returns whether an ID is {@link #automatic}. The false positive rate is one in four billion.
    */
   public static boolean isAutomatic(long memberId) {
-    return memberId == withCheck(memberId >>> Integer.SIZE);
+    return memberId == withChecksum(memberId >>> Integer.SIZE);
   }
 
-  private static long withCheck(long upperHalf) {
+  private static long withChecksum(long upperHalf) {
     return upperHalf << Integer.SIZE | digest(bytes(upperHalf)) >>> Integer.SIZE;
   }
 

@@ -32,8 +32,8 @@ public final class MemberNames {
 
   /** Returns a member's name and ID, or only the ID if the member is unknown. */
   public String of(long memberId) {
-    Member known = table.get().get(memberId);
-    return known == null ? label(initial.getOrDefault(memberId, ""), memberId) : of(known);
+    Member listed = table.get().get(memberId);
+    return listed == null ? label(initial.getOrDefault(memberId, ""), memberId) : of(listed);
   }
 
   /** Returns a member's name and ID, even if it has been removed. */

@@ -76,7 +76,7 @@ public final class StateHash {
   static final int RETAINED_CHECKPOINTS = 1_024;
 
   private static final byte[] ROW = "state-hash".getBytes(StandardCharsets.US_ASCII);
-  private static final int HEAD_BYTES = 1 + 3 * Long.BYTES;
+  private static final int HEADER_BYTES = 1 + 3 * Long.BYTES;
 
   // Change types in the chain. These numbers are part of the hash.
   private static final long PUT = 1;
@@ -91,14 +91,14 @@ public final class StateHash {
   public record Sums(long live, long rows) {}
 
   private final Digest digest = new Digest();
-  private final boolean known;
+  private final boolean valid;
   private List<Checkpoint> checkpoints = List.of();
   private long writes;
   private long live;
   private long rows;
 
-  private StateHash(boolean known) {
-    this.known = known;
+  private StateHash(boolean valid) {
+    this.valid = valid;
   }
 
   /**
@@ -118,7 +118,7 @@ public final class StateHash {
       Check.that(reader.state().appliedIndex() == 0, "a used engine without a state hash (M15)");
       return hash;
     }
-    Check.that(row.length >= HEAD_BYTES, "state hash row size (M15)", row.length);
+    Check.that(row.length >= HEADER_BYTES, "state hash row size (M15)", row.length);
     ByteBuffer fields = ByteBuffer.wrap(row);
     Check.that(fields.get() == HASH_VERSION, "state hash has another version (M15)", row[0]);
     hash.writes = fields.getLong();
@@ -138,8 +138,8 @@ public final class StateHash {
   /** Returns a state's stored sums, or null if it has no hash of the current version. */
   public static @Nullable Sums storedSums(VersionReader reader) {
     byte[] row = reader.tableGet(Table.META, ROW);
-    boolean known = row != null && row.length >= HEAD_BYTES && row[0] == HASH_VERSION;
-    return known ? restore(reader).sums() : null;
+    boolean valid = row != null && row.length >= HEADER_BYTES && row[0] == HASH_VERSION;
+    return valid ? restore(reader).sums() : null;
   }
 
   /** Computes the sums of a reader's latest state with a full scan. */
@@ -150,7 +150,7 @@ public final class StateHash {
       while (at.next()) {
         byte[] key = new byte[at.key().remaining()];
         at.key().get(key);
-        live += liveTerm(digest.of(key), at);
+        live += liveContribution(digest.of(key), at);
       }
     }
     return new Sums(live, rowSum(reader));
@@ -166,7 +166,7 @@ public final class StateHash {
     for (Table table : EnumSet.complementOf(EnumSet.of(Table.LEASE_KEY))) {
       try (TableCursor at = reader.tableScan(table, new byte[0], null)) {
         while (at.next()) {
-          rows += rowTerm(digest, table, at);
+          rows += rowContribution(digest, table, at);
         }
       }
     }
@@ -174,13 +174,13 @@ public final class StateHash {
   }
 
   /** Returns the contribution of the cursor's current version to {@link Sums#live}. */
-  public static long liveTerm(long keyDigest, VersionCursor at) {
+  public static long liveContribution(long keyDigest, VersionCursor at) {
     return versionDigest(
         keyDigest, at.modRevision(), at.modSub(), at.createRevision(), at.version(), at.leaseId());
   }
 
   /** Returns the contribution of the cursor's current row to {@link Sums#rows}. */
-  public static long rowTerm(Digest digest, Table table, TableCursor at) {
+  public static long rowContribution(Digest digest, Table table, TableCursor at) {
     return isHashed(table, at.key()) ? rowDigest(digest, table, at.key(), at.value()) : 0;
   }
 
@@ -293,7 +293,7 @@ public final class StateHash {
 
   /** Called after each applied entry; takes a checkpoint if one is due. */
   public void onApplied(long index, long revision, long compactRevision) {
-    if (known && index % CHECKPOINT_ENTRIES == 0) {
+    if (valid && index % CHECKPOINT_ENTRIES == 0) {
       addCheckpoint(new Checkpoint(index, value(revision, compactRevision)));
     }
   }
@@ -315,11 +315,11 @@ public final class StateHash {
 
   /** Writes the hash to a batch. This must be the last write before the commit. */
   public void store(WriteBatch batch) {
-    if (!known) {
+    if (!valid) {
       return;
     }
     List<Checkpoint> stored = newest(STORED_CHECKPOINTS);
-    ByteBuffer fields = ByteBuffer.allocate(HEAD_BYTES + stored.size() * 2 * Long.BYTES);
+    ByteBuffer fields = ByteBuffer.allocate(HEADER_BYTES + stored.size() * 2 * Long.BYTES);
     fields.put((byte) HASH_VERSION).putLong(writes).putLong(live).putLong(rows);
     for (Checkpoint checkpoint : stored) {
       fields.putLong(checkpoint.index()).putLong(checkpoint.hash());

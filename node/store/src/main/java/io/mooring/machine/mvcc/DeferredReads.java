@@ -49,7 +49,7 @@ public final class DeferredReads {
   /** A put, or a delete of all keys in a range. */
   record Change(KeyRange keys, @Nullable Version put) {}
 
-  private final long base;
+  private final long baseRevision;
   private final List<Change> changes = new ArrayList<>();
   private final List<Item> items = new ArrayList<>();
   private @Nullable TxnResponse txn;
@@ -57,17 +57,17 @@ public final class DeferredReads {
   /**
    * Creates an instance with no reads.
    *
-   * @param base the main revision before the command
+   * @param baseRevision the main revision before the command
    */
-  DeferredReads(long base) {
-    this.base = base;
+  DeferredReads(long baseRevision) {
+    this.baseRevision = baseRevision;
   }
 
   /** Returns the deferred read of the deleted key-values, for a delete outside a transaction. */
-  public static DeferredReads ofDelete(DeleteRangeRequest request, long base) {
-    DeferredReads reads = new DeferredReads(base);
+  public static DeferredReads ofDelete(DeleteRangeRequest request, long baseRevision) {
+    DeferredReads reads = new DeferredReads(baseRevision);
     RangeQuery deletedKeys = RangeQuery.all(request.getKey(), request.getRangeEnd());
-    reads.add(new Item(Kind.DELETE, deletedKeys, 0, 0, base + 1));
+    reads.add(new Item(Kind.DELETE, deletedKeys, 0, 0, baseRevision + 1));
     return reads;
   }
 
@@ -113,7 +113,7 @@ public final class DeferredReads {
 
   /** Returns the lowest main revision that the reads need. */
   public long lowestRevision() {
-    long lowest = base;
+    long lowest = baseRevision;
     for (Item item : items) {
       lowest = item.revision() > 0 ? Math.min(lowest, item.revision()) : lowest;
     }
@@ -125,11 +125,14 @@ public final class DeferredReads {
     if (item.revision() > 0) {
       return new RangeScan(item.query(), snapshot, item.revision(), sink);
     }
-    Check.that(base <= snapshot.state().revision(), "a snapshot older than the command", base);
-    VersionReader seen =
+    Check.that(
+        baseRevision <= snapshot.state().revision(),
+        "a snapshot older than the command",
+        baseRevision);
+    VersionReader reader =
         item.changesBefore() == 0
             ? snapshot
-            : new OverlaidReader(snapshot, base, changes.subList(0, item.changesBefore()));
-    return new RangeScan(item.query(), seen, base, sink);
+            : new OverlaidReader(snapshot, baseRevision, changes.subList(0, item.changesBefore()));
+    return new RangeScan(item.query(), reader, baseRevision, sink);
   }
 }

@@ -17,14 +17,14 @@ public final class InlineReadBudget {
   /** No more key-values are read for a response once it reaches this size. */
   public static final long MAX_BYTES = 256 << 10;
 
-  private final boolean wanted;
+  private final boolean callerWaiting;
   private final boolean bounded;
   private final long bytes;
   private int keysLeft;
   private long bytesLeft;
 
-  private InlineReadBudget(boolean wanted, boolean bounded, int keys, long bytes) {
-    this.wanted = wanted;
+  private InlineReadBudget(boolean callerWaiting, boolean bounded, int keys, long bytes) {
+    this.callerWaiting = callerWaiting;
     this.bounded = bounded;
     this.bytes = bytes;
     keysLeft = keys;
@@ -66,7 +66,7 @@ public final class InlineReadBudget {
 
   /** Returns the budget for a command that returns at most one value, which is never deferred. */
   public InlineReadBudget forOneValue() {
-    return wanted && !available() ? unlimited() : this;
+    return callerWaiting && !hasRemaining() ? unlimited() : this;
   }
 
   /**
@@ -79,11 +79,11 @@ public final class InlineReadBudget {
 
   /** Returns whether a caller is waiting for the response. */
   boolean hasCaller() {
-    return wanted;
+    return callerWaiting;
   }
 
   /** Returns whether any budget is left. The last key-value may exceed it. */
-  boolean available() {
+  boolean hasRemaining() {
     return keysLeft > 0 && bytesLeft > 0;
   }
 
@@ -102,14 +102,14 @@ public final class InlineReadBudget {
    * @return whether the budget was sufficient. If not, the caller must discard what the scan has
    *     delivered
    */
-  boolean run(RangeScan scan) {
+  boolean tryRun(RangeScan scan) {
     if (!bounded) {
       while (!scan.advance(Integer.MAX_VALUE, Long.MAX_VALUE)) {
         // Counting takes a separate slice.
       }
       return true;
     }
-    if (!available() || scan.countPending() || !scan.advance(keysLeft, bytesLeft)) {
+    if (!hasRemaining() || scan.countPending() || !scan.advance(keysLeft, bytesLeft)) {
       keysLeft = 0;
       return false;
     }

@@ -108,9 +108,10 @@ public final class KeyWriter {
     if (request.getLease() != 0 && !leaseExists.test(request.getLease())) {
       return EtcdError.LEASE_NOT_FOUND;
     }
-    boolean keepsOld = request.getIgnoreValue() || request.getIgnoreLease();
+    boolean keepsValueOrLease = request.getIgnoreValue() || request.getIgnoreLease();
     boolean absent =
-        keepsOld && newest.get(request.getKey().toByteArray(), Long.MAX_VALUE, false) == null;
+        keepsValueOrLease
+            && newest.get(request.getKey().toByteArray(), Long.MAX_VALUE, false) == null;
     return absent ? EtcdError.KEY_NOT_FOUND : null;
   }
 
@@ -123,13 +124,14 @@ public final class KeyWriter {
   public @Nullable PutResponse put(PutRequest request, InlineReadBudget budget) {
     byte[] key = request.getKey().toByteArray();
     boolean prevKv = request.getPrevKv() && budget.hasCaller();
-    boolean prevKvNow = prevKv && budget.available();
-    boolean keepsOld = request.getIgnoreValue() || request.getIgnoreLease();
-    boolean withPayload = prevKvNow || request.getIgnoreValue() || sink.wantsPrevious();
+    boolean readsPrevKvInline = prevKv && budget.hasRemaining();
+    boolean keepsValueOrLease = request.getIgnoreValue() || request.getIgnoreLease();
+    boolean withPayload = readsPrevKvInline || request.getIgnoreValue() || sink.wantsPrevious();
     Version previous = batch.latest(key, withPayload);
     // An earlier operation in this transaction may have deleted the key since it was checked. In
     // that case, keep the value or lease that the check saw.
-    Version old = keepsOld && previous == null ? batch.get(key, baseRevision, true) : previous;
+    Version old =
+        keepsValueOrLease && previous == null ? batch.get(key, baseRevision, true) : previous;
     ByteString value = request.getValue();
     if (request.getIgnoreValue()) {
       value = KeyValueCodec.value(payload(Check.present(old, "ignore_value, but no key (M8)")));
@@ -148,7 +150,7 @@ public final class KeyWriter {
     if (!prevKv || previous == null) {
       return PutResponse.getDefaultInstance();
     }
-    if (!prevKvNow) {
+    if (!readsPrevKvInline) {
       return null;
     }
     byte[] payload = payload(previous);
@@ -169,28 +171,28 @@ public final class KeyWriter {
     DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
     KeyRange keys = KeyRange.of(request.getKey(), request.getRangeEnd());
     if (!keys.point()
-        && batch instanceof RangeTombstoneEngine.Batch preview
-        && tryWriteRangeTombstone(preview, preview.largeRange(keys))) {
+        && batch instanceof RangeTombstoneEngine.Batch tombstoneBatch
+        && tryWriteRangeTombstone(tombstoneBatch, tombstoneBatch.findRangeTarget(keys))) {
       return response.build();
     }
     KeyRange rest = keys;
     boolean prevKv = request.getPrevKv() && budget.hasCaller();
-    boolean prevKvNow = prevKv && budget.available();
+    boolean readsPrevKvInline = prevKv && budget.hasRemaining();
     long deleted = 0;
     boolean more = true;
     while (more) {
       List<Version> page = new ArrayList<>();
-      more = readPage(rest, prevKvNow, page);
+      more = readPage(rest, readsPrevKvInline, page);
       for (Version version : page) {
         delete(version);
-        prevKvNow &= budget.available();
-        if (prevKvNow) {
+        readsPrevKvInline &= budget.hasRemaining();
+        if (readsPrevKvInline) {
           byte[] payload = payload(version);
           response.addPrevKvs(KeyValueCodec.parse(payload));
           budget.charge(payload.length);
         }
       }
-      if (!prevKvNow) {
+      if (!readsPrevKvInline) {
         response.clearPrevKvs();
       }
       deleted += page.size();
@@ -199,7 +201,9 @@ public final class KeyWriter {
     if (deferred != null && deleted > 0) {
       deferred.recordChange(keys, null);
     }
-    return prevKv && !prevKvNow && deleted > 0 ? null : response.setDeleted(deleted).build();
+    return prevKv && !readsPrevKvInline && deleted > 0
+        ? null
+        : response.setDeleted(deleted).build();
   }
 
   /**
@@ -209,8 +213,8 @@ public final class KeyWriter {
    * @param more whether the lease may have additional keys
    */
   public void deleteAttached(long leaseId, List<byte[]> first, boolean more) {
-    if (batch instanceof RangeTombstoneEngine.Batch preview
-        && tryWriteRangeTombstone(preview, preview.largeLease(leaseId))) {
+    if (batch instanceof RangeTombstoneEngine.Batch tombstoneBatch
+        && tryWriteRangeTombstone(tombstoneBatch, tombstoneBatch.findLeaseTarget(leaseId))) {
       return;
     }
     List<byte[]> page = first;
@@ -228,9 +232,9 @@ public final class KeyWriter {
 
   /** Writes a range tombstone unless {@code target} is null, and returns whether it did. */
   private boolean tryWriteRangeTombstone(
-      RangeTombstoneEngine.Batch preview, @Nullable DeleteTarget target) {
+      RangeTombstoneEngine.Batch tombstoneBatch, @Nullable DeleteTarget target) {
     if (target != null) {
-      hiddenKeyCount = preview.writeRangeTombstone(nextRevision(), target);
+      hiddenKeyCount = tombstoneBatch.writeRangeTombstone(nextRevision(), target);
     }
     return target != null;
   }
@@ -251,7 +255,7 @@ public final class KeyWriter {
         previous == null || previous.modRevision() <= main,
         "a version is newer than the current revision (M1)");
     byte[] payload = KeyValueCodec.encode(key, create, main, version, value, leaseId);
-    attach(key, previous == null ? 0 : previous.leaseId(), leaseId);
+    updateAttachment(key, previous == null ? 0 : previous.leaseId(), leaseId);
     byte[] before = previous == null ? null : previousPayload(previous);
     Revision at = nextRevision();
     batch.put(at, key, create, version, leaseId, payload);
@@ -264,7 +268,7 @@ public final class KeyWriter {
   }
 
   private void delete(Version deleted) {
-    attach(deleted.key(), deleted.leaseId(), 0);
+    updateAttachment(deleted.key(), deleted.leaseId(), 0);
     byte[] before = previousPayload(deleted);
     Revision at = nextRevision();
     batch.delete(at, deleted.key());
@@ -288,7 +292,7 @@ public final class KeyWriter {
   }
 
   /** Keeps the LEASE_KEY rows consistent with the lease of the key's latest version (L1). */
-  private void attach(byte[] key, long oldLease, long newLease) {
+  private void updateAttachment(byte[] key, long oldLease, long newLease) {
     if (oldLease == newLease) {
       return;
     }

@@ -105,10 +105,10 @@ final class OverlaidReader implements VersionReader {
   public VersionCursor range(byte[] from, byte @Nullable [] to, long atRevision) {
     Check.that(atRevision == revision, "the changes belong to another revision", atRevision);
     if (to != null && Arrays.compareUnsigned(from, to) >= 0) {
-      return new Merge(reader.range(from, to, revision), List.<Version>of().iterator());
+      return new MergingCursor(reader.range(from, to, revision), List.<Version>of().iterator());
     }
     var inside = to == null ? puts.tailMap(from, true) : puts.subMap(from, true, to, false);
-    return new Merge(reader.range(from, to, revision), inside.values().iterator());
+    return new MergingCursor(reader.range(from, to, revision), inside.values().iterator());
   }
 
   @Override
@@ -127,7 +127,7 @@ final class OverlaidReader implements VersionReader {
   }
 
   /** Merges the overlaid puts with the stored versions that are not hidden, in key order. */
-  private final class Merge extends MixedCursor {
+  private final class MergingCursor extends MixedCursor {
     private final VersionCursor stored;
     private final Iterator<Version> changed;
     private byte @Nullable [] storedKey;
@@ -135,7 +135,7 @@ final class OverlaidReader implements VersionReader {
     private boolean begun;
     private boolean atPut;
 
-    Merge(VersionCursor stored, Iterator<Version> changed) {
+    MergingCursor(VersionCursor stored, Iterator<Version> changed) {
       this.stored = stored;
       this.changed = changed;
     }

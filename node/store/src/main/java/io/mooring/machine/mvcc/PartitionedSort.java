@@ -19,19 +19,19 @@ public final class PartitionedSort {
   private final RangeQuery query;
   private final long atRevision;
   private final long maxHeldBytes;
-  private @Nullable RangeSorter part;
+  private @Nullable RangeSorter currentPart;
   private long delivered;
   private long count;
 
   /**
    * Creates a sorted range.
    *
-   * @param query a query that needs sorting; see {@link RangeQuery#sorted}
+   * @param query a query that needs sorting; see {@link RangeQuery#needsSort}
    * @param atRevision a readable main revision
    * @param maxHeldBytes the maximum heap size of one part
    */
   public PartitionedSort(RangeQuery query, long atRevision, long maxHeldBytes) {
-    Check.that(query.sorted(), "parts of a range that needs no sort");
+    Check.that(query.needsSort(), "parts of a range that needs no sort");
     this.query = query;
     this.atRevision = atRevision;
     this.maxHeldBytes = maxHeldBytes;
@@ -44,7 +44,7 @@ public final class PartitionedSort {
    * @return the count and {@code more} after the last key-value, and null until then
    */
   public @Nullable RangeResult next(VersionReader reader, long maxBytes, RangeSink sink) {
-    RangeSorter current = part == null ? scan(reader, null) : part;
+    RangeSorter current = currentPart == null ? scan(reader, null) : currentPart;
     long bytes = 0;
     while (bytes < maxBytes) {
       Version version = current.poll();
@@ -65,29 +65,29 @@ public final class PartitionedSort {
 
   /** Returns the heap bytes retained between calls. */
   public long heldBytes() {
-    return part == null ? 0 : part.heldBytes();
+    return currentPart == null ? 0 : currentPart.heldBytes();
   }
 
   private RangeSorter scan(VersionReader reader, RangeSorter.@Nullable Item after) {
-    long wanted = query.limit() == 0 ? 0 : query.limit() - delivered;
-    RangeSorter sorter = RangeSorter.part(query, wanted, maxHeldBytes, after);
+    long remainingLimit = query.limit() == 0 ? 0 : query.limit() - delivered;
+    RangeSorter sorter = RangeSorter.forPart(query, remainingLimit, maxHeldBytes, after);
     KeyRange keys = query.keys();
     long scanned = 0;
-    boolean whole = true;
+    boolean belowScanLimit = true;
     try (VersionCursor at = reader.range(keys.from(), keys.to(), atRevision)) {
-      while (whole && at.next()) {
+      while (belowScanLimit && at.next()) {
         scanned++;
         if (query.filter().passes(at.createRevision(), at.modRevision())) {
           sorter.add(at);
         }
-        whole = scanned < query.scanLimit();
+        belowScanLimit = scanned < query.scanLimit();
       }
     }
     if (after == null) {
-      count = whole ? scanned : reader.count(keys.from(), keys.to(), atRevision);
+      count = belowScanLimit ? scanned : reader.count(keys.from(), keys.to(), atRevision);
     }
     sorter.finish();
-    part = sorter;
+    currentPart = sorter;
     return sorter;
   }
 }

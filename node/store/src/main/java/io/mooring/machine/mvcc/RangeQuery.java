@@ -105,7 +105,7 @@ public record RangeQuery(
    * @param pageLimit the maximum number of key-values; at least 1
    */
   public RangeQuery page(byte[] from, long pageLimit) {
-    Check.that(!sorted(), "a page needs a range in key order");
+    Check.that(!needsSort(), "a page needs a range in key order");
     return new RangeQuery(
         keys.point() ? keys : new KeyRange(from, keys.to(), false),
         pageLimit,
@@ -164,13 +164,13 @@ public record RangeQuery(
   }
 
   /** Returns whether the response must be sorted, because it is not in ascending key order. */
-  public boolean sorted() {
+  public boolean needsSort() {
     return !keys.point() && plan() != Plan.STREAM;
   }
 
   /** Returns whether the query has revision filters. */
   @SuppressWarnings("ReferenceEquality") // the identity comparison is intentional
-  public boolean filtered() {
+  public boolean hasFilter() {
     return filter != Filter.NONE;
   }
 
@@ -188,8 +188,8 @@ public record RangeQuery(
       return Plan.STREAM;
     }
     // etcd applies the limit before an implicit sort, but after an explicit sort or a filter.
-    boolean implied = order == SortOrder.NONE && filter == Filter.NONE;
-    return implied && limit > 0 ? Plan.WINDOW : Plan.SORT;
+    boolean implicitSort = order == SortOrder.NONE && filter == Filter.NONE;
+    return implicitSort && limit > 0 ? Plan.WINDOW : Plan.SORT;
   }
 
   /**

@@ -55,7 +55,7 @@ public final class RangeScan implements AutoCloseable {
     this.reader = reader;
     this.atRevision = atRevision;
     this.sink = sink;
-    sorter = query.sorted() ? new RangeSorter(query) : null;
+    sorter = query.needsSort() ? new RangeSorter(query) : null;
     scanLimit = query.scanLimit();
     uncounted = query.keys();
     phase = query.countOnly() && !query.keys().point() ? Phase.COUNT : Phase.SCAN;

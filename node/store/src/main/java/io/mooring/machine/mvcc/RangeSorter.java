@@ -24,7 +24,7 @@ final class RangeSorter {
   private final SortTarget target;
   private final boolean descending;
   private final boolean withPayload;
-  private final int keep;
+  private final int maxItems;
   private final Comparator<Item> order;
 
   /**
@@ -62,7 +62,7 @@ final class RangeSorter {
       RangeQuery query, long limit, boolean withPayload, long maxBytes, @Nullable Item after) {
     target = query.target();
     descending = query.order() == SortOrder.DESCEND;
-    keep = limit > 0 ? (int) Math.min(limit, Integer.MAX_VALUE) : Integer.MAX_VALUE;
+    maxItems = limit > 0 ? (int) Math.min(limit, Integer.MAX_VALUE) : Integer.MAX_VALUE;
     this.withPayload = query.wantsPayload() && (target == SortTarget.VALUE || withPayload);
     this.maxBytes = maxBytes;
     this.after = after;
@@ -78,7 +78,7 @@ final class RangeSorter {
    * @param maxBytes the heap limit, beyond which versions are left for a later part
    * @param after the last item of the previous part, or null for the first part
    */
-  static RangeSorter part(RangeQuery query, long limit, long maxBytes, @Nullable Item after) {
+  static RangeSorter forPart(RangeQuery query, long limit, long maxBytes, @Nullable Item after) {
     return new RangeSorter(query, limit, false, maxBytes, after);
   }
 
@@ -88,7 +88,7 @@ final class RangeSorter {
    */
   void add(VersionCursor at) {
     offered++;
-    Item worst = best.size() < keep ? ceiling : best.peek();
+    Item worst = best.size() < maxItems ? ceiling : best.peek();
     if ((worst != null && sortsAfter(at, worst)) || (after != null && sortsBefore(at, after))) {
       return;
     }
@@ -97,7 +97,7 @@ final class RangeSorter {
         || (after != null && order.compare(item, after) <= 0)) {
       return;
     }
-    if (best.size() == keep) {
+    if (best.size() == maxItems) {
       removeWorst();
     }
     best.add(item);
@@ -150,7 +150,7 @@ final class RangeSorter {
     best.clear();
     Arrays.sort(items, order);
     sorted = items;
-    return offered > keep;
+    return offered > maxItems;
   }
 
   /**
@@ -183,16 +183,16 @@ final class RangeSorter {
    * non-numeric target.
    */
   private int compareNumbers(VersionCursor at, Item item) {
-    long mine;
+    long cursorValue;
     switch (target) {
-      case VERSION -> mine = at.version();
-      case CREATE -> mine = at.createRevision();
-      case MOD -> mine = at.modRevision();
+      case VERSION -> cursorValue = at.version();
+      case CREATE -> cursorValue = at.createRevision();
+      case MOD -> cursorValue = at.modRevision();
       default -> {
         return 0;
       }
     }
-    int ascending = Long.compare(mine, number(item));
+    int ascending = Long.compare(cursorValue, number(item));
     return descending ? -ascending : ascending;
   }
 

@@ -94,9 +94,9 @@ public final class RangeTombstoneEngine implements MvccEngine {
 
   @Override
   public EngineState state() {
-    EngineState own = root.state();
+    EngineState heapState = root.state();
     EngineState stored = base.state();
-    return stored.appliedIndex() >= own.appliedIndex() ? stored : own;
+    return stored.appliedIndex() >= heapState.appliedIndex() ? stored : heapState;
   }
 
   @Override
@@ -108,16 +108,16 @@ public final class RangeTombstoneEngine implements MvccEngine {
    * Starts a batch in which a {@link KeyWriter} deletes each of the given targets with a range
    * tombstone.
    */
-  public Batch begin(List<DeleteTarget> large) {
-    return new Batch(base.snapshot(), root, large);
+  public Batch begin(List<DeleteTarget> largeTargets) {
+    return new Batch(base.snapshot(), root, largeTargets);
   }
 
   @Override
   public Snapshot snapshot() {
-    Root seen = root;
+    Root readRoot = root;
     Snapshot stored = base.snapshot();
-    boolean caughtUp = stored.state().appliedIndex() >= seen.state().appliedIndex();
-    return caughtUp ? stored : new RootSnapshot(stored, seen);
+    boolean caughtUp = stored.state().appliedIndex() >= readRoot.state().appliedIndex();
+    return caughtUp ? stored : new RootSnapshot(stored, readRoot);
   }
 
   @Override
@@ -126,17 +126,21 @@ public final class RangeTombstoneEngine implements MvccEngine {
     if (atRevision <= storedRevision) {
       return base.peek(key, atRevision);
     }
-    Root seen = root;
+    Root readRoot = root;
     Revision before = RangeTombstoneReader.endOf(atRevision);
-    Change change = Change.last(seen.newest().get(key), storedRevision, before);
+    Change change = Change.last(readRoot.newest().get(key), storedRevision, before);
     if (change != null) {
-      return change.isAlive(seen.tombstones(), before) ? new Peek(true, change.whole) : Peek.ABSENT;
+      return change.isAlive(readRoot.tombstones(), before)
+          ? new Peek(true, change.fullVersion)
+          : Peek.ABSENT;
     }
     Peek stored = base.peek(key, storedRevision);
     Version version = stored.version();
-    RangeTombstones later =
-        seen.tombstones().between(RangeTombstoneReader.endOf(storedRevision), before);
-    return later.hides(key, version == null ? 0 : version.leaseId()) ? Peek.ABSENT : stored;
+    RangeTombstones laterTombstones =
+        readRoot.tombstones().between(RangeTombstoneReader.endOf(storedRevision), before);
+    return laterTombstones.hides(key, version == null ? 0 : version.leaseId())
+        ? Peek.ABSENT
+        : stored;
   }
 
   /** Does nothing, because the thread that writes to the base engine also maintains it. */
@@ -209,37 +213,37 @@ public final class RangeTombstoneEngine implements MvccEngine {
   /** A snapshot of one {@link Root}. */
   private static class RootSnapshot extends RangeTombstoneReader implements Snapshot {
     private final Snapshot stored;
-    private final Root seen;
+    private final Root readRoot;
 
-    RootSnapshot(Snapshot stored, Root seen) {
+    RootSnapshot(Snapshot stored, Root readRoot) {
       super(stored);
       this.stored = stored;
-      this.seen = seen;
+      this.readRoot = readRoot;
     }
 
     @Override
     public EngineState state() {
-      return seen.state();
+      return readRoot.state();
     }
 
     @Override
     RangeTombstones tombstones() {
-      return seen.tombstones();
+      return readRoot.tombstones();
     }
 
     @Override
     TreeReader<Change> newest() {
-      return seen.newest();
+      return readRoot.newest();
     }
 
     @Override
     ChangeWindow<Change> history() {
-      return seen.history();
+      return readRoot.history();
     }
 
     @Override
     TreeReader<TableRow> tables() {
-      return seen.tables();
+      return readRoot.tables();
     }
 
     @Override
@@ -250,7 +254,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
 
   /** A write batch, whose reads see one {@link Root} plus the batch's own changes. */
   public final class Batch extends RootSnapshot implements WriteBatch {
-    private final List<DeleteTarget> large;
+    private final List<DeleteTarget> largeTargets;
     private final TreeEditor<Change> newest;
     private final ChangeWindow.Appender<Change> history;
     private final TreeEditor<TableRow> tables;
@@ -259,21 +263,21 @@ public final class RangeTombstoneEngine implements MvccEngine {
     private boolean hasRangeTombstone;
     private boolean open = true;
 
-    private Batch(Snapshot stored, Root seen, List<DeleteTarget> large) {
-      super(stored, seen);
-      this.large = large;
-      tombstones = seen.tombstones();
-      newest = seen.newest().edit();
-      history = new ChangeWindow.Appender<>(seen.history());
-      tables = seen.tables().edit();
+    private Batch(Snapshot stored, Root readRoot, List<DeleteTarget> largeTargets) {
+      super(stored, readRoot);
+      this.largeTargets = largeTargets;
+      tombstones = readRoot.tombstones();
+      newest = readRoot.newest().edit();
+      history = new ChangeWindow.Appender<>(readRoot.history());
+      tables = readRoot.tables().edit();
     }
 
     /**
      * Returns the large delete target for a range, or null if the range is not a target or contains
      * no keys.
      */
-    @Nullable DeleteTarget largeRange(KeyRange keys) {
-      for (DeleteTarget target : large) {
+    @Nullable DeleteTarget findRangeTarget(KeyRange keys) {
+      for (DeleteTarget target : largeTargets) {
         KeyRange range = target.range();
         if (Arrays.equals(range.from(), keys.from()) && Arrays.equals(range.to(), keys.to())) {
           try (VersionCursor first = range(keys.from(), keys.to(), Long.MAX_VALUE)) {
@@ -285,8 +289,11 @@ public final class RangeTombstoneEngine implements MvccEngine {
     }
 
     /** Returns the large delete target for a lease, or null if the lease is not a target. */
-    @Nullable DeleteTarget largeLease(long leaseId) {
-      return large.stream().filter(target -> target.leaseId() == leaseId).findAny().orElse(null);
+    @Nullable DeleteTarget findLeaseTarget(long leaseId) {
+      return largeTargets.stream()
+          .filter(target -> target.leaseId() == leaseId)
+          .findAny()
+          .orElse(null);
     }
 
     /**
@@ -298,11 +305,11 @@ public final class RangeTombstoneEngine implements MvccEngine {
     LongSupplier writeRangeTombstone(Revision at, DeleteTarget target) {
       tombstones = tombstones.with(new Tombstone(target, at));
       hasRangeTombstone = true;
-      include(target.range());
+      extendChangedRange(target.range());
       return () -> count(target.range(), at);
     }
 
-    private void include(KeyRange keys) {
+    private void extendChangedRange(KeyRange keys) {
       changed = changed == null ? keys : changed.span(keys);
     }
 
@@ -350,8 +357,8 @@ public final class RangeTombstoneEngine implements MvccEngine {
       Change change = new Change(version, newest.get(version.key()));
       newest.put(version.key(), change);
       history.add(change);
-      if (!large.isEmpty()) {
-        include(new KeyRange(version.key(), null, true));
+      if (!largeTargets.isEmpty()) {
+        extendChangedRange(new KeyRange(version.key(), null, true));
       }
       heapBytes += ROW_BYTES + version.key().length;
     }

@@ -35,20 +35,20 @@ abstract class RangeTombstoneReader implements VersionReader {
 
   /** A change that the engine keeps on the heap. */
   static final class Change extends HeapRow {
-    final Version whole;
+    final Version fullVersion;
 
     /** The previous change to the same key, if it is on the heap. */
     final @Nullable Change previous;
 
-    Change(Version whole, @Nullable Change previous) {
+    Change(Version fullVersion, @Nullable Change previous) {
       super(
-          whole.key(),
-          whole.modRevision(),
-          whole.modSub(),
-          whole.createRevision(),
-          whole.version(),
-          whole.leaseId());
-      this.whole = whole;
+          fullVersion.key(),
+          fullVersion.modRevision(),
+          fullVersion.modSub(),
+          fullVersion.createRevision(),
+          fullVersion.version(),
+          fullVersion.leaseId());
+      this.fullVersion = fullVersion;
       this.previous = previous;
     }
 
@@ -74,7 +74,7 @@ abstract class RangeTombstoneReader implements VersionReader {
     }
 
     /** Returns whether the key already existed when it was first changed after a main revision. */
-    boolean existedAfter(long revision) {
+    boolean existedBeforeFirstChangeAfter(long revision) {
       Change change = this;
       while (change.previous != null && change.previous.main > revision) {
         change = change.previous;
@@ -141,21 +141,24 @@ abstract class RangeTombstoneReader implements VersionReader {
     Revision before = endOf(atRevision);
     Change change = Change.last(newest().get(key), baseRevision, before);
     if (change != null) {
-      return change.isAlive(tombstones(), before) ? change.whole : null;
+      return change.isAlive(tombstones(), before) ? change.fullVersion : null;
     }
     return stored(key, unappliedTombstones(before), withPayload);
   }
 
-  private @Nullable Version stored(byte[] key, RangeTombstones later, boolean withPayload) {
-    Version version = later.hides(key, 0) ? null : base.get(key, baseRevision, withPayload);
-    return version == null || later.hides(key, version.leaseId()) ? null : version;
+  private @Nullable Version stored(
+      byte[] key, RangeTombstones laterTombstones, boolean withPayload) {
+    Version version =
+        laterTombstones.hides(key, 0) ? null : base.get(key, baseRevision, withPayload);
+    return version == null || laterTombstones.hides(key, version.leaseId()) ? null : version;
   }
 
   @Override
   public VersionCursor range(byte[] from, byte @Nullable [] to, long atRevision) {
     return atRevision <= baseRevision
         ? base.range(from, to, atRevision)
-        : new Versions(new KeyRange(from, to, false), endOf(atRevision), this::storedRange);
+        : new MergedVersionCursor(
+            new KeyRange(from, to, false), endOf(atRevision), this::storedRange);
   }
 
   private VersionCursor storedRange(KeyRange keys) {
@@ -173,10 +176,10 @@ abstract class RangeTombstoneReader implements VersionReader {
    * Counts the keys in a range immediately before a revision that the base engine has not reached.
    */
   final long count(KeyRange keys, Revision before) {
-    RangeTombstones later = unappliedTombstones(before);
-    long[] revoked = later.leaseIds();
+    RangeTombstones laterTombstones = unappliedTombstones(before);
+    long[] revoked = laterTombstones.leaseIds();
     long count = 0;
-    for (KeyRange part : later.outsideRanges(keys)) {
+    for (KeyRange part : laterTombstones.outsideRanges(keys)) {
       count += base.count(part.from(), part.to(), baseRevision);
       for (long leaseId : revoked) {
         try (TableCursor rows = LeaseRows.attachments(base, leaseId, part.from(), part.to())) {
@@ -190,11 +193,12 @@ abstract class RangeTombstoneReader implements VersionReader {
       Change change = Change.last(all.value(), baseRevision, before);
       if (change != null) {
         // Only the base engine knows which lease a stored key has.
-        boolean counted =
+        boolean countedInBase =
             revoked.length == 0
-                ? !later.hides(change.key, 0) && change.existedAfter(baseRevision)
-                : stored(change.key, later, false) != null;
-        count += (change.isAlive(tombstones(), before) ? 1 : 0) - (counted ? 1 : 0);
+                ? !laterTombstones.hides(change.key, 0)
+                    && change.existedBeforeFirstChangeAfter(baseRevision)
+                : stored(change.key, laterTombstones, false) != null;
+        count += (change.isAlive(tombstones(), before) ? 1 : 0) - (countedInBase ? 1 : 0);
       }
     }
     return count;
@@ -202,7 +206,9 @@ abstract class RangeTombstoneReader implements VersionReader {
 
   @Override
   public ChangeCursor changes(Revision from, long toMain) {
-    return toMain <= baseRevision ? base.changes(from, toMain) : new Changes(from, toMain);
+    return toMain <= baseRevision
+        ? base.changes(from, toMain)
+        : new MergedChangeCursor(from, toMain);
   }
 
   @Override
@@ -218,12 +224,12 @@ abstract class RangeTombstoneReader implements VersionReader {
 
   @Override
   public TableCursor tableScan(Table table, byte[] from, byte @Nullable [] to) {
-    return new TableRows(table, from, to);
+    return new MergedTableCursor(table, from, to);
   }
 
   private byte @Nullable [] valueOf(Table table, TableRow row) {
-    RangeTombstones later = tombstones().skip(row.earlierTombstones());
-    return findDetachingDelete(table, row.key(), later) == null ? row.value() : null;
+    RangeTombstones laterTombstones = tombstones().skip(row.earlierTombstones());
+    return findDetachingDelete(table, row.key(), laterTombstones) == null ? row.value() : null;
   }
 
   /**
@@ -231,17 +237,17 @@ abstract class RangeTombstoneReader implements VersionReader {
    * if there is none.
    */
   private static @Nullable DeleteTarget findDetachingDelete(
-      Table table, byte[] row, RangeTombstones later) {
+      Table table, byte[] row, RangeTombstones laterTombstones) {
     return table == Table.LEASE_KEY
-        ? later.findHidingTarget(LeaseRows.attachedKey(row), LeaseRows.attachedLease(row))
+        ? laterTombstones.findHidingTarget(LeaseRows.attachedKey(row), LeaseRows.attachedLease(row))
         : null;
   }
 
   /** Merges the changed keys with the stored keys that no range tombstone hides. */
-  private final class Versions extends MixedCursor {
+  private final class MergedVersionCursor extends MixedCursor {
     private final Revision before;
     private final Function<KeyRange, VersionCursor> openStored;
-    private final RangeTombstones later;
+    private final RangeTombstones laterTombstones;
     private final TreeCursor<Change> changed;
     private final Iterator<KeyRange> parts;
     private @Nullable Change change;
@@ -250,12 +256,13 @@ abstract class RangeTombstoneReader implements VersionReader {
     /** The current key of {@link #stored}, or null once that key has been returned or skipped. */
     private byte @Nullable [] storedKey;
 
-    Versions(KeyRange keys, Revision before, Function<KeyRange, VersionCursor> openStored) {
+    MergedVersionCursor(
+        KeyRange keys, Revision before, Function<KeyRange, VersionCursor> openStored) {
       this.before = before;
       this.openStored = openStored;
-      later = unappliedTombstones(before);
+      laterTombstones = unappliedTombstones(before);
       changed = newest().cursor(keys.from(), keys.to());
-      parts = later.outsideRanges(keys).iterator();
+      parts = laterTombstones.outsideRanges(keys).iterator();
       change = nextChange();
     }
 
@@ -269,13 +276,13 @@ abstract class RangeTombstoneReader implements VersionReader {
         if (first != null && order <= 0) {
           change = nextChange();
           if (first.isAlive(tombstones(), before)) {
-            return moveTo(first.whole);
+            return moveTo(first.fullVersion);
           }
         } else if (key == null) {
           return false;
         } else {
           VersionCursor at = Check.present(stored, "a key without its cursor");
-          if (at.leaseId() == 0 || !later.hides(key, at.leaseId())) {
+          if (at.leaseId() == 0 || !laterTombstones.hides(key, at.leaseId())) {
             return moveTo(at);
           }
         }
@@ -314,11 +321,11 @@ abstract class RangeTombstoneReader implements VersionReader {
    * A cursor over a lease's stored keys within a range. Only the key and lease of each version are
    * valid.
    */
-  private final class Attached extends MixedCursor {
+  private final class AttachedKeyCursor extends MixedCursor {
     private final long leaseId;
     private final TableCursor rows;
 
-    Attached(long leaseId, KeyRange keys) {
+    AttachedKeyCursor(long leaseId, KeyRange keys) {
       this.leaseId = leaseId;
       rows = LeaseRows.attachments(base, leaseId, keys.from(), keys.to());
     }
@@ -339,7 +346,7 @@ abstract class RangeTombstoneReader implements VersionReader {
    * A cursor over the base engine's changes, followed by those that it does not have yet. A range
    * tombstone is expanded into one tombstone per key.
    */
-  private final class Changes extends MixedCursor {
+  private final class MergedChangeCursor extends MixedCursor {
     private final Revision from;
     private final long toMain;
     private final ChangeWindow<Change> onHeap = history();
@@ -354,7 +361,7 @@ abstract class RangeTombstoneReader implements VersionReader {
 
     private int nextSub;
 
-    Changes(Revision from, long toMain) {
+    MergedChangeCursor(Revision from, long toMain) {
       this.from = from;
       this.toMain = toMain;
       boolean beginsInBase = from.main() <= baseRevision;
@@ -381,7 +388,7 @@ abstract class RangeTombstoneReader implements VersionReader {
         }
         deletes.remove();
       }
-      return more && moveTo(onHeap.at(position++).whole);
+      return more && moveTo(onHeap.at(position++).fullVersion);
     }
 
     private boolean nextKeyOf(Tombstone delete) {
@@ -390,11 +397,13 @@ abstract class RangeTombstoneReader implements VersionReader {
       VersionCursor keys = deletedKeys;
       if (keys == null) {
         keys =
-            new Versions(
+            new MergedVersionCursor(
                 target.range(),
                 delete.at(),
                 part ->
-                    target.isLease() ? new Attached(target.leaseId(), part) : storedRange(part));
+                    target.isLease()
+                        ? new AttachedKeyCursor(target.leaseId(), part)
+                        : storedRange(part));
         deletedKeys = keys;
         nextSub = delete.at().sub();
       }
@@ -423,10 +432,10 @@ abstract class RangeTombstoneReader implements VersionReader {
   }
 
   /** Merges a table's heap rows with its stored rows. */
-  private final class TableRows implements TableCursor {
+  private final class MergedTableCursor implements TableCursor {
     private final Table table;
     private final byte @Nullable [] to;
-    private final RangeTombstones later = unappliedTombstones(endOf(Long.MAX_VALUE));
+    private final RangeTombstones laterTombstones = unappliedTombstones(endOf(Long.MAX_VALUE));
     private final TreeCursor<TableRow> written;
     private TableCursor stored;
     private @Nullable TableRow writtenRow;
@@ -434,7 +443,7 @@ abstract class RangeTombstoneReader implements VersionReader {
     private byte[] key = NO_BYTES;
     private byte[] value = NO_BYTES;
 
-    TableRows(Table table, byte[] from, byte @Nullable [] to) {
+    MergedTableCursor(Table table, byte[] from, byte @Nullable [] to) {
       this.table = table;
       this.to = to;
       byte[] end = to == null ? new byte[] {(byte) (table.id() + 1)} : TableRow.treeKey(table, to);
@@ -478,17 +487,17 @@ abstract class RangeTombstoneReader implements VersionReader {
     private byte @Nullable [] nextStoredKey() {
       while (stored.next()) {
         byte[] row = stored.key();
-        DeleteTarget delete = findDetachingDelete(table, row, later);
+        DeleteTarget delete = findDetachingDelete(table, row, laterTombstones);
         if (delete == null) {
           return row;
         }
         byte[] lastKey = delete.isLease() ? null : delete.range().to();
-        byte[] behind = LeaseRows.attachmentsEnd(LeaseRows.attachedLease(row), lastKey);
-        if (behind == null || KeyRange.compareEnds(behind, to) >= 0) {
+        byte[] resumeKey = LeaseRows.attachmentsEnd(LeaseRows.attachedLease(row), lastKey);
+        if (resumeKey == null || KeyRange.compareEnds(resumeKey, to) >= 0) {
           return null;
         }
         stored.close();
-        stored = base.tableScan(table, behind, to);
+        stored = base.tableScan(table, resumeKey, to);
       }
       return null;
     }

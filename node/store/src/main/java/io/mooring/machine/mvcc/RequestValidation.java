@@ -69,7 +69,7 @@ public final class RequestValidation {
    *     path
    */
   public static @Nullable WireError txn(TxnRequest request, int maxOps) {
-    WireError rejection = txnShape(request, maxOps, 1);
+    WireError rejection = validateTxnLevel(request, maxOps, 1);
     if (rejection != null) {
       return rejection;
     }
@@ -79,7 +79,7 @@ public final class RequestValidation {
     return hasDuplicates ? EtcdError.DUPLICATE_KEY : null;
   }
 
-  private static @Nullable WireError txnShape(TxnRequest txn, int maxOps, int depth) {
+  private static @Nullable WireError validateTxnLevel(TxnRequest txn, int maxOps, int depth) {
     int ops = Math.max(txn.getSuccessCount(), txn.getFailureCount());
     ops = Math.max(ops, txn.getCompareCount());
     if (ops > maxOps || depth > Limits.TXN_DEPTH) {
@@ -101,7 +101,7 @@ public final class RequestValidation {
             case REQUEST_RANGE -> range(op.getRequestRange());
             case REQUEST_PUT -> put(op.getRequestPut());
             case REQUEST_DELETE_RANGE -> deleteRange(op.getRequestDeleteRange());
-            case REQUEST_TXN -> txnShape(op.getRequestTxn(), maxNestedOps, depth + 1);
+            case REQUEST_TXN -> validateTxnLevel(op.getRequestTxn(), maxNestedOps, depth + 1);
             case REQUEST_NOT_SET -> EtcdError.KEY_NOT_FOUND;
           };
       if (rejection != null) {

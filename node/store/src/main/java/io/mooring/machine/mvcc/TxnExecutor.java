@@ -49,9 +49,9 @@ public final class TxnExecutor {
   private record Branch(boolean succeeded, List<RequestOp> ops, List<Branch> nested) {}
 
   private final VersionReader reader;
-  private final long base;
+  private final long baseRevision;
   private final long compactRevision;
-  private final long newest;
+  private final long readRevision;
   private final LongPredicate leaseExists;
   private final @Nullable KeyWriter writer;
   private final InlineReadBudget budget;
@@ -59,19 +59,19 @@ public final class TxnExecutor {
 
   private TxnExecutor(
       VersionReader reader,
-      long base,
+      long baseRevision,
       long compactRevision,
       LongPredicate leaseExists,
       @Nullable KeyWriter writer,
       InlineReadBudget budget) {
     this.budget = budget;
-    this.deferred = new DeferredReads(base);
+    this.deferred = new DeferredReads(baseRevision);
     this.reader = reader;
-    this.base = base;
+    this.baseRevision = baseRevision;
     this.compactRevision = compactRevision;
     this.leaseExists = leaseExists;
     this.writer = writer;
-    this.newest = writer == null ? base : Long.MAX_VALUE;
+    this.readRevision = writer == null ? baseRevision : Long.MAX_VALUE;
   }
 
   /**
@@ -133,7 +133,7 @@ public final class TxnExecutor {
   }
 
   private Branch chooseBranch(TxnRequest txn) {
-    boolean succeeded = Compares.allSucceed(txn.getCompareList(), reader, newest);
+    boolean succeeded = Compares.allSucceed(txn.getCompareList(), reader, readRevision);
     List<RequestOp> ops = succeeded ? txn.getSuccessList() : txn.getFailureList();
     List<Branch> nested = List.of();
     for (RequestOp op : ops) {
@@ -171,15 +171,15 @@ public final class TxnExecutor {
    * compacted if it is below the compact revision.
    */
   private @Nullable WireError checkRevision(long requested) {
-    if (requested > base) {
+    if (requested > baseRevision) {
       return EtcdError.FUTURE_REVISION;
     }
     return requested != 0 && requested < compactRevision ? EtcdError.COMPACTED : null;
   }
 
-  private TxnResponse execute(Branch branch, boolean inner) {
+  private TxnResponse execute(Branch branch, boolean isNested) {
     TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(branch.succeeded());
-    if (inner) {
+    if (isNested) {
       // As in etcd, a nested transaction's header is present but empty.
       response.setHeader(ResponseHeader.getDefaultInstance());
     }
@@ -205,12 +205,12 @@ public final class TxnExecutor {
       return ResponseOp.getDefaultInstance();
     }
     RangeResponse.Builder response = RangeResponse.newBuilder().setHeader(header());
-    long atRevision = request.getRevision() > 0 ? request.getRevision() : newest;
+    long atRevision = request.getRevision() > 0 ? request.getRevision() : readRevision;
     RangeQuery query = RangeQuery.of(request);
     try (RangeScan scan =
         new RangeScan(
             query, reader, atRevision, encoded -> response.addKvs(KeyValueCodec.parse(encoded)))) {
-      if (!budget.run(scan)) {
+      if (!budget.tryRun(scan)) {
         return defer(
             DeferredReads.Kind.RANGE, query, request.getRevision(), deferred.changeCount());
       }
@@ -255,7 +255,7 @@ public final class TxnExecutor {
 
   /** Returns a header that contains only the revision after the current operation. */
   private ResponseHeader header() {
-    long revision = writer == null ? base : writer.revision();
+    long revision = writer == null ? baseRevision : writer.revision();
     return ResponseHeader.newBuilder().setRevision(revision).build();
   }
 
@@ -316,10 +316,10 @@ public final class TxnExecutor {
       return satisfies(compare, order);
     }
 
-    private static int compareValues(Version version, ByteString wanted) {
+    private static int compareValues(Version version, ByteString expected) {
       byte[] payload = Check.present(version.payload(), "compared by value without a payload");
       return ByteString.unsignedLexicographicalComparator()
-          .compare(KeyValueCodec.value(payload), wanted);
+          .compare(KeyValueCodec.value(payload), expected);
     }
 
     /**

@@ -46,7 +46,7 @@ class PartitionedSortTest {
         for (int i = 0; i < 300; i++) {
           RangeRequest request = request(random);
           RangeQuery query = RangeQuery.of(request);
-          if (query.sorted()) {
+          if (query.needsSort()) {
             List<KeyValue> whole = new ArrayList<>();
             RangeResult expected =
                 query.run(snapshot, 2, encoded -> whole.add(KeyValueCodec.parse(encoded)));

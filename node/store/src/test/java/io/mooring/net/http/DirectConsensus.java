@@ -176,7 +176,7 @@ public final class DirectConsensus implements FakeConsensus, AutoCloseable {
     DeferredReads late = outcome.deferred();
     return late == null
         ? outcome
-        : outcome.pinned(
+        : outcome.withPin(
             Check.present(
                 pins.tryPin(engine, late.lowestRevision(), "test", Long.MAX_VALUE), "pin"));
   }

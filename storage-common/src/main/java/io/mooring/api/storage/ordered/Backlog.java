@@ -153,14 +153,14 @@ final class Backlog {
       while (!waiting.isEmpty()) {
         PendingCommit next = waiting.element();
         boolean fits = rows + next.rows() <= maxRows && bytes + next.heapBytes() <= maxTakenBytes;
-        boolean alone = next.seeds().length > 0;
-        if (!taken.isEmpty() && (!fits || alone)) {
+        boolean hasSeeds = next.seeds().length > 0;
+        if (!taken.isEmpty() && (!fits || hasSeeds)) {
           break;
         }
         taken.add(waiting.remove());
         rows += next.rows();
         bytes += next.heapBytes();
-        if (alone) {
+        if (hasSeeds) {
           break;
         }
       }
@@ -252,8 +252,8 @@ final class Backlog {
   void awaitWritten() {
     lock.lock();
     try {
-      long wanted = addedSequence;
-      while (failure == null && writtenSequence < wanted) {
+      long targetSequence = addedSequence;
+      while (failure == null && writtenSequence < targetSequence) {
         urgent = true;
         awaitWriter();
       }
@@ -303,7 +303,7 @@ final class Backlog {
    * removed, as far as pins allow. Returns early if the engine closes. May be called on any thread.
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // guarded by the lock
-  void awaitSettled() {
+  void awaitMergedAndCompacted() {
     awaitWritten();
     lock.lock();
     try {
@@ -318,15 +318,18 @@ final class Backlog {
   }
 
   /**
-   * Returns the number of the latest {@link #awaitSettled} request, or 0 if none is pending. Writer
-   * thread only.
+   * Returns the number of the latest {@link #awaitMergedAndCompacted} request, or 0 if none is
+   * pending. Writer thread only.
    */
   long settleRequest() {
     long request = settleRequests;
     return request > settledRequests ? request : 0;
   }
 
-  /** Completes all {@link #awaitSettled} requests up to the given number. Writer thread only. */
+  /**
+   * Completes all {@link #awaitMergedAndCompacted} requests up to the given number. Writer thread
+   * only.
+   */
   void markSettled(long request) {
     lock.lock();
     try {

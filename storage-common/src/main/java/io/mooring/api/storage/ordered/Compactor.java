@@ -76,7 +76,7 @@ final class Compactor {
    * scanned and deleted, and a slice does only one of the two: for each new put, it either scans 4
    * records or deletes from 3/2 pages. Since 1/4 + 2/3 is less than 1, pruning outpaces the puts.
    */
-  private static final int PRUNED_PER_PUT = 4;
+  private static final int PRUNE_RECORDS_PER_PUT = 4;
 
   /**
    * Number of records that a slice processes per new put once truncation is late. This is twice the
@@ -205,9 +205,9 @@ final class Compactor {
   void runSlice(StoreTxn txn, int newPuts) {
     long startNs = clock.getAsLong();
     int limit = Math.max(sliceRecords, recordsPerPut() * newPuts);
-    int done;
+    int processed;
     try (StoreView view = store.view()) {
-      done =
+      processed =
           switch (phase()) {
             case IDLE -> 0;
             case COPY -> copy(view, txn, limit);
@@ -216,10 +216,11 @@ final class Compactor {
             case PRUNE -> prune(view, txn, limit, newPuts);
           };
     }
-    if (done == sliceRecords) {
+    if (processed == sliceRecords) {
       long tookNs = Math.max(1, clock.getAsLong() - startNs);
-      long fitting = Math.min(2L * sliceRecords, sliceRecords * SLICE_NS / tookNs);
-      sliceRecords = (int) Math.max(MIN_SLICE_RECORDS, Math.min(MAX_SLICE_RECORDS, fitting));
+      long recordsWithinTargetTime = Math.min(2L * sliceRecords, sliceRecords * SLICE_NS / tookNs);
+      sliceRecords =
+          (int) Math.max(MIN_SLICE_RECORDS, Math.min(MAX_SLICE_RECORDS, recordsWithinTargetTime));
     }
   }
 
@@ -229,7 +230,7 @@ final class Compactor {
    */
   private int recordsPerPut() {
     if (meta.pruning) {
-      return PRUNED_PER_PUT;
+      return PRUNE_RECORDS_PER_PUT;
     }
     return meta.historyThrough > lateAfterMain ? LATE_RECORDS_PER_PUT : 0;
   }
@@ -242,10 +243,10 @@ final class Compactor {
 
   private int copy(StoreView view, StoreTxn txn, int limit) {
     List<byte[]> needed = new ArrayList<>();
-    int done = 0;
+    int processed = 0;
     try (StoreCursor history = view.cursor(Space.HISTORY)) {
       boolean hasRow = seekPastProgress(history);
-      while (hasRow && done < limit) {
+      while (hasRow && processed < limit) {
         codec.decode(history.value(), slot);
         RecordCodec.decodeLinks(slot);
         if (replacesBelowTarget()) {
@@ -253,7 +254,7 @@ final class Compactor {
         }
         meta.compactMain = slot.main;
         meta.compactSub = slot.sub;
-        done++;
+        processed++;
         hasRow = history.next();
       }
       if (!hasRow) {
@@ -264,7 +265,7 @@ final class Compactor {
     for (byte[] revision : needed) {
       copyToBase(view, txn, revision);
     }
-    return done;
+    return processed;
   }
 
   private void copyToBase(StoreView view, StoreTxn txn, byte[] revision) {
@@ -286,29 +287,29 @@ final class Compactor {
 
   private int truncate(StoreView view, StoreTxn txn, int limit) {
     long target = meta.compactTarget;
-    int done = 0;
+    int processed = 0;
     boolean hasRow;
     byte[] from = RevisionKey.of(meta.compactMain, (int) meta.compactSub);
     try (StoreCursor history = view.cursor(Space.HISTORY);
         DeadLookup tombstones = new DeadLookup(view)) {
       hasRow = seekPastProgress(history);
-      while (hasRow && done < limit) {
+      while (hasRow && processed < limit) {
         codec.decode(history.value(), slot);
         if (slot.main > target) {
           hasRow = false;
           break;
         }
-        count(tombstones, txn);
+        accountForChange(tombstones, txn);
         meta.compactMain = slot.main;
         meta.compactSub = slot.sub;
-        done++;
+        processed++;
         hasRow = history.next();
       }
     }
     byte[] end = RevisionKey.of(meta.compactMain, (int) meta.compactSub + 1);
     byte[] kept = RevisionKey.floor(target);
     byte[] to = Arrays.compareUnsigned(end, kept) < 0 ? end : kept;
-    if (done > 0 && Arrays.compareUnsigned(from, to) < 0) {
+    if (processed > 0 && Arrays.compareUnsigned(from, to) < 0) {
       txn.deleteRange(Space.HISTORY, from, to);
     }
     if (!hasRow) {
@@ -316,14 +317,14 @@ final class Compactor {
       meta.countedThrough = target;
       enterPhase(Phase.SWEEP, 0, 0);
     }
-    return done;
+    return processed;
   }
 
   /**
    * Accounts for the bytes that the change in the slot frees. If the change is a tombstone below
    * the target, also deletes its row in {@code dead}.
    */
-  private void count(DeadLookup tombstones, StoreTxn txn) {
+  private void accountForChange(DeadLookup tombstones, StoreTxn txn) {
     if (slot.main > meta.countedThrough) {
       RecordCodec.decodeLinks(slot);
       meta.reclaimedBytes += slot.previousBytes;
@@ -356,7 +357,7 @@ final class Compactor {
       pruneQueue.drain(txn, meta.truncatedBelow, pages);
       return 0;
     }
-    int done = 0;
+    int processed = 0;
     try (StoreCursor history = view.cursor(Space.HISTORY);
         DeadLookup tombstones = new DeadLookup(view)) {
       boolean hasRow =
@@ -368,8 +369,8 @@ final class Compactor {
         }
         pruneFrom = RevisionKey.of(slot.main, slot.sub + 1);
         queueUnreadable(tombstones, txn);
-        if (++done == limit || pruneQueue.isDraining()) {
-          return done;
+        if (++processed == limit || pruneQueue.isDraining()) {
+          return processed;
         }
       }
     }
@@ -380,7 +381,7 @@ final class Compactor {
       meta.countedThrough = meta.compactTarget;
       enterPhase(Phase.IDLE, 0, 0);
     }
-    return done;
+    return processed;
   }
 
   /**
@@ -399,7 +400,7 @@ final class Compactor {
         || (slot.main == meta.compactMain && slot.sub > meta.compactSub)) {
       meta.compactMain = slot.main;
       meta.compactSub = slot.sub;
-      count(tombstones, txn);
+      accountForChange(tombstones, txn);
     }
   }
 
@@ -408,10 +409,10 @@ final class Compactor {
   }
 
   private int sweep(StoreView view, StoreTxn txn, int limit) {
-    int done = 0;
+    int processed = 0;
     try (StoreCursor base = view.cursor(Space.BASE)) {
       boolean hasRow = seekPastProgress(base);
-      while (hasRow && done < limit) {
+      while (hasRow && processed < limit) {
         ByteBuffer key = base.key();
         long neededBy = BaseRow.neededBy(base.value());
         if (neededBy == BaseRow.CORRUPT) {
@@ -422,14 +423,14 @@ final class Compactor {
         if (neededBy < meta.compactTarget) {
           txn.delete(Space.BASE, Buffers.toArray(key));
         }
-        done++;
+        processed++;
         hasRow = base.next();
       }
       if (!hasRow) {
         enterPhase(Phase.IDLE, 0, 0);
       }
     }
-    return done;
+    return processed;
   }
 
   /**

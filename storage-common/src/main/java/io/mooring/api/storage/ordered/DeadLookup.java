@@ -16,7 +16,7 @@ final class DeadLookup implements AutoCloseable {
 
   private final StoreView view;
   private byte[] lastKey = Row.NO_BYTES;
-  private int ascending;
+  private int ascendingKeyCount;
 
   /** While open, positioned at the first row at or above {@link #lastKey}. */
   private @Nullable StoreCursor cursor;
@@ -29,22 +29,22 @@ final class DeadLookup implements AutoCloseable {
 
   /** Returns a key's row, or null. The buffer is valid until the next call. */
   @Nullable ByteBuffer get(byte[] key) {
-    ascending = Arrays.compareUnsigned(lastKey, key) < 0 ? ascending + 1 : 0;
+    ascendingKeyCount = Arrays.compareUnsigned(lastKey, key) < 0 ? ascendingKeyCount + 1 : 0;
     lastKey = key;
-    if (ascending < RUN_KEYS) {
+    if (ascendingKeyCount < RUN_KEYS) {
       close();
       return view.get(Space.DEAD, key);
     }
-    ByteBuffer wanted = ByteBuffer.wrap(key);
+    ByteBuffer targetKey = ByteBuffer.wrap(key);
     StoreCursor rows = cursor;
     if (rows == null) {
       rows = view.cursor(Space.DEAD);
       cursor = rows;
       hasRow = rows.seek(key);
-    } else if (hasRow && Space.compareKeys(rows.key(), wanted) < 0) {
-      hasRow = rows.next() && (Space.compareKeys(rows.key(), wanted) >= 0 || rows.seek(key));
+    } else if (hasRow && Space.compareKeys(rows.key(), targetKey) < 0) {
+      hasRow = rows.next() && (Space.compareKeys(rows.key(), targetKey) >= 0 || rows.seek(key));
     }
-    return hasRow && Space.compareKeys(rows.key(), wanted) == 0 ? rows.value() : null;
+    return hasRow && Space.compareKeys(rows.key(), targetKey) == 0 ? rows.value() : null;
   }
 
   @Override

@@ -51,16 +51,16 @@ final class KeyCounts {
    * The end of the last part. Keys from here on have not been counted yet. Null once all keys have
    * been counted.
    */
-  private final byte @Nullable [] end;
+  private final byte @Nullable [] countedEnd;
 
   /** See {@link OrderedProfile#partKeys}. */
   private final int minPartKeys;
 
-  private KeyCounts(int minPartKeys, byte[][] starts, int[] counts, byte @Nullable [] end) {
+  private KeyCounts(int minPartKeys, byte[][] starts, int[] counts, byte @Nullable [] countedEnd) {
     this.minPartKeys = minPartKeys;
     this.starts = starts;
     this.counts = counts;
-    this.end = end;
+    this.countedEnd = countedEnd;
   }
 
   /**
@@ -79,7 +79,7 @@ final class KeyCounts {
 
   /** Returns the exclusive end of a part, or null for the end of the key space. */
   private byte @Nullable [] endOf(int part) {
-    return part + 1 < starts.length ? starts[part + 1] : end;
+    return part + 1 < starts.length ? starts[part + 1] : countedEnd;
   }
 
   /** Returns the last part that starts at or before a key, or -1 if there is none. */
@@ -212,7 +212,7 @@ final class KeyCounts {
 
   /** Returns whether {@link #advance} has work to do. */
   boolean hasWork(EngineState state) {
-    return end != null || largestPartAbove(2 * partKeys(state)) >= 0;
+    return countedEnd != null || largestPartAbove(2 * partKeys(state)) >= 0;
   }
 
   /**
@@ -223,7 +223,7 @@ final class KeyCounts {
   KeyCounts advance(VersionReader keys) {
     int partKeys = partKeys(keys.state());
     int parts = Math.max(1, stepKeys(keys.state()) / partKeys);
-    byte[] from = end;
+    byte[] from = countedEnd;
     if (from != null) {
       return countNextParts(keys, from, partKeys, parts);
     }
@@ -243,8 +243,8 @@ final class KeyCounts {
 
   /** Returns how many keys a step may read, unless a single part is larger than that. */
   private int stepKeys(EngineState state) {
-    long fitting = STEP_BYTES * state.keyCount() / Math.max(1, state.logicalBytes());
-    return (int) Math.max(1, Math.min((long) STEP_PARTS * minPartKeys, fitting));
+    long keysWithinByteLimit = STEP_BYTES * state.keyCount() / Math.max(1, state.logicalBytes());
+    return (int) Math.max(1, Math.min((long) STEP_PARTS * minPartKeys, keysWithinByteLimit));
   }
 
   /** Returns the largest part if it has more than {@code limit} keys, or -1. */
@@ -304,7 +304,7 @@ final class KeyCounts {
         }
       }
     }
-    return new KeyCounts(minPartKeys, moreStarts, moreCounts, end);
+    return new KeyCounts(minPartKeys, moreStarts, moreCounts, countedEnd);
   }
 
   /** Tracks the keys that a batch creates and deletes. */
@@ -324,8 +324,8 @@ final class KeyCounts {
      * @param change 1 if the key was created, -1 if it was deleted
      */
     void add(byte[] key, int change) {
-      byte[] end = base.end;
-      if (end != null && Arrays.compareUnsigned(key, end) >= 0) {
+      byte[] countedEnd = base.countedEnd;
+      if (countedEnd != null && Arrays.compareUnsigned(key, countedEnd) >= 0) {
         return; // counted later
       }
       int[] edited = counts;
@@ -346,7 +346,7 @@ final class KeyCounts {
       }
       return emptied
           ? withoutEmptyParts(edited)
-          : new KeyCounts(base.minPartKeys, base.starts, edited, base.end);
+          : new KeyCounts(base.minPartKeys, base.starts, edited, base.countedEnd);
     }
 
     /**
@@ -355,19 +355,23 @@ final class KeyCounts {
      * large delete, and the step that later splits it would have to scan them all.
      */
     private KeyCounts withoutEmptyParts(int[] edited) {
-      boolean keepsSome = Arrays.stream(base.counts).filter(n -> n == 0).count() < MAX_EMPTY_PARTS;
+      boolean keepEmptyParts =
+          Arrays.stream(base.counts).filter(n -> n == 0).count() < MAX_EMPTY_PARTS;
       byte[][] starts = new byte[edited.length][];
       int kept = 0;
-      int inARow = 0;
+      int emptiedRunLength = 0;
       for (int i = 0; i < edited.length; i++) {
-        inARow = edited[i] == 0 && base.counts[i] > 0 ? inARow + 1 : 0;
-        if (i == 0 || edited[i] > 0 || (keepsSome && inARow % STEP_PARTS == 0)) {
+        emptiedRunLength = edited[i] == 0 && base.counts[i] > 0 ? emptiedRunLength + 1 : 0;
+        if (i == 0 || edited[i] > 0 || (keepEmptyParts && emptiedRunLength % STEP_PARTS == 0)) {
           starts[kept] = base.starts[i];
           edited[kept++] = edited[i];
         }
       }
       return new KeyCounts(
-          base.minPartKeys, Arrays.copyOf(starts, kept), Arrays.copyOf(edited, kept), base.end);
+          base.minPartKeys,
+          Arrays.copyOf(starts, kept),
+          Arrays.copyOf(edited, kept),
+          base.countedEnd);
     }
   }
 }

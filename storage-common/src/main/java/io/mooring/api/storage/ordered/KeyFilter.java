@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Deleted keys are never removed. A saturated filter lets lookups through again, and the resulting
  * misses trigger a rebuild.
  *
- * <p>Invariant: every existing key below {@link #end} has been added. Apply thread only.
+ * <p>Invariant: every existing key below {@link #scannedEnd} has been added. Apply thread only.
  */
 final class KeyFilter {
 
@@ -54,7 +54,7 @@ final class KeyFilter {
   private long[] words = {};
 
   /** Keys from here on have not been scanned yet. Null once the scan is complete. */
-  private byte @Nullable [] end = Row.NO_BYTES;
+  private byte @Nullable [] scannedEnd = Row.NO_BYTES;
 
   /** Store lookups that have found no key since the last scan step. */
   private long misses;
@@ -70,7 +70,7 @@ final class KeyFilter {
 
   /** Returns true if the key definitely does not exist. */
   boolean isDefinitelyAbsent(byte[] key) {
-    if (words.length == 0 || (end != null && Arrays.compareUnsigned(key, end) >= 0)) {
+    if (words.length == 0 || (scannedEnd != null && Arrays.compareUnsigned(key, scannedEnd) >= 0)) {
       return false;
     }
     long hash = hash(ByteBuffer.wrap(key));
@@ -105,7 +105,7 @@ final class KeyFilter {
   }
 
   private boolean isBuilding() {
-    return words.length > 0 && end != null;
+    return words.length > 0 && scannedEnd != null;
   }
 
   /**
@@ -115,27 +115,28 @@ final class KeyFilter {
    */
   void advance(VersionReader keys) {
     long keyCount = keys.state().keyCount();
-    byte[] from = end;
+    byte[] from = scannedEnd;
     if (from == null || words.length == 0) {
-      long wanted = Math.max(maxWords / MIN_SIZE_DIVISOR, keyCount * BITS_PER_KEY / Long.SIZE);
-      words = new long[(int) Math.max(1, Math.min(maxWords, wanted))];
+      long desiredWords =
+          Math.max(maxWords / MIN_SIZE_DIVISOR, keyCount * BITS_PER_KEY / Long.SIZE);
+      words = new long[(int) Math.max(1, Math.min(maxWords, desiredWords))];
       from = Row.NO_BYTES;
-      end = from;
+      scannedEnd = from;
     }
     long bytesPerKey = 1 + keys.state().logicalBytes() / Math.max(1, keyCount);
-    long fitting = Math.max(1, Math.min(STEP_KEYS, STEP_BYTES / bytesPerKey));
-    long left = Math.min(fitting, misses * KEYS_PER_MISS);
+    long maxStepKeys = Math.max(1, Math.min(STEP_KEYS, STEP_BYTES / bytesPerKey));
+    long left = Math.min(maxStepKeys, misses * KEYS_PER_MISS);
     misses = 0;
     try (VersionCursor cursor = keys.range(from, null, keys.state().revision())) {
       while (cursor.next()) {
         if (left-- == 0) {
-          end = Buffers.toArray(cursor.key());
+          scannedEnd = Buffers.toArray(cursor.key());
           return;
         }
         add(cursor.key());
       }
     }
-    end = null;
+    scannedEnd = null;
   }
 
   /**

@@ -192,8 +192,8 @@ final class Merger {
     boolean full = size > maxRows() || unmergedBytes > profile.overlayBytes();
     if (full) {
       int excess = Math.max(0, size - maxRows());
-      boolean heavy = unmergedBytes > profile.overlayBytes();
-      return newChanges + Math.min(newChanges, heavy ? newChanges : excess);
+      boolean overByteLimit = unmergedBytes > profile.overlayBytes();
+      return newChanges + Math.min(newChanges, overByteLimit ? newChanges : excess);
     }
     long replay = meta.historyWeight - meta.mergedWeight;
     return replay > profile.overlayBytes() / 2 * REPLAY_HALVES ? newChanges : 0;
@@ -221,21 +221,21 @@ final class Merger {
       beginPass();
     }
     addCheckpoint();
-    byte[] onwardFrom = Arrays.copyOf(meta.passPosition, meta.passPosition.length + 1);
-    TreeCursor<Row> onward = overlay.get().cursor(onwardFrom, null);
-    List<Row> due = new ArrayList<>();
+    byte[] resumeKey = Arrays.copyOf(meta.passPosition, meta.passPosition.length + 1);
+    TreeCursor<Row> passCursor = overlay.get().cursor(resumeKey, null);
+    List<Row> rowsToMerge = new ArrayList<>();
     long bytes = 0;
-    boolean hasRow = onward.next();
-    while (hasRow && due.size() < rows && bytes < profile.transactionBytes()) {
-      Row row = newestInHistory(onward.value());
+    boolean hasRow = passCursor.next();
+    while (hasRow && rowsToMerge.size() < rows && bytes < profile.transactionBytes()) {
+      Row row = newestInHistory(passCursor.value());
       if (row != null && !row.settled) {
-        due.add(row);
+        rowsToMerge.add(row);
         bytes += row.heapBytes();
         meta.passPosition = row.key;
       }
-      hasRow = onward.next();
+      hasRow = passCursor.next();
     }
-    merge(txn, due);
+    merge(txn, rowsToMerge);
     unmerged.updateMergedThrough(meta);
     if (!hasRow || unmergedRows == 0) {
       endPass();
@@ -315,7 +315,7 @@ final class Merger {
     if (row.tombstone()) {
       txn.delete(Space.LATEST, row.key);
       txn.put(Space.DEAD, row.key, record);
-      meta.highestDead = Math.max(meta.highestDead, row.main);
+      meta.highestTombstoneMain = Math.max(meta.highestTombstoneMain, row.main);
     } else {
       txn.put(Space.LATEST, row.key, record);
       if (row.mayHaveStoredTombstone) {

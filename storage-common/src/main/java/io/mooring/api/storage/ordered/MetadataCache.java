@@ -93,8 +93,8 @@ final class MetadataCache {
       ancestors[i] = main - in.getVarint();
       ancestors[i + 1] = in.getVarint();
     }
-    Version described = new Version(key.clone(), create, main, sub, version, leaseId, null);
-    return new Row(described, payloadLength, new Links(0, 0, 0, level, ancestors), false);
+    Version metadata = new Version(key.clone(), create, main, sub, version, leaseId, null);
+    return new Row(metadata, payloadLength, new Links(0, 0, 0, level, ancestors), false);
   }
 
   /** Records the newest change of a key. */

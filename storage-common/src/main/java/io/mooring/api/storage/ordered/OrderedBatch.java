@@ -55,7 +55,7 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
    * The first stored rows of the last range read, in key order. Without them, a range delete would
    * look up each key in the store again, which would cost more than the rest of the delete.
    */
-  private final ArrayDeque<Row> walked = new ArrayDeque<>();
+  private final ArrayDeque<Row> scannedRows = new ArrayDeque<>();
 
   private final KeyCounts.Editor counts;
   private long keyCount;
@@ -91,7 +91,7 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
           "version " + version + " does not follow the stored version of the key");
     }
     Links links = previous == null ? Links.NONE : Links.after(previous, engine.removedBelow());
-    boolean deadBefore =
+    boolean storedTombstonePossible =
         previous != null && (previous.tombstone() || previous.mayHaveStoredTombstone);
     Version written =
         new Version(key, createRevision, at.main(), at.sub(), version, leaseId, payload);
@@ -100,7 +100,7 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
       counts.add(key, 1);
       engine.filter().add(key);
     }
-    add(new Row(written, payload.length, links, deadBefore));
+    add(new Row(written, payload.length, links, storedTombstonePossible));
   }
 
   @Override
@@ -111,16 +111,16 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
       throw new IllegalStateException("delete of a key that does not exist");
     }
     Links links = Links.NONE;
-    boolean deadBefore = false;
+    boolean storedTombstonePossible = false;
     if (previous != null) {
       links = Links.after(previous, engine.removedBelow());
-      deadBefore = previous.mayHaveStoredTombstone;
+      storedTombstonePossible = previous.mayHaveStoredTombstone;
       keyCount--;
       counts.add(key, -1);
     }
     long main = at.main();
     Version tombstone = new Version(key, main, main, at.sub(), 0, 0, Row.NO_BYTES);
-    add(new Row(tombstone, 0, links, deadBefore));
+    add(new Row(tombstone, 0, links, storedTombstonePossible));
   }
 
   private void advanceRevision(Revision at) {
@@ -132,13 +132,13 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
     lastSub = at.sub();
   }
 
-  private void add(Row described) {
-    Row row = engine.slabs().add(described, codec.encodeNew(described));
+  private void add(Row heapRow) {
+    Row row = engine.slabs().add(heapRow, codec.encodeNew(heapRow));
     row.replaced = overlay.put(row.key, row);
     // Don't cache while loading a store: the live store is still open, and its caches are using
     // that memory.
     if (base.state().appliedIndex() > 0) {
-      engine.metadata().update(described);
+      engine.metadata().update(heapRow);
       lastMetadata = null;
     }
     lastLookupKey = row.key;
@@ -157,8 +157,8 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
       throw new IllegalStateException("seeds must come before the first change");
     }
     Version seed = new Version(key, createRevision, at.main(), at.sub(), version, leaseId, payload);
-    Row described = new Row(seed, payload.length, Links.NONE, false);
-    Row row = engine.slabs().add(described, codec.encodeNew(described));
+    Row heapRow = new Row(seed, payload.length, Links.NONE, false);
+    Row row = engine.slabs().add(heapRow, codec.encodeNew(heapRow));
     if (overlay.put(key, row) != null) {
       throw new IllegalStateException("a key was seeded twice");
     }
@@ -274,9 +274,9 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
   }
 
   @Override
-  @Nullable Row newestChange(byte[] key, boolean deadExpected) {
+  @Nullable Row newestChange(byte[] key, boolean knownAbsent) {
     Row newest = metadataOf(key);
-    return newest != null ? newest : super.newestChange(key, deadExpected);
+    return newest != null ? newest : super.newestChange(key, knownAbsent);
   }
 
   private @Nullable Row metadataOf(byte[] key) {
@@ -303,27 +303,27 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
       return super.cached(key, true);
     }
     if (cachedNewest == null || !Arrays.equals(cachedNewest.key, key)) {
-      Row next = walked.peek();
+      Row next = scannedRows.peek();
       while (next != null && Arrays.compareUnsigned(next.key, key) < 0) {
-        walked.remove(); // this key was served from the metadata cache
-        next = walked.peek();
+        scannedRows.remove(); // this key was served from the metadata cache
+        next = scannedRows.peek();
       }
       boolean isNext = next != null && Arrays.equals(next.key, key);
-      cachedNewest = isNext ? walked.remove() : null;
+      cachedNewest = isNext ? scannedRows.remove() : null;
     }
     return cachedNewest;
   }
 
   @Override
   public VersionCursor range(byte[] from, byte @Nullable [] to, long atRevision) {
-    walked.clear();
+    scannedRows.clear();
     return super.range(from, to, atRevision);
   }
 
   @Override
   void onRowScanned(ByteBuffer key, VersionSlot slot) {
-    if (walked.size() < MAX_SCANNED_ROWS && !slot.tombstone()) {
-      walked.add(slot.toRow(Buffers.toArray(key), false, false, codec));
+    if (scannedRows.size() < MAX_SCANNED_ROWS && !slot.tombstone()) {
+      scannedRows.add(slot.toRow(Buffers.toArray(key), false, false, codec));
     }
   }
 
@@ -385,8 +385,8 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
   }
 
   @Override
-  long highestDead() {
-    return engine.highestDead();
+  long highestTombstoneMain() {
+    return engine.highestTombstoneMain();
   }
 
   @Override

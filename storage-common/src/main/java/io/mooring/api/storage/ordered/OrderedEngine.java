@@ -274,9 +274,9 @@ public final class OrderedEngine implements MvccEngine {
         filter.advance(snapshot);
       }
     }
-    OrderedBatch begun = new OrderedBatch(this, heap, writtenBytes, applyCodec);
-    batch = begun;
-    return begun;
+    OrderedBatch newBatch = new OrderedBatch(this, heap, writtenBytes, applyCodec);
+    batch = newBatch;
+    return newBatch;
   }
 
   /** Publishes the state after a batch and queues its changes for the writer. Apply thread only. */
@@ -384,8 +384,8 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /** Receives the result of a store transaction. Writer thread only. */
-  void onFlushed(Trimmer.FlushResult done) {
-    trimmer.add(done);
+  void onFlushed(Trimmer.FlushResult result) {
+    trimmer.add(result);
   }
 
   @Override
@@ -394,7 +394,7 @@ public final class OrderedEngine implements MvccEngine {
     try {
       while (true) {
         checkOpen();
-        HeapState root = enterHeap();
+        HeapState heapState = enterHeap();
         boolean entered = true;
         try {
           StoreView view = store.view();
@@ -402,16 +402,16 @@ public final class OrderedEngine implements MvccEngine {
           // remove history that this state can read. One check is enough, because anything removed
           // later remains visible in the view.
           long readableFrom = writer.removedBelow();
-          if (readableFrom <= Math.max(1, root.state().compactRevision())
-              && !mayHaveNewerTableRows(root)) {
+          if (readableFrom <= Math.max(1, heapState.state().compactRevision())
+              && !mayHaveNewerTableRows(heapState)) {
             entered = false;
             return new OrderedSnapshot(
-                this, root, view, readableFrom, writer.highestDead(), codecs.take());
+                this, heapState, view, readableFrom, writer.highestTombstoneMain(), codecs.take());
           }
           view.close();
         } finally {
           if (entered) {
-            root.epoch().leave();
+            heapState.epoch().leave();
           }
         }
       }
@@ -425,8 +425,8 @@ public final class OrderedEngine implements MvccEngine {
    * Returns whether a newly opened view may contain small-table rows that are newer than a heap
    * state. Reads filter out newer key versions by revision, but table rows have no revision.
    */
-  private boolean mayHaveNewerTableRows(HeapState root) {
-    long index = root.state().appliedIndex();
+  private boolean mayHaveNewerTableRows(HeapState heapState) {
+    long index = heapState.state().appliedIndex();
     // While a commit with seeds is waiting for the store, there is no newer heap state to retry
     // with.
     return writer.writtenIndex() > index && heap.state().appliedIndex() > index;
@@ -436,17 +436,17 @@ public final class OrderedEngine implements MvccEngine {
   @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   private HeapState enterHeap() {
     while (true) {
-      HeapState root = heap;
-      root.epoch().enter();
-      if (root == heap) {
-        return root;
+      HeapState heapState = heap;
+      heapState.epoch().enter();
+      if (heapState == heap) {
+        return heapState;
       }
-      root.epoch().leave();
+      heapState.epoch().leave();
     }
   }
 
-  void onSnapshotClosed(HeapState root, RecordCodec codec) {
-    root.epoch().leave();
+  void onSnapshotClosed(HeapState heapState, RecordCodec codec) {
+    heapState.epoch().leave();
     codecs.release(codec);
     openSnapshots.decrementAndGet();
   }
@@ -454,18 +454,18 @@ public final class OrderedEngine implements MvccEngine {
   @Override
   public Peek peek(byte[] key, long atRevision) {
     checkOpen();
-    HeapState root = enterHeap();
+    HeapState heapState = enterHeap();
     try {
-      return peek(root, key, atRevision);
+      return peek(heapState, key, atRevision);
     } catch (EngineException e) {
       throw reportFailure(e);
     } finally {
-      root.epoch().leave();
+      heapState.epoch().leave();
     }
   }
 
-  private Peek peek(HeapState root, byte[] key, long atRevision) {
-    Row row = root.overlay().get(key);
+  private Peek peek(HeapState heapState, byte[] key, long atRevision) {
+    Row row = heapState.overlay().get(key);
     if (row == null) {
       Row cached = cache.newest(key);
       return cached != null && cached.main <= atRevision && cached.hasPayload()
@@ -477,7 +477,7 @@ public final class OrderedEngine implements MvccEngine {
       if (links.previousMain == 0 || (row.version == 1 && links.previousMain <= atRevision)) {
         return Peek.ABSENT;
       }
-      row = root.tail().find(links.previousMain, links.previousSub);
+      row = heapState.tail().find(links.previousMain, links.previousSub);
       if (row == null) {
         return Peek.UNKNOWN;
       }
@@ -528,7 +528,7 @@ public final class OrderedEngine implements MvccEngine {
   @Override
   public void defragment() {
     checkOpen();
-    backlog.awaitSettled();
+    backlog.awaitMergedAndCompacted();
     checkOpen();
     store.defragment();
   }
@@ -630,8 +630,8 @@ public final class OrderedEngine implements MvccEngine {
     return writer.removedBelow();
   }
 
-  long highestDead() {
-    return writer.highestDead();
+  long highestTombstoneMain() {
+    return writer.highestTombstoneMain();
   }
 
   /**

@@ -16,27 +16,27 @@ final class OrderedSnapshot extends StoreReader implements Snapshot {
   private final OrderedEngine engine;
   private final HeapState heap;
   private final StoreView view;
-  private final long highestDead;
+  private final long highestTombstoneMain;
   private final long readableFrom;
   private boolean closed;
 
   /**
    * Takes ownership of the view. The caller must fetch the heap state, then open the view, and then
-   * read {@code readableFrom} and {@code highestDead}, in that order.
+   * read {@code readableFrom} and {@code highestTombstoneMain}, in that order.
    */
   OrderedSnapshot(
       OrderedEngine engine,
       HeapState heap,
       StoreView view,
       long readableFrom,
-      long highestDead,
+      long highestTombstoneMain,
       RecordCodec codec) {
     super(engine, codec);
     this.engine = engine;
     this.heap = heap;
     this.view = view;
     this.readableFrom = readableFrom;
-    this.highestDead = highestDead;
+    this.highestTombstoneMain = highestTombstoneMain;
   }
 
   @Override
@@ -83,8 +83,8 @@ final class OrderedSnapshot extends StoreReader implements Snapshot {
   }
 
   @Override
-  long highestDead() {
-    return highestDead;
+  long highestTombstoneMain() {
+    return highestTombstoneMain;
   }
 
   @Override

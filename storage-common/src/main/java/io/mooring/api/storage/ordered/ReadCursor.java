@@ -20,20 +20,20 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class ReadCursor implements ChangeCursor {
 
-  final StoreReader reads;
+  final StoreReader storeReader;
   final VersionSlot slot = new VersionSlot();
   final OrderedEngine engine;
   private boolean closed;
 
-  ReadCursor(OrderedEngine engine, StoreReader reads) {
+  ReadCursor(OrderedEngine engine, StoreReader storeReader) {
     this.engine = engine;
-    this.reads = reads;
+    this.storeReader = storeReader;
   }
 
   /** Opens a scan over a key range of a space. */
   final StoreScan openScan(Space space, byte[] from, byte @Nullable [] to) {
     try {
-      return new StoreScan(reads.view(), space, from, to);
+      return new StoreScan(storeReader.view(), space, from, to);
     } catch (EngineException e) {
       throw engine.reportFailure(e);
     }
@@ -66,7 +66,7 @@ abstract class ReadCursor implements ChangeCursor {
       return false;
     }
     try {
-      reads.view(); // throws if the snapshot is closed
+      storeReader.view(); // throws if the snapshot is closed
       return advance();
     } catch (EngineException e) {
       throw engine.reportFailure(e);
@@ -79,7 +79,7 @@ abstract class ReadCursor implements ChangeCursor {
       return Step.END;
     }
     try {
-      reads.view();
+      storeReader.view();
       return advanceOneKey();
     } catch (EngineException e) {
       throw engine.reportFailure(e);
@@ -126,10 +126,11 @@ abstract class ReadCursor implements ChangeCursor {
     try {
       checkOpen();
       if (slot.reference) {
-        reads.fetchPayload(slot);
-        slot.detach(reads.codec); // the caller may hold the payload across other snapshot reads
+        storeReader.fetchPayload(slot);
+        slot.detach(
+            storeReader.codec); // the caller may hold the payload across other snapshot reads
       }
-      return slot.payloadInPlace(reads.codec);
+      return slot.payloadInPlace(storeReader.codec);
     } catch (EngineException e) {
       throw engine.reportFailure(e);
     }
@@ -140,7 +141,7 @@ abstract class ReadCursor implements ChangeCursor {
     if (closed) {
       throw engine.closedException();
     }
-    reads.view();
+    storeReader.view();
   }
 
   @Override
@@ -185,17 +186,18 @@ abstract class ReadCursor implements ChangeCursor {
 
     Versions(
         OrderedEngine engine,
-        StoreReader reads,
+        StoreReader storeReader,
         byte[] from,
         byte @Nullable [] to,
         long atRevision) {
-      super(engine, reads);
+      super(engine, storeReader);
       this.atRevision = atRevision;
       byte[] end = to != null && Arrays.compareUnsigned(from, to) >= 0 ? from : to;
-      overlay = reads.overlayCursor(from, end);
+      overlay = storeReader.overlayCursor(from, end);
       nextInOverlay();
       latest = openScan(Space.LATEST, from, end);
-      dead = reads.highestDead() > atRevision ? openScan(Space.DEAD, from, end) : null;
+      dead =
+          storeReader.highestTombstoneMain() > atRevision ? openScan(Space.DEAD, from, end) : null;
     }
 
     @Override
@@ -274,7 +276,8 @@ abstract class ReadCursor implements ChangeCursor {
       try {
         checkOpen();
         if (!resolve()) {
-          throw reads.codec.corrupt("at or before revision " + atRevision + " is missing", null);
+          throw storeReader.codec.corrupt(
+              "at or before revision " + atRevision + " is missing", null);
         }
         unresolved = false;
       } catch (EngineException e) {
@@ -287,11 +290,11 @@ abstract class ReadCursor implements ChangeCursor {
      * then.
      */
     private boolean resolve() {
-      if (!reads.resolve(keyBytes(), atRevision, slot)) {
+      if (!storeReader.resolve(keyBytes(), atRevision, slot)) {
         return false;
       }
       // The caller may access the payload after other reads of the same snapshot.
-      slot.detach(reads.codec);
+      slot.detach(storeReader.codec);
       return true;
     }
 
@@ -342,22 +345,22 @@ abstract class ReadCursor implements ChangeCursor {
       ByteBuffer key = stored.takeKey();
       storedKey = key;
       heapKey = null;
-      reads.codec.decode(key, stored.value(), slot);
-      reads.onRowScanned(key, slot);
+      storeReader.codec.decode(key, stored.value(), slot);
+      storeReader.onRowScanned(key, slot);
       return true;
     }
 
     private byte[] keyBytes() {
-      byte[] known = heapKey;
-      if (known == null) {
+      byte[] copiedKey = heapKey;
+      if (copiedKey == null) {
         ByteBuffer stored = storedKey;
         if (stored == null) {
           throw new IllegalStateException("no current row");
         }
-        known = Buffers.toArray(stored);
-        heapKey = known;
+        copiedKey = Buffers.toArray(stored);
+        heapKey = copiedKey;
       }
-      return known;
+      return copiedKey;
     }
 
     @Override
@@ -387,10 +390,10 @@ abstract class ReadCursor implements ChangeCursor {
     private @Nullable StoreScan stored;
     private int tailPosition;
 
-    Changes(OrderedEngine engine, StoreReader reads, Revision from, long toMain) {
-      super(engine, reads);
+    Changes(OrderedEngine engine, StoreReader storeReader, Revision from, long toMain) {
+      super(engine, storeReader);
       this.toMain = toMain;
-      tail = reads.tail();
+      tail = storeReader.tail();
       tailPosition = tail.lowerBound(from.main(), from.sub());
       long storedEnd = Math.min(toMain == Long.MAX_VALUE ? toMain : toMain + 1, tail.firstMain());
       if (from.main() < storedEnd) {
@@ -401,10 +404,10 @@ abstract class ReadCursor implements ChangeCursor {
 
     @Override
     boolean advance() {
-      StoreScan walk = stored;
-      if (walk != null) {
-        if (!walk.atEnd()) {
-          loadStored(walk);
+      StoreScan scan = stored;
+      if (scan != null) {
+        if (!scan.atEnd()) {
+          loadStored(scan);
           return true;
         }
         release();
@@ -426,20 +429,20 @@ abstract class ReadCursor implements ChangeCursor {
     public byte @Nullable [] previousPayload(VersionReader reader) {
       try {
         checkOpen();
-        Version previous = reads.versionBefore(Buffers.toArray(currentKey()), slot);
+        Version previous = storeReader.versionBefore(Buffers.toArray(currentKey()), slot);
         return previous == null ? null : previous.payload();
       } catch (EngineException e) {
         throw engine.reportFailure(e);
       }
     }
 
-    private void loadStored(StoreScan walk) {
-      ByteBuffer revision = walk.takeKey();
+    private void loadStored(StoreScan scan) {
+      ByteBuffer revision = scan.takeKey();
       long main = RevisionKey.main(revision);
       int sub = RevisionKey.sub(revision);
-      reads.codec.decode(walk.value(), slot);
+      storeReader.codec.decode(scan.value(), slot);
       if (slot.main != main || slot.sub != sub) {
-        throw reads.codec.corrupt(
+        throw storeReader.codec.corrupt(
             "at revision " + main + "." + sub + " refers to a different revision", null);
       }
     }
@@ -452,9 +455,9 @@ abstract class ReadCursor implements ChangeCursor {
 
     @Override
     void release() {
-      StoreScan walk = stored;
-      if (walk != null) {
-        walk.close();
+      StoreScan scan = stored;
+      if (scan != null) {
+        scan.close();
         stored = null;
       }
     }
@@ -464,7 +467,7 @@ abstract class ReadCursor implements ChangeCursor {
   static final class TableRows implements TableCursor {
 
     private final OrderedEngine engine;
-    private final StoreReader reads;
+    private final StoreReader storeReader;
     private final TreeCursor<TableRow> pending;
     private @Nullable TableRow pendingRow;
     private final StoreScan stored;
@@ -472,13 +475,13 @@ abstract class ReadCursor implements ChangeCursor {
     private byte[] value = Row.NO_BYTES;
     private boolean closed;
 
-    TableRows(OrderedEngine engine, StoreReader reads, byte[] storeFrom, byte[] storeTo) {
+    TableRows(OrderedEngine engine, StoreReader storeReader, byte[] storeFrom, byte[] storeTo) {
       this.engine = engine;
-      this.reads = reads;
-      pending = reads.tableOverlayCursor(storeFrom, storeTo);
+      this.storeReader = storeReader;
+      pending = storeReader.tableOverlayCursor(storeFrom, storeTo);
       pendingRow = pending.next() ? pending.value() : null;
       try {
-        stored = new StoreScan(reads.view(), Space.TABLE, storeFrom, storeTo);
+        stored = new StoreScan(storeReader.view(), Space.TABLE, storeFrom, storeTo);
       } catch (EngineException e) {
         throw engine.reportFailure(e);
       }
@@ -514,13 +517,13 @@ abstract class ReadCursor implements ChangeCursor {
         return false;
       }
       byte[] storeKey = Buffers.toArray(stored.takeKey());
-      setCurrent(storeKey, reads.tableValue(storeKey, stored.value()));
+      setCurrent(storeKey, storeReader.tableValue(storeKey, stored.value()));
       return true;
     }
 
-    private void setCurrent(byte[] storeKey, byte[] shownValue) {
+    private void setCurrent(byte[] storeKey, byte[] rowValue) {
       key = Arrays.copyOfRange(storeKey, 1, storeKey.length);
-      value = shownValue;
+      value = rowValue;
     }
 
     @Override

@@ -42,10 +42,10 @@ final class RecordCodec {
   private static final int FORM_REFERENCE = 4;
   private static final int FORM_KNOWN = FORM_LEASE | FORM_LARGE | FORM_REFERENCE;
 
-  private static final int FORM_AT = Integer.BYTES;
-  private static final int MAIN_AT = FORM_AT + 1;
-  private static final int CREATE_AT = MAIN_AT + Long.BYTES;
-  private static final int SUB_AT = CREATE_AT + Long.BYTES;
+  private static final int FORM_OFFSET = Integer.BYTES;
+  private static final int MAIN_OFFSET = FORM_OFFSET + 1;
+  private static final int CREATE_OFFSET = MAIN_OFFSET + Long.BYTES;
+  private static final int SUB_OFFSET = CREATE_OFFSET + Long.BYTES;
 
   /** Maximum size of a record, excluding its key, payload and links. */
   private static final int FIXED_BYTES_MAX = 4 + 1 + 8 + 4 + 7 * ByteCursor.MAX_VARINT_BYTES;
@@ -69,7 +69,7 @@ final class RecordCodec {
   private ByteBuffer out = ByteBuffer.allocate(0);
 
   /** The decoder's position in the record. */
-  private int at;
+  private int decodeOffset;
 
   /**
    * @param storeName the store's name, for corruption messages
@@ -102,7 +102,7 @@ final class RecordCodec {
     boolean large = payload.length > LARGE_PAYLOAD_BYTES;
     Links links = row.links();
     int keyLength = keyInside ? row.key.length : 0;
-    head.beginWriting(FIXED_BYTES_MAX + maxBytesOf(links) + keyLength).position = FORM_AT;
+    head.beginWriting(FIXED_BYTES_MAX + maxBytesOf(links) + keyLength).position = FORM_OFFSET;
     head.putByte((row.leaseId != 0 ? FORM_LEASE : 0) | (large ? FORM_LARGE : 0));
     head.putLong(row.main);
     head.putLong(row.createRevision);
@@ -130,15 +130,15 @@ final class RecordCodec {
    */
   ByteBuffer encodeReference(Row row) {
     SlabAllocator.Slab slab = row.slab;
-    int maxDescriptionBytes = slab == null ? maxBytesOf(row.links()) : keyLengthAt(row);
-    head.beginWriting(FIXED_BYTES_MAX + maxDescriptionBytes).position = FORM_AT;
+    int maxMetadataBytes = slab == null ? maxBytesOf(row.links()) : keyLengthAt(row);
+    head.beginWriting(FIXED_BYTES_MAX + maxMetadataBytes).position = FORM_OFFSET;
     head.putByte(FORM_REFERENCE | (row.leaseId != 0 ? FORM_LEASE : 0));
     head.putVarint(row.main);
     head.putVarint(row.main - row.createRevision);
     if (slab == null) {
       encodeMetadata(row, row.links());
     } else {
-      copyToHead(slab, row.recordOffset + SUB_AT, keyLengthAt(row) - SUB_AT);
+      copyToHead(slab, row.recordOffset + SUB_OFFSET, keyLengthAt(row) - SUB_OFFSET);
     }
     head.putVarint(0);
     head.putVarint(row.payloadLength);
@@ -160,7 +160,7 @@ final class RecordCodec {
   private void beginChecksum(byte[] rowKey) {
     crc.reset();
     crc.update(rowKey);
-    crc.update(head.bytes, FORM_AT, head.position - FORM_AT);
+    crc.update(head.bytes, FORM_OFFSET, head.position - FORM_OFFSET);
   }
 
   /**
@@ -183,7 +183,7 @@ final class RecordCodec {
     crc.reset();
     crc.update(row.key);
     int limit = to.limit();
-    crc.update(to.limit(limit - uncovered).position(prefixBytes + FORM_AT));
+    crc.update(to.limit(limit - uncovered).position(prefixBytes + FORM_OFFSET));
     to.limit(limit).putInt(prefixBytes, (int) crc.getValue());
     return to.position(0);
   }
@@ -232,7 +232,7 @@ final class RecordCodec {
     }
     VersionSlot slot = new VersionSlot();
     slot.main = main;
-    slot.payloadHolder = view;
+    slot.recordBuffer = view;
     slot.linksOffset = from.position();
     slot.linksLength = linksLength;
     slot.linksPending = true;
@@ -283,47 +283,47 @@ final class RecordCodec {
 
   private void decode(ByteBuffer rowKey, ByteBuffer record, int start, VersionSlot slot) {
     try {
-      int stored = record.getInt(start);
-      int form = record.get(start + FORM_AT);
+      int storedCrc = record.getInt(start);
+      int form = record.get(start + FORM_OFFSET);
       slot.row = null;
       slot.reference = (form & FORM_REFERENCE) != 0;
       if (slot.reference) {
-        at = start + MAIN_AT;
+        decodeOffset = start + MAIN_OFFSET;
         slot.main = varint(record);
         slot.createRevision = slot.main - varint(record);
       } else {
-        slot.main = record.getLong(start + MAIN_AT);
-        slot.createRevision = record.getLong(start + CREATE_AT);
-        at = start + SUB_AT;
+        slot.main = record.getLong(start + MAIN_OFFSET);
+        slot.createRevision = record.getLong(start + CREATE_OFFSET);
+        decodeOffset = start + SUB_OFFSET;
       }
       slot.sub = (int) varint(record);
       slot.version = varint(record);
       slot.leaseId = 0;
       if ((form & FORM_LEASE) != 0) {
-        slot.leaseId = record.getLong(at);
-        at += Long.BYTES;
+        slot.leaseId = record.getLong(decodeOffset);
+        decodeOffset += Long.BYTES;
       }
       slot.linksLength = (int) varint(record);
-      slot.linksOffset = at;
+      slot.linksOffset = decodeOffset;
       slot.linksPending = true;
-      at += slot.linksLength;
+      decodeOffset += slot.linksLength;
       int keyLength = (int) varint(record);
-      int keyOffset = at;
-      at += keyLength;
+      int keyOffset = decodeOffset;
+      decodeOffset += keyLength;
       slot.payloadLength = (int) varint(record);
-      slot.payloadCrc = VersionSlot.UNCHECKED;
+      slot.payloadCrc = VersionSlot.NO_PAYLOAD_CRC;
       if ((form & FORM_LARGE) != 0) {
-        slot.payloadCrc = record.getInt(at) & 0xffffffffL;
-        at += Integer.BYTES;
+        slot.payloadCrc = record.getInt(decodeOffset) & 0xffffffffL;
+        decodeOffset += Integer.BYTES;
       }
-      slot.payloadHolder = record;
-      slot.payloadOffset = at;
+      slot.recordBuffer = record;
+      slot.payloadOffset = decodeOffset;
       int end = slot.payloadOffset + (slot.reference ? 0 : slot.payloadLength);
       if (end != record.limit() || (form & ~FORM_KNOWN) != 0) {
         throw corrupt("has an invalid length or format", null);
       }
-      int checkedEnd = slot.payloadCrc == VersionSlot.UNCHECKED ? end : slot.payloadOffset;
-      verify(keyLength == 0 ? rowKey : null, record, start, checkedEnd, stored);
+      int checkedEnd = slot.payloadCrc == VersionSlot.NO_PAYLOAD_CRC ? end : slot.payloadOffset;
+      verify(keyLength == 0 ? rowKey : null, record, start, checkedEnd, storedCrc);
       if (keyLength != 0) {
         slot.key = record.duplicate().limit(keyOffset + keyLength).position(keyOffset);
       }
@@ -332,20 +332,20 @@ final class RecordCodec {
     }
   }
 
-  /** Reads the varint at {@link #at} and advances past it. */
+  /** Reads the varint at {@link #decodeOffset} and advances past it. */
   private long varint(ByteBuffer from) {
-    int place = at;
-    byte first = from.get(place);
+    int offset = decodeOffset;
+    byte first = from.get(offset);
     if (first >= 0) {
-      at = place + 1;
+      decodeOffset = offset + 1;
       return first;
     }
     long value = first & 0x7f;
     for (int shift = 7; shift < 64; shift += 7) {
-      byte next = from.get(++place);
+      byte next = from.get(++offset);
       value |= (next & 0x7fL) << shift;
       if (next >= 0) {
-        at = place + 1;
+        decodeOffset = offset + 1;
         return value;
       }
     }
@@ -367,7 +367,7 @@ final class RecordCodec {
     if (slot.linksLength == 0) {
       return;
     }
-    ByteBuffer block = slot.payloadHolder.duplicate();
+    ByteBuffer block = slot.recordBuffer.duplicate();
     int end = slot.linksOffset + slot.linksLength;
     block.limit(end).position(slot.linksOffset);
     slot.previousMain = slot.main + 1 - getVarint(block);
@@ -383,7 +383,7 @@ final class RecordCodec {
   }
 
   private void verify(
-      @Nullable ByteBuffer rowKey, ByteBuffer record, int start, int checkedEnd, int stored) {
+      @Nullable ByteBuffer rowKey, ByteBuffer record, int start, int checkedEnd, int storedCrc) {
     crc.reset();
     if (rowKey != null) {
       int keyStart = rowKey.position();
@@ -391,9 +391,9 @@ final class RecordCodec {
       rowKey.position(keyStart);
     }
     int limit = record.limit();
-    crc.update(record.limit(checkedEnd).position(start + FORM_AT));
+    crc.update(record.limit(checkedEnd).position(start + FORM_OFFSET));
     record.limit(limit).position(start);
-    if ((int) crc.getValue() != stored) {
+    if ((int) crc.getValue() != storedCrc) {
       throw corrupt("does not match its checksum", null);
     }
   }

@@ -86,23 +86,17 @@ final class Row extends HeapRow {
     recordLength = 0;
   }
 
-  private Row(Row described, SlabAllocator.Slab slab, int recordOffset, int recordLength) {
+  private Row(Row source, SlabAllocator.Slab slab, int recordOffset, int recordLength) {
     super(
-        described.key,
-        described.main,
-        described.sub,
-        described.createRevision,
-        described.version,
-        described.leaseId);
-    payloadLength = described.payloadLength;
-    mayHaveStoredTombstone = described.mayHaveStoredTombstone;
+        source.key, source.main, source.sub, source.createRevision, source.version, source.leaseId);
+    payloadLength = source.payloadLength;
+    mayHaveStoredTombstone = source.mayHaveStoredTombstone;
     payload = null;
-    links = described.links == Links.NONE ? Links.NONE : null;
+    links = source.links == Links.NONE ? Links.NONE : null;
     this.slab = slab;
     this.recordOffset = recordOffset;
     this.recordLength = recordLength;
-    checksum =
-        described.hasPayload() ? described.checksum : RowChecksum.of(key, payloadSlice(slab));
+    checksum = source.hasPayload() ? source.checksum : RowChecksum.of(key, payloadSlice(slab));
   }
 
   /** Returns a copy of this row that is backed by a record in a slab. */

@@ -86,11 +86,12 @@ final class RowCache {
   boolean shouldAdmit(byte[] key) {
     int hash = hash(key);
     int slot = hash & mask;
-    int before = missedHash[slot];
+    int previousHash = missedHash[slot];
     missedHash[slot] = hash;
     long used = usedBytes.get();
-    if (before != hash) {
-      return before == 0 && used < maxBytes / 4; // a nearly empty cache admits on the first miss
+    if (previousHash != hash) {
+      return previousHash == 0
+          && used < maxBytes / 4; // a nearly empty cache admits on the first miss
     }
     boolean full = used > maxBytes - maxBytes / 8;
     return !full || ++repeatedMisses % FULL_ADMISSION_INTERVAL == 0;

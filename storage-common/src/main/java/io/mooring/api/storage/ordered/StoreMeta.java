@@ -77,7 +77,7 @@ final class StoreMeta {
    * Highest main revision of any tombstone ever written to {@code DEAD}, or 0 if there has been
    * none.
    */
-  long highestDead;
+  long highestTombstoneMain;
 
   /**
    * The main revision up to which compaction is removing history. Equals {@link #historyFrom} when
@@ -139,7 +139,7 @@ final class StoreMeta {
       countedThrough,
       mergedThrough,
       passFrom,
-      highestDead,
+      highestTombstoneMain,
       compactTarget,
       compactPhase,
       compactMain,
@@ -189,7 +189,7 @@ final class StoreMeta {
    * Reads a store's state record, or returns the initial record for an empty store. Rejects
    * unsupported formats.
    */
-  static StoreMeta read(StoreView view, String where) {
+  static StoreMeta read(StoreView view, String storeName) {
     StoreMeta meta = new StoreMeta();
     ByteBuffer in = view.get(Space.META, KEY);
     if (in == null) {
@@ -197,14 +197,14 @@ final class StoreMeta {
     }
     // Verify the checksum first, so that a flipped bit is not mistaken for another format.
     if (in.remaining() < Integer.BYTES * 2 || in.getInt(in.position()) != checksum(in)) {
-      throw corrupt(where);
+      throw corrupt(storeName);
     }
     int format = in.getInt(in.position() + Integer.BYTES);
     if (format != FORMAT_VERSION && format != INLINE_FORMAT_VERSION) {
       boolean newer = format > FORMAT_VERSION;
       throw new EngineException(
           EngineException.Kind.INCOMPATIBLE,
-          where
+          storeName
               + " was written in format "
               + format
               + (newer ? ", newer than format " : ", older than format ")
@@ -214,7 +214,7 @@ final class StoreMeta {
           null);
     }
     if (in.remaining() < FIXED_BYTES) {
-      throw corrupt(where);
+      throw corrupt(storeName);
     }
     in.position(in.position() + Integer.BYTES * 2);
     meta.readNumbers(in);
@@ -242,7 +242,7 @@ final class StoreMeta {
     countedThrough = in.getLong();
     mergedThrough = in.getLong();
     passFrom = in.getLong();
-    highestDead = in.getLong();
+    highestTombstoneMain = in.getLong();
     compactTarget = in.getLong();
     compactPhase = in.getLong();
     compactMain = in.getLong();
@@ -252,10 +252,10 @@ final class StoreMeta {
     passWeight = in.getLong();
   }
 
-  private static EngineException corrupt(String where) {
+  private static EngineException corrupt(String storeName) {
     return new EngineException(
         EngineException.Kind.CORRUPT,
-        "the state record of " + where + " does not match its checksum",
+        "the state record of " + storeName + " does not match its checksum",
         null);
   }
 

@@ -28,7 +28,7 @@ abstract class StoreReader implements VersionReader {
 
   final RecordCodec codec;
   private final OrderedEngine engine;
-  private final VersionSlot found = new VersionSlot();
+  private final VersionSlot lookupSlot = new VersionSlot();
 
   StoreReader(OrderedEngine engine, RecordCodec codec) {
     this.engine = engine;
@@ -62,7 +62,7 @@ abstract class StoreReader implements VersionReader {
   abstract StoreView view();
 
   /** Returns an upper bound on the main revisions of the tombstones in {@code DEAD}. */
-  abstract long highestDead();
+  abstract long highestTombstoneMain();
 
   /**
    * Returns the cached newest version of a key that is not in the overlay, or null on a cache miss.
@@ -115,14 +115,14 @@ abstract class StoreReader implements VersionReader {
         if (newest.main <= atRevision) {
           return newest.tombstone() ? null : newest.toVersion(withPayload);
         }
-        found.load(newest);
+        lookupSlot.load(newest);
         return foundVersion(key, atRevision, withPayload);
       }
       Row cached = cached(key, withPayload);
       if (cached != null && cached.main <= atRevision && (!withPayload || cached.hasPayload())) {
         return cached.toVersion(withPayload);
       }
-      return highestDead() <= atRevision && isKnownAbsent(key)
+      return highestTombstoneMain() <= atRevision && isKnownAbsent(key)
           ? null
           : storedVersion(key, atRevision, withPayload);
     } catch (EngineException e) {
@@ -138,10 +138,11 @@ abstract class StoreReader implements VersionReader {
     ColdDetector detector = engine.coldDetector();
     long beganNs = detector.nowNs();
     Version version =
-        loadStored(key, atRevision, withPayload, found)
+        loadStored(key, atRevision, withPayload, lookupSlot)
             ? foundVersion(key, atRevision, withPayload)
             : null;
-    detector.record(beganNs, version == null || found.reference ? 0 : found.payloadLength);
+    detector.record(
+        beganNs, version == null || lookupSlot.reference ? 0 : lookupSlot.payloadLength);
     return version;
   }
 
@@ -151,16 +152,16 @@ abstract class StoreReader implements VersionReader {
    */
   final @Nullable Version versionBefore(byte[] key, VersionSlot change) {
     long atRevision = clampRevision(change.main - 1);
-    found.main = change.main;
-    found.version = change.version;
-    found.copyLinks(change.links());
-    found.linksPending = false;
+    lookupSlot.main = change.main;
+    lookupSlot.version = change.version;
+    lookupSlot.copyLinks(change.links());
+    lookupSlot.linksPending = false;
     return foundVersion(key, atRevision, true);
   }
 
   private @Nullable Version foundVersion(byte[] key, long atRevision, boolean withPayload) {
-    return resolve(key, atRevision, found)
-        ? found.toVersion(key.clone(), withPayload, codec)
+    return resolve(key, atRevision, lookupSlot)
+        ? lookupSlot.toVersion(key.clone(), withPayload, codec)
         : null;
   }
 
@@ -185,7 +186,7 @@ abstract class StoreReader implements VersionReader {
     ByteBuffer stored = view().get(Space.LATEST, key);
     if (stored == null) {
       onStoreMiss();
-      if (highestDead() <= atRevision) {
+      if (highestTombstoneMain() <= atRevision) {
         return false;
       }
       stored = view().get(Space.DEAD, key);
@@ -208,28 +209,28 @@ abstract class StoreReader implements VersionReader {
    * Returns a key's newest change, which may lack its payload, or null if there is none. A batch
    * needs it before each write.
    *
-   * @param deadExpected whether the key is known not to exist, so that only a tombstone is of
+   * @param knownAbsent whether the key is known not to exist, so that only a tombstone is of
    *     interest
    */
-  @Nullable Row newestChange(byte[] key, boolean deadExpected) {
+  @Nullable Row newestChange(byte[] key, boolean knownAbsent) {
     Row newest = overlayGet(key);
     if (newest != null) {
       return newest;
     }
-    if (!deadExpected) {
+    if (!knownAbsent) {
       Row cached = cached(key, false);
       if (cached != null) {
         return cached;
       }
-    } else if (highestDead() < Math.max(1, engine.removedBelow())) {
+    } else if (highestTombstoneMain() < Math.max(1, engine.removedBelow())) {
       return null;
     }
-    ByteBuffer stored = view().get(deadExpected ? Space.DEAD : Space.LATEST, key);
+    ByteBuffer stored = view().get(knownAbsent ? Space.DEAD : Space.LATEST, key);
     if (stored == null) {
       return null;
     }
-    codec.decode(ByteBuffer.wrap(key), stored, found);
-    Row newestStored = found.toRow(key, false, deadExpected, codec);
+    codec.decode(ByteBuffer.wrap(key), stored, lookupSlot);
+    Row newestStored = lookupSlot.toRow(key, false, knownAbsent, codec);
     onRowRead(newestStored);
     return newestStored;
   }

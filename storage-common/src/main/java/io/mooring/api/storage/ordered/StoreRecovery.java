@@ -24,15 +24,15 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
   /**
    * Recovers the state of a store.
    *
-   * @param where the store's name, for corruption messages
+   * @param storeName the store's name, for corruption messages
    * @param slabBytes the size of each slab
    * @param partKeys see {@link OrderedProfile#partKeys}
    */
-  static StoreRecovery of(OrderedStore store, String where, int slabBytes, int partKeys) {
+  static StoreRecovery of(OrderedStore store, String storeName, int slabBytes, int partKeys) {
     try (StoreView view = store.view()) {
-      StoreMeta meta = StoreMeta.read(view, where);
+      StoreMeta meta = StoreMeta.read(view, storeName);
       SlabAllocator slabs = new SlabAllocator(slabBytes);
-      List<Row> rows = replay(view, meta, new RecordCodec(where), slabs);
+      List<Row> rows = replay(view, meta, new RecordCodec(storeName), slabs);
       HeapState heap =
           new HeapState(
               meta.state(),
@@ -64,7 +64,7 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
         codec.decode(record, slot);
         if (!merged.isMerged(slot.key, slot.main)) {
           byte[] key = Buffers.toArray(slot.key);
-          if (slot.payloadCrc != VersionSlot.UNCHECKED) {
+          if (slot.payloadCrc != VersionSlot.NO_PAYLOAD_CRC) {
             slot.payload(codec); // verifies the payload's checksum, which slab readers don't
           }
           // The store may contain a tombstone for this key, so have the merger delete it just in
@@ -137,7 +137,7 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
 
   /** The checkpoints of one pass. Changes must be queried in revision order. */
   private static final class Pass {
-    private final Iterator<MergeCheckpoints.Checkpoint> later;
+    private final Iterator<MergeCheckpoints.Checkpoint> remainingCheckpoints;
 
     /**
      * The position of the first checkpoint whose history includes the current change, or of the
@@ -148,13 +148,13 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
     private long historyThrough;
 
     Pass(MergeCheckpoints checkpoints) {
-      later = checkpoints.iterator();
+      remainingCheckpoints = checkpoints.iterator();
     }
 
     /** Returns whether the change was already in the history before the pass reached its key. */
     boolean hasMerged(ByteBuffer key, long main) {
-      while (historyThrough < main && later.hasNext()) {
-        MergeCheckpoints.Checkpoint next = later.next();
+      while (historyThrough < main && remainingCheckpoints.hasNext()) {
+        MergeCheckpoints.Checkpoint next = remainingCheckpoints.next();
         position = ByteBuffer.wrap(next.position());
         historyThrough = next.historyThrough();
       }

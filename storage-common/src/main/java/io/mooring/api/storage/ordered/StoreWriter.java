@@ -66,7 +66,7 @@ final class StoreWriter {
   private final LongSupplier clock;
 
   /** {@link StoreMeta#writtenBytes} when the store was opened. */
-  private final long openedAtBytes;
+  private final long writtenBytesAtOpen;
 
   private final List<Backlog.PendingCommit> taken = new ArrayList<>();
   private final VersionSlot slot = new VersionSlot();
@@ -94,7 +94,7 @@ final class StoreWriter {
   private volatile long reclaimedRevision;
   private volatile long reclaimedBytes;
   private volatile long removedVersions;
-  private volatile long highestDead;
+  private volatile long highestTombstoneMain;
   private volatile long overlayBytes;
   private volatile int format;
   private volatile long copiesBelow;
@@ -122,7 +122,7 @@ final class StoreWriter {
     this.store = store;
     this.backlog = backlog;
     this.meta = meta;
-    openedAtBytes = meta.writtenBytes;
+    writtenBytesAtOpen = meta.writtenBytes;
     codec = new RecordCodec(config.directory().toString());
     merger = new Merger(profile, layout, meta, codec, engine::writerOverlay);
     clock = ownThread ? System::nanoTime : () -> 0;
@@ -132,7 +132,7 @@ final class StoreWriter {
     removedBelow = Math.min(compactor.removedBelow(), Math.max(0, meta.compactRevision));
     reclaimedRevision = meta.historyFrom == 0 ? -1 : removedBelow;
     reclaimedBytes = meta.reclaimedBytes;
-    highestDead = meta.highestDead;
+    highestTombstoneMain = meta.highestTombstoneMain;
     idleFlushWeight = meta.historyWeight;
     writtenIndex = meta.appliedIndex;
     format = meta.format();
@@ -234,8 +234,8 @@ final class StoreWriter {
   }
 
   /**
-   * Makes progress on a pending {@link Backlog#awaitSettled} request, and completes it once merging
-   * and compaction are done.
+   * Makes progress on a pending {@link Backlog#awaitMergedAndCompacted} request, and completes it
+   * once merging and compaction are done.
    *
    * @return whether the request is waiting for rows to be merged
    */
@@ -288,7 +288,7 @@ final class StoreWriter {
       for (TableRow row : tableRows) {
         writeTableRow(txn, row);
       }
-      if (!meta.pruning && layout.shouldPrune(meta, meta.writtenBytes - openedAtBytes)) {
+      if (!meta.pruning && layout.shouldPrune(meta, meta.writtenBytes - writtenBytesAtOpen)) {
         compactor.switchToPruning();
       }
       int rows = Math.max(merger.quota(changes), catchUp ? CATCH_UP_ROWS : 0);
@@ -297,7 +297,7 @@ final class StoreWriter {
       // Publish these bounds before committing, so that a reader who can see the transaction also
       // sees its bounds.
       writtenIndex = meta.appliedIndex;
-      highestDead = meta.highestDead;
+      highestTombstoneMain = meta.highestTombstoneMain;
       removedBelow = Math.max(removedBelow, compacting ? compactor.removedBelow() : 0);
       txn.commit(sequence);
     }
@@ -359,12 +359,12 @@ final class StoreWriter {
    * cause more syncs.
    */
   private void adaptTransactionSize(long tookNs) {
-    int most = profile.transactionRows();
+    int maxRows = profile.transactionRows();
     if (tookNs > profile.transactionNs()) {
-      int least = Math.min(most, MIN_TRANSACTION_ROWS);
-      transactionRows = Math.max(least, transactionRows - transactionRows / 4);
+      int minRows = Math.min(maxRows, MIN_TRANSACTION_ROWS);
+      transactionRows = Math.max(minRows, transactionRows - transactionRows / 4);
     } else if (tookNs < profile.transactionNs() / 4 * 3) {
-      transactionRows = Math.min(most, transactionRows + transactionRows / 4);
+      transactionRows = Math.min(maxRows, transactionRows + transactionRows / 4);
     }
   }
 
@@ -427,8 +427,8 @@ final class StoreWriter {
       throw codec.corrupt("does not match the version that a change replaces", null);
     }
     byte[] revision = RevisionKey.of(replaced.main, replaced.sub);
-    ByteBuffer kept = codec.encode(replaced, true, Compactor.BaseRow.PREFIX_BYTES);
-    txn.put(Space.BASE, revision, Compactor.BaseRow.stamp(kept, compactor.stamp()));
+    ByteBuffer baseRow = codec.encode(replaced, true, Compactor.BaseRow.PREFIX_BYTES);
+    txn.put(Space.BASE, revision, Compactor.BaseRow.stamp(baseRow, compactor.stamp()));
   }
 
   private void writeTableRow(StoreTxn txn, TableRow row) {
@@ -475,8 +475,8 @@ final class StoreWriter {
     return removedVersions;
   }
 
-  long highestDead() {
-    return highestDead;
+  long highestTombstoneMain() {
+    return highestTombstoneMain;
   }
 
   long copiesBelow() {

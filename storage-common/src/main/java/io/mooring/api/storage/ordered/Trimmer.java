@@ -30,8 +30,8 @@ final class Trimmer {
   }
 
   /** Queues the result of a transaction. The writer thread calls this in transaction order. */
-  void add(FlushResult done) {
-    stored.add(done);
+  void add(FlushResult result) {
+    stored.add(result);
   }
 
   boolean hasWork() {

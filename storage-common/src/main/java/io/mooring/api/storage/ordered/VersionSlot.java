@@ -32,9 +32,7 @@ final class VersionSlot {
 
   int ancestorLongs;
 
-  /**
-   * Whether the links have yet to be copied from the row or decoded from {@link #payloadHolder}.
-   */
+  /** Whether the links have yet to be copied from the row or decoded from {@link #recordBuffer}. */
   boolean linksPending;
 
   int linksOffset;
@@ -44,18 +42,18 @@ final class VersionSlot {
   ByteBuffer key = EMPTY;
 
   /** The borrowed buffer that contains the payload, and the payload's location in it. */
-  ByteBuffer payloadHolder = EMPTY;
+  ByteBuffer recordBuffer = EMPTY;
 
   int payloadOffset;
   int payloadLength;
 
   /**
    * The checksum of a large payload, which is verified when the payload is read, or {@link
-   * #UNCHECKED} for other payloads.
+   * #NO_PAYLOAD_CRC} for other payloads.
    */
-  long payloadCrc = UNCHECKED;
+  long payloadCrc = NO_PAYLOAD_CRC;
 
-  static final long UNCHECKED = -1;
+  static final long NO_PAYLOAD_CRC = -1;
 
   /**
    * Whether the record only refers to a payload in the history; see {@link
@@ -71,17 +69,17 @@ final class VersionSlot {
   }
 
   /** Loads a heap row into the slot. */
-  void load(Row shown) {
-    row = shown;
+  void load(Row heapRow) {
+    row = heapRow;
     reference = false;
     linksPending = true;
-    main = shown.main;
-    sub = shown.sub;
-    createRevision = shown.createRevision;
-    version = shown.version;
-    leaseId = shown.leaseId;
-    payloadLength = shown.payloadLength;
-    payloadCrc = UNCHECKED;
+    main = heapRow.main;
+    sub = heapRow.sub;
+    createRevision = heapRow.createRevision;
+    version = heapRow.version;
+    leaseId = heapRow.leaseId;
+    payloadLength = heapRow.payloadLength;
+    payloadCrc = NO_PAYLOAD_CRC;
   }
 
   /** Copies the given links into the slot. Only historical reads need them. */
@@ -115,8 +113,8 @@ final class VersionSlot {
 
   /** Verifies the payload's checksum and returns a borrowed, read-only view of it. */
   ByteBuffer payload(RecordCodec codec) {
-    Row shown = row;
-    return shown != null ? shown.payloadView() : narrow(payloadHolder.asReadOnlyBuffer(), codec);
+    Row heapRow = row;
+    return heapRow != null ? heapRow.payloadView() : narrow(recordBuffer.asReadOnlyBuffer(), codec);
   }
 
   /**
@@ -124,9 +122,7 @@ final class VersionSlot {
    * adjusted, which saves a range read one allocation per row.
    */
   ByteBuffer payloadInPlace(RecordCodec codec) {
-    return row == null && payloadHolder.isReadOnly()
-        ? narrow(payloadHolder, codec)
-        : payload(codec);
+    return row == null && recordBuffer.isReadOnly() ? narrow(recordBuffer, codec) : payload(codec);
   }
 
   private ByteBuffer narrow(ByteBuffer payload, RecordCodec codec) {
@@ -134,7 +130,7 @@ final class VersionSlot {
       throw codec.corrupt("at revision " + main + "." + sub + " is missing its value", null);
     }
     payload.limit(payloadOffset + payloadLength).position(payloadOffset);
-    if (payloadCrc != UNCHECKED) {
+    if (payloadCrc != NO_PAYLOAD_CRC) {
       codec.checkPayload(payload, payloadCrc);
     }
     return payload;
@@ -144,25 +140,25 @@ final class VersionSlot {
   void detach(RecordCodec codec) {
     if (row == null) {
       RecordCodec.decodeLinks(this);
-      payloadHolder = ByteBuffer.wrap(Buffers.toArray(payload(codec)));
+      recordBuffer = ByteBuffer.wrap(Buffers.toArray(payload(codec)));
       payloadOffset = 0;
-      payloadCrc = UNCHECKED;
+      payloadCrc = NO_PAYLOAD_CRC;
     }
   }
 
   /** Returns the change as a heap row. */
-  Row toRow(byte[] rowKey, boolean withPayload, boolean deadBefore, RecordCodec codec) {
-    Row shown = row;
-    if (shown != null) {
-      return shown;
+  Row toRow(byte[] rowKey, boolean withPayload, boolean mayHaveStoredTombstone, RecordCodec codec) {
+    Row heapRow = row;
+    if (heapRow != null) {
+      return heapRow;
     }
     byte[] payload = withPayload ? Buffers.toArray(payload(codec)) : null;
-    return new Row(newVersion(rowKey, payload), payloadLength, links(), deadBefore);
+    return new Row(newVersion(rowKey, payload), payloadLength, links(), mayHaveStoredTombstone);
   }
 
   /** Returns the change as a heap row without its payload and links. */
-  Row toMetadataRow(byte[] rowKey, boolean deadBefore) {
-    return new Row(newVersion(rowKey, null), payloadLength, null, deadBefore);
+  Row toMetadataRow(byte[] rowKey, boolean mayHaveStoredTombstone) {
+    return new Row(newVersion(rowKey, null), payloadLength, null, mayHaveStoredTombstone);
   }
 
   /**
@@ -170,9 +166,9 @@ final class VersionSlot {
    * tombstone.
    */
   Version toVersion(byte[] versionKey, boolean withPayload, RecordCodec codec) {
-    Row shown = row;
-    if (shown != null && (!withPayload || shown.hasPayload())) {
-      return shown.toVersion(withPayload);
+    Row heapRow = row;
+    if (heapRow != null && (!withPayload || heapRow.hasPayload())) {
+      return heapRow.toVersion(withPayload);
     }
     byte[] payload = withPayload ? Buffers.toArray(payload(codec)) : null;
     return newVersion(versionKey, payload);

@@ -26,7 +26,7 @@ final class AnnouncementInvariants {
   /** What the leader of one term has sent and received. */
   private static final class Term {
     final Map<Long, Entry> commands = new HashMap<>();
-    long lastChangeIndex;
+    long lastConfigChangeIndex;
     long announcedIndex;
 
     /** The highest announced index that has reached each member. */
@@ -56,7 +56,7 @@ final class AnnouncementInvariants {
     Term term = term(append.term());
     for (Entry entry : append.entries()) {
       if (entry.kind() == Entry.Kind.CONFIG) {
-        term.lastChangeIndex = Math.max(term.lastChangeIndex, entry.index());
+        term.lastConfigChangeIndex = Math.max(term.lastConfigChangeIndex, entry.index());
       } else if (entry.kind() == Entry.Kind.COMMAND) {
         term.commands.put(entry.index(), entry);
       }
@@ -78,23 +78,24 @@ final class AnnouncementInvariants {
   private void checkConditions(Incarnation leader, Message.AppendEntries append, Term term) {
     long index = append.announcedIndex();
     that(
-        raft.isOfTerm(append.commitIndex(), append.term()),
+        raft.wasAppendedInTerm(append.commitIndex(), append.term()),
         () -> violation(append, "before the first commit of its term (R12)"));
     that(
         isDurable(leader, index, append.term()),
         () -> violation(append, "although its disk ends at " + leader.log.last()));
     that(
-        term.lastChangeIndex <= leader.apply.view().appliedIndex(),
-        () -> violation(append, "while the change at " + term.lastChangeIndex + " is pending"));
+        term.lastConfigChangeIndex <= leader.apply.view().appliedIndex(),
+        () ->
+            violation(append, "while the change at " + term.lastConfigChangeIndex + " is pending"));
     raft.checkQuorum(
         leader,
         "R34 %s announces to member " + append.to(),
         voter -> voter == append.from() || voter == append.to());
     MemberTable members = leader.apply.view().members();
     term.declined.forEach(
-        (member, known) ->
+        (member, isKnownToLeader) ->
             that(
-                !known || members.get(member) == null,
+                !isKnownToLeader || members.get(member) == null,
                 () -> violation(append, "although member " + member + " accepts none")));
   }
 

@@ -33,7 +33,7 @@ final class BitRot {
   }
 
   /** Flips a bit in the member's actual newest segment. */
-  static void damage(SimulatedMember member) {
+  static void corruptLog(SimulatedMember member) {
     member.logCorrupt = flip(member, member.disk);
   }
 

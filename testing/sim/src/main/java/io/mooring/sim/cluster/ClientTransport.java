@@ -66,20 +66,20 @@ final class ClientTransport {
    */
   <R extends MessageLite> void call(
       SimulatedMember to,
-      BiFunction<Incarnation, CallContext, Future<ReplyBuffer>> ask,
+      BiFunction<Incarnation, CallContext, Future<ReplyBuffer>> handler,
       Parser<R> parser,
       Consumer<CallResult<R>> done) {
     send(
         to,
         (incarnation, context) ->
-            ask.apply(incarnation, context).map(payload -> parsed(payload, parser)),
+            handler.apply(incarnation, context).map(payload -> parsed(payload, parser)),
         done);
   }
 
   /** Like {@link #call}, for a response that needs no parsing. */
   <R> void send(
       SimulatedMember to,
-      BiFunction<Incarnation, CallContext, Future<R>> ask,
+      BiFunction<Incarnation, CallContext, Future<R>> handler,
       Consumer<CallResult<R>> done) {
     openCalls++;
     Once<R> once = new Once<>(done);
@@ -91,18 +91,21 @@ final class ClientTransport {
             once.settle(new CallResult<>(Outcome.FAILED, null)); // the member is down or not ready
             return;
           }
-          incarnation.clientLoop.execute(() -> serve(incarnation, ask, once));
+          incarnation.clientLoop.execute(() -> serve(incarnation, handler, once));
         });
   }
 
   private <R> void serve(
-      Incarnation incarnation, BiFunction<Incarnation, CallContext, Future<R>> ask, Once<R> once) {
+      Incarnation incarnation,
+      BiFunction<Incarnation, CallContext, Future<R>> handler,
+      Once<R> once) {
     long deadlineNs = incarnation.clientLoop.nowNs() + TIMEOUT_NS;
     CallContext context =
         new CallContext(incarnation.clientLoop, deadlineNs, PermissionClient.ROOT, false);
-    ask.apply(incarnation, context)
+    handler
+        .apply(incarnation, context)
         .onComplete(
-            world.checked(
+            world.failRunOnException(
                 result -> {
                   if (incarnation.flaw
                       != Flaw.NONE) { // corrupt data can be served until it is detected

@@ -37,11 +37,11 @@ final class CorruptibleStore implements OrderedStore {
    * @param stale whether the rows revert to their state at the last sync instead of disappearing
    * @return false if the chosen space has no suitable rows
    */
-  boolean damage(SplittableRandom random, boolean stale) {
+  boolean corruptRows(SplittableRandom random, boolean stale) {
     Space space = SPACES.get(random.nextInt(SPACES.size()));
     List<byte[]> keys = new ArrayList<>();
-    try (StoreView now = heap.view();
-        StoreCursor row = now.cursor(space)) {
+    try (StoreView currentView = heap.view();
+        StoreCursor row = currentView.cursor(space)) {
       while (row.next()) {
         byte[] key = new byte[row.key().remaining()];
         row.key().get(key);

@@ -36,7 +36,7 @@ final class EngineStorage implements EngineDirectories {
   private final Map<Path, MvccEngine> open = new LinkedHashMap<>();
   private Path live;
   private @Nullable Path next;
-  private @Nullable EntryId announced;
+  private @Nullable EntryId completedEntry;
   private int directoryCount;
   private final EngineKind kind;
   private final BooleanSupplier full;
@@ -105,12 +105,12 @@ final class EngineStorage implements EngineDirectories {
   }
 
   /**
-   * See {@link CorruptibleStore#damage}. Returns false for the {@code memory} engine, which has no
-   * such rows.
+   * See {@link CorruptibleStore#corruptRows}. Returns false for the {@code memory} engine, which
+   * has no such rows.
    */
-  boolean corruptionRows(SplittableRandom random, boolean stale) {
+  boolean corruptRows(SplittableRandom random, boolean stale) {
     CorruptibleStore store = stores.get(live);
-    if (store == null || !store.damage(random, stale)) {
+    if (store == null || !store.corruptRows(random, stale)) {
       return false;
     }
     flaw = Flaw.LOST_DATA;
@@ -158,7 +158,7 @@ final class EngineStorage implements EngineDirectories {
   void copyFrom(EngineStorage source) {
     live = copy(source, source.live);
     next = source.next == null ? null : copy(source, source.next);
-    announced = source.announced;
+    completedEntry = source.completedEntry;
     inheritedIndex = source.inheritedIndex;
     hashMismatch = source.hashMismatch;
   }
@@ -178,10 +178,10 @@ final class EngineStorage implements EngineDirectories {
 
   /** Completes or rolls back an engine switch that a crash interrupted. */
   void recoverInterruptedSwitch(EntryId logBeginning) {
-    if (announced != null && next != null && announced.equals(logBeginning)) {
+    if (completedEntry != null && next != null && completedEntry.equals(logBeginning)) {
       switchToNext();
     }
-    announced = null;
+    completedEntry = null;
     incomingFlaw = Flaw.NONE;
     next = null;
   }
@@ -194,13 +194,13 @@ final class EngineStorage implements EngineDirectories {
   @Override
   public Path prepareNext() {
     next = null;
-    announced = null;
+    completedEntry = null;
     return createDirectory("engine");
   }
 
   @Override
   public void markComplete(EntryId last) {
-    announced = last;
+    completedEntry = last;
     inheritedIndex = last.index();
     List<Path> all = List.copyOf(open.keySet());
     next = all.get(all.size() - 1);
@@ -211,7 +211,7 @@ final class EngineStorage implements EngineDirectories {
     live = java.util.Objects.requireNonNull(next, "no engine was announced");
     flaw = incomingFlaw;
     next = null;
-    announced = null;
+    completedEntry = null;
   }
 
   @Override

@@ -61,7 +61,7 @@ final class FaultInjector {
     stopNewFaults();
     for (SimulatedMember member : world.members()) {
       member.disk.crashAtCall = Long.MAX_VALUE;
-      member.disk.failSync = Long.MAX_VALUE;
+      member.disk.failAtSync = Long.MAX_VALUE;
       freeDisk(member);
       Incarnation incarnation = member.incarnation();
       if (incarnation != null) {
@@ -159,7 +159,7 @@ final class FaultInjector {
       }
       case 13 -> {
         if (settings.partitions()) {
-          dropOneKind();
+          dropOneMessageKind();
         }
       }
       default -> {
@@ -200,7 +200,7 @@ final class FaultInjector {
     if (incarnation != null && random.nextInt(3) == 0) {
       incarnation.failEngine();
     } else {
-      victim.disk.failSync = victim.disk.syncs() + 1 + random.nextInt(4);
+      victim.disk.failAtSync = victim.disk.syncs() + 1 + random.nextInt(4);
     }
   }
 
@@ -218,7 +218,7 @@ final class FaultInjector {
     loop.timer(random.nextLong(6 * Settings.SECOND), world.network::heal);
   }
 
-  private void dropOneKind() {
+  private void dropOneMessageKind() {
     world.fault("one kind of message lost");
     world.network.drop(DROPPED_KINDS.get(random.nextInt(DROPPED_KINDS.size())));
     loop.timer(random.nextLong(2 * Settings.SECOND), world.network::heal);
@@ -241,17 +241,17 @@ final class FaultInjector {
     if (incarnation == null) {
       return;
     }
-    boolean whole = random.nextBoolean();
+    boolean pausesAllLoops = random.nextBoolean();
     world.fault("pause");
-    world.count((whole ? "pause of " : "one loop paused of ") + describeState(victim));
+    world.count((pausesAllLoops ? "pause of " : "one loop paused of ") + describeState(victim));
     List<SimLoop> loops = incarnation.loops();
-    boolean minute = whole && random.nextInt(10) == 0;
-    long forNs =
-        1 + random.nextLong(minute ? LONG_PAUSE_NS : (10 * Settings.MS) << random.nextInt(10));
-    SimLoop one = whole ? null : loops.get(random.nextInt(loops.size()));
-    String what = one == null ? "member %d" : "loop " + one + " of member %d";
-    world.trace.note(what + " pauses for %d ms", victim.id, forNs / Settings.MS);
-    incarnation.pause(one, forNs);
+    boolean isLongPause = pausesAllLoops && random.nextInt(10) == 0;
+    long durationNs =
+        1 + random.nextLong(isLongPause ? LONG_PAUSE_NS : (10 * Settings.MS) << random.nextInt(10));
+    SimLoop pausedLoop = pausesAllLoops ? null : loops.get(random.nextInt(loops.size()));
+    String what = pausedLoop == null ? "member %d" : "loop " + pausedLoop + " of member %d";
+    world.trace.note(what + " pauses for %d ms", victim.id, durationNs / Settings.MS);
+    incarnation.pause(pausedLoop, durationNs);
   }
 
   /**
@@ -265,14 +265,15 @@ final class FaultInjector {
     }
     world.fault("hung disk");
     world.count("hung disk of " + describeState(victim));
-    long forNs = 1 + random.nextLong(random.nextInt(10) == 0 ? LONG_PAUSE_NS : 8 * Settings.SECOND);
-    boolean ofEngine = random.nextInt(3) == 0;
-    String what = ofEngine ? "engine disk" : "log disk";
-    world.trace.note(what + " of member %d hangs for %d ms", victim.id, forNs / Settings.MS);
-    if (ofEngine) {
-      incarnation.hangEngine(forNs);
+    long durationNs =
+        1 + random.nextLong(random.nextInt(10) == 0 ? LONG_PAUSE_NS : 8 * Settings.SECOND);
+    boolean isEngineDisk = random.nextInt(3) == 0;
+    String what = isEngineDisk ? "engine disk" : "log disk";
+    world.trace.note(what + " of member %d hangs for %d ms", victim.id, durationNs / Settings.MS);
+    if (isEngineDisk) {
+      incarnation.hangEngine(durationNs);
     } else {
-      incarnation.hangDisk(forNs);
+      incarnation.hangDisk(durationNs);
     }
   }
 
@@ -284,12 +285,12 @@ final class FaultInjector {
     }
     world.fault("slow disk");
     long writeNs = 1 + random.nextLong(2 * Settings.SECOND);
-    long forNs = random.nextLong(8 * Settings.SECOND);
+    long durationNs = random.nextLong(8 * Settings.SECOND);
     world.trace.note(
         "each write to the disk of member %d takes %d ms", victim.id, writeNs / Settings.MS);
     incarnation.slowDisk(writeNs);
     loop.timer(
-        forNs,
+        durationNs,
         () -> {
           if (victim.incarnation() == incarnation) {
             incarnation.resetDiskLatency();

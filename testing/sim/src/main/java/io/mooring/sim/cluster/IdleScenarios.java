@@ -46,7 +46,7 @@ final class IdleScenarios {
     switch (world.random.nextInt(3)) {
       case 0 -> loseAnnouncedEntries(leader);
       case 1 -> syncAnnouncedEntriesLate(leader);
-      default -> runOutWithoutHeartbeats();
+      default -> exhaustTtlWithoutHeartbeats();
     }
   }
 
@@ -89,7 +89,7 @@ final class IdleScenarios {
    * another lease. {@link RenewalInvariants} checks that the first lease is not expired during that
    * time.
    */
-  private void runOutWithoutHeartbeats() {
+  private void exhaustTtlWithoutHeartbeats() {
     List<GrantedLease> leases = new ArrayList<>();
     world.leases.grant(TTL_SECONDS, leases::add);
     world.leases.grant(TTL_SECONDS, leases::add);
@@ -107,11 +107,11 @@ final class IdleScenarios {
   }
 
   /** Proposes entries, and waits until the leader has announced them. */
-  private void propose(Incarnation through, int entries) {
+  private void propose(Incarnation proposer, int entries) {
     for (int i = 0; i < entries; i++) {
       // The proposals must time out before an election, or they would be proposed again.
       var unused =
-          through.raft.propose(through.peerLoop, NO_OP, through.peerLoop.nowNs() + STEP_NS);
+          proposer.raft.propose(proposer.peerLoop, NO_OP, proposer.peerLoop.nowNs() + STEP_NS);
     }
     world.run(STEP_NS);
   }

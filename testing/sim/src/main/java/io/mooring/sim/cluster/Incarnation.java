@@ -92,7 +92,7 @@ final class Incarnation {
       new MemoryLedger(
           1L << 30, Map.of(MemoryUse.WATCHERS, 50_000L, MemoryUse.DELETE_PREVIEW, 10_000L));
 
-  final MemoryAccount budget = ledger.account(MemoryUse.REPLIES);
+  final MemoryAccount replyMemory = ledger.account(MemoryUse.REPLIES);
   private final List<SimLoop> loops = new ArrayList<>();
 
   private final long clockOriginNs;
@@ -229,8 +229,8 @@ final class Incarnation {
     Switches switches = world.settings.switches();
     LeaseTiming leaseTiming =
         ConfigBuilder.from(LeaseTiming.of(Settings.SECOND))
-            .with(LeaseTiming::checkpointNs, 3 * Settings.SECOND)
-            .with(LeaseTiming::checkpointTtlSeconds, 3) // simulated leases are short
+            .with(LeaseTiming::maxCheckpointIntervalNs, 3 * Settings.SECOND)
+            .with(LeaseTiming::minCheckpointTtlSeconds, 3) // simulated leases are short
             .build();
     int largeDeleteKeys = member.random.nextInt(3) == 0 ? 2 : 1;
     return new ReplicaConfig(
@@ -261,10 +261,10 @@ final class Incarnation {
               : SegmentLog.create(member.disk, config, filesLoop);
       Recovery.check(log, engine.state());
       if (member.joining == null) {
-        Command founding =
+        Command bootstrap =
             member.bootstrapCommand == null ? bootstrapCommand() : member.bootstrapCommand;
-        InitialEntries.bootstrap(log, founding);
-        initialMembers = exists ? List.of() : founding.getFoundCluster().getMembersList();
+        InitialEntries.bootstrap(log, bootstrap);
+        initialMembers = exists ? List.of() : bootstrap.getFoundCluster().getMembersList();
       }
       member.onOpen.accept(log);
       return engine;
@@ -342,7 +342,7 @@ final class Incarnation {
                 Resources.PROCESS, core, epoch, 1 << 20, 100 * Settings.MS, Settings.SECOND))
         .with(DriverConfig::maxWaiting, 10_000)
         .with(DriverConfig::retainedEntries, settings.retainedEntries())
-        .with(DriverConfig::maxHeldLogBytes, settings.heldLogBytes())
+        .with(DriverConfig::maxRetainedLogBytes, settings.heldLogBytes())
         .build();
   }
 
@@ -355,7 +355,7 @@ final class Incarnation {
             new ServiceFactory.Cluster(raft, replica.admission(), otherLeader, leases),
             new ServiceFactory.Store(apply::view, apply::addEventSink, pins, readers),
             new ServiceFactory.Memory(
-                budget,
+                replyMemory,
                 new ChunkPool(Limits.REPLY_POOL_BYTES),
                 watchLimits(),
                 WatchService.Bounds.of(Settings.SECOND),
@@ -383,10 +383,11 @@ final class Incarnation {
   private void enableGuard() {
     Settings.Guard guard = world.settings.guard();
     if (guard != Settings.Guard.OFF) {
-      boolean ofAll = guard == Settings.Guard.ALL_LEASES;
-      List<GuardedPrefix> prefixes = ofAll ? List.of() : List.of(SimulatedInstances.SERVICES);
+      boolean guardsAllLeases = guard == Settings.Guard.ALL_LEASES;
+      List<GuardedPrefix> prefixes =
+          guardsAllLeases ? List.of() : List.of(SimulatedInstances.SERVICES);
       tasks.enableGuard(
-          ofAll ? 15 : 0, 2, prefixes, (store, key) -> SimulatedInstances.kindOf(key));
+          guardsAllLeases ? 15 : 0, 2, prefixes, (store, key) -> SimulatedInstances.kindOf(key));
     }
   }
 
@@ -475,7 +476,10 @@ final class Incarnation {
       world.onCommitted(this, batch.entries().get(i));
       var reply = batch.replies().get(i);
       if (reply != null) {
-        reply.promise().future().onSuccess(world.checked(outcome -> checkOutcome(index, outcome)));
+        reply
+            .promise()
+            .future()
+            .onSuccess(world.failRunOnException(outcome -> checkOutcome(index, outcome)));
       }
     }
     apply.apply(altersNextPut ? withAlteredPut(batch) : batch);
@@ -562,12 +566,12 @@ final class Incarnation {
   /**
    * Checks that the process holds no resources for clients after all clients have left (W7, S14).
    */
-  void checkNothingLeft() {
+  void checkNoLeaks() {
     String who = member.toString();
     ReferenceStore.that(hub.watcherCount() == 0, "W7 watchers left at " + who);
     ReferenceStore.that(hub.streamCount() == 0, "W7 streams left at " + who);
     ReferenceStore.that(pins.count() == 0, "pins left at " + who + ": " + pins.lowest());
-    ReferenceStore.that(budget.usedBytes() == 0, "reply bytes left at " + who);
+    ReferenceStore.that(replyMemory.usedBytes() == 0, "reply bytes left at " + who);
     long snapshots = apply.view().engine().stats().openSnapshots();
     ReferenceStore.that(snapshots == 0, "S14 engine snapshots left at " + who);
   }
@@ -596,14 +600,14 @@ final class Incarnation {
    * Temporarily hangs the Raft log's disk. Writes neither complete nor fail, while everything else
    * keeps running.
    */
-  void hangDisk(long forNs) {
-    logLoop.pause(forNs);
+  void hangDisk(long durationNs) {
+    logLoop.pause(durationNs);
   }
 
   /** Temporarily hangs the engine's disk, and with it every thread that accesses that disk. */
-  void hangEngine(long forNs) {
+  void hangEngine(long durationNs) {
     List.of(engineLoop, applyLoop, deleteLoop, transferLoop, readerLoop)
-        .forEach(loop -> loop.pause(forNs));
+        .forEach(loop -> loop.pause(durationNs));
   }
 
   /** Makes the engine's next write fail, which must stop the member. */
@@ -620,16 +624,16 @@ final class Incarnation {
 
   /** Restores the Raft log write latency that the run's settings specify. */
   void resetDiskLatency() {
-    long mostNs = world.settings.diskNs();
-    logLoop.slowDown(mostNs == 0 ? () -> 0 : () -> member.random.nextLong(mostNs));
+    long maxNs = world.settings.diskNs();
+    logLoop.slowDown(maxNs == 0 ? () -> 0 : () -> member.random.nextLong(maxNs));
   }
 
   /** Pauses one event loop, or all of them if {@code one} is null. */
-  void pause(@Nullable SimLoop one, long forNs) {
+  void pause(@Nullable SimLoop one, long durationNs) {
     if (one != null) {
-      one.pause(forNs);
+      one.pause(durationNs);
     } else {
-      loops.forEach(loop -> loop.pause(forNs));
+      loops.forEach(loop -> loop.pause(durationNs));
     }
   }
 

@@ -42,7 +42,7 @@ final class KvClient {
   private final int id;
   private final Random random;
   private final KeySpace keys;
-  private final boolean reader;
+  private final boolean readOnly;
   private final long pauseNs;
   private final List<Operation> history = new ArrayList<>();
 
@@ -57,11 +57,11 @@ final class KvClient {
   /**
    * Creates a client.
    *
-   * @param reader whether the client only reads, each time from a random member, which exposes
+   * @param readOnly whether the client only reads, each time from a random member, which exposes
    *     stale members
    */
-  KvClient(World world, int id, KeySpace keys, boolean reader) {
-    this.reader = reader;
+  KvClient(World world, int id, KeySpace keys, boolean readOnly) {
+    this.readOnly = readOnly;
     this.world = world;
     this.id = id;
     this.random = new Random(world.random.nextLong());
@@ -87,27 +87,27 @@ final class KvClient {
     if (stopped) {
       return;
     }
-    int dice = random.nextInt(100);
-    if (reader) {
+    int roll = random.nextInt(100);
+    if (readOnly) {
       server = world.anyMember();
       get(Mode.LINEARIZABLE);
-    } else if (dice < 12) {
+    } else if (roll < 12) {
       list(Mode.LINEARIZABLE);
-    } else if (dice < 30) {
+    } else if (roll < 30) {
       append();
-    } else if (dice < 50) {
+    } else if (roll < 50) {
       get(Mode.LINEARIZABLE);
-    } else if (dice < 57) {
+    } else if (roll < 57) {
       get(Mode.SERIALIZABLE);
-    } else if (dice < 60) {
+    } else if (roll < 60) {
       list(Mode.SERIALIZABLE);
-    } else if (dice < 63) {
+    } else if (roll < 63) {
       get(Mode.AT_REVISION);
-    } else if (dice < 66) {
+    } else if (roll < 66) {
       list(Mode.AT_REVISION);
-    } else if (dice < 80) {
+    } else if (roll < 80) {
       put();
-    } else if (dice < 95) {
+    } else if (roll < 95) {
       compareAndSet();
     } else {
       delete();
@@ -116,7 +116,7 @@ final class KvClient {
 
   private void onCompleted(Operation operation) {
     history.add(operation);
-    world.trace.respond(
+    world.trace.recordResponse(
         () -> operation.describe(0),
         operation.kind().name(),
         id,
@@ -264,12 +264,12 @@ final class KvClient {
     }
 
     void send(
-        BiFunction<Incarnation, CallContext, Future<ReplyBuffer>> ask,
+        BiFunction<Incarnation, CallContext, Future<ReplyBuffer>> handler,
         Parser<R> parser,
         BiFunction<Call<R>, R, Operation> toOperation) {
       world.transport.call(
           server,
-          ask,
+          handler,
           parser,
           (CallResult<R> answer) ->
               onCompleted(

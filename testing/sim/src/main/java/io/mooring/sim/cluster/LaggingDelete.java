@@ -48,11 +48,11 @@ final class LaggingDelete {
         .ifPresent(this::putKeys);
   }
 
-  private void putKeys(SimulatedMember through) {
+  private void putKeys(SimulatedMember writer) {
     for (int i = 0; i < KEYS; i++) {
       PutRequest request = WorkloadRequests.put(prefix + i + PADDING, "value", false);
       world.transport.call(
-          through,
+          writer,
           (incarnation, context) -> incarnation.kv.put(context, request),
           PutResponse.parser(),
           response -> {

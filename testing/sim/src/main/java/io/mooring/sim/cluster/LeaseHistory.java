@@ -32,11 +32,11 @@ final class LeaseHistory {
   private static final long CHECK_INTERVAL_NS = 200 * Settings.MS;
 
   private final World world;
-  private final List<GrantedLease> all = new ArrayList<>();
+  private final List<GrantedLease> leases = new ArrayList<>();
   private long nextId = 1_000;
 
   /** A grant or renewal that received a response. */
-  private record Renewal(long askedNs, long ttlSeconds) {}
+  private record Renewal(long sentNs, long ttlSeconds) {}
 
   LeaseHistory(World world) {
     this.world = world;
@@ -44,7 +44,7 @@ final class LeaseHistory {
 
   /** Starts periodically checking the lease checkpoints that leaders replicate. */
   void start() {
-    all.forEach(GrantedLease::checkReplicatedTtl);
+    leases.forEach(GrantedLease::checkReplicatedTtl);
     world.transport.loop.timer(CHECK_INTERVAL_NS, this::start);
   }
 
@@ -52,7 +52,7 @@ final class LeaseHistory {
   void grant(long ttlSeconds, Consumer<GrantedLease> granted) {
     LeaseGrantRequest request =
         LeaseGrantRequest.newBuilder().setID(nextId++).setTTL(ttlSeconds).build();
-    long askedNs = world.nowNs();
+    long sentNs = world.nowNs();
     world.transport.call(
         world.anyMember(),
         (incarnation, context) -> incarnation.lease.grant(context, request),
@@ -60,8 +60,8 @@ final class LeaseHistory {
         response -> {
           if (response.ok()) {
             GrantedLease lease = new GrantedLease(request.getID());
-            all.add(lease);
-            lease.recordRenewal(askedNs, response.get().getTTL());
+            leases.add(lease);
+            lease.recordRenewal(sentNs, response.get().getTTL());
             granted.accept(lease);
           }
         });
@@ -69,7 +69,7 @@ final class LeaseHistory {
 
   /** Returns whether all leases have expired or been revoked. */
   boolean allGone() {
-    return all.stream().allMatch(lease -> lease.goneNs() != null);
+    return leases.stream().allMatch(lease -> lease.goneNs() != null);
   }
 
   /**
@@ -80,7 +80,7 @@ final class LeaseHistory {
    */
   long checkEndedLeases() {
     long expired = 0;
-    for (GrantedLease lease : all) {
+    for (GrantedLease lease : leases) {
       Long goneNs = lease.goneNs();
       if (goneNs != null) {
         expired += lease.revoked ? 0 : 1;
@@ -95,7 +95,7 @@ final class LeaseHistory {
    * none.
    */
   long earliestEndNs(long leaseId) {
-    return all.stream()
+    return leases.stream()
         .filter(lease -> lease.id == leaseId)
         .mapToLong(lease -> lease.guaranteedNs)
         .findFirst()
@@ -108,7 +108,7 @@ final class LeaseHistory {
    */
   private long guaranteedNs(Renewal renewal) {
     long ttlNs = renewal.ttlSeconds * Settings.SECOND;
-    return renewal.askedNs + ttlNs - ttlNs / 1_000_000 * world.settings.driftPpm();
+    return renewal.sentNs + ttlNs - ttlNs / 1_000_000 * world.settings.driftPpm();
   }
 
   /** A lease whose grant has been acknowledged. */
@@ -131,7 +131,7 @@ final class LeaseHistory {
 
     /** Returns when the last acknowledged renewal was sent; 0 if the lease was never renewed. */
     long lastRenewedNs() {
-      return renewals.size() > 1 ? renewals.get(renewals.size() - 1).askedNs : 0;
+      return renewals.size() > 1 ? renewals.get(renewals.size() - 1).sentNs : 0;
     }
 
     void attach(String key) {
@@ -148,10 +148,10 @@ final class LeaseHistory {
           response -> {});
     }
 
-    void renew(SimulatedMember asked) {
-      long askedNs = world.nowNs();
+    void renew(SimulatedMember member) {
+      long sentNs = world.nowNs();
       world.transport.call(
-          asked,
+          member,
           (incarnation, context) -> {
             OneReply reply = new OneReply();
             incarnation
@@ -163,7 +163,7 @@ final class LeaseHistory {
           LeaseKeepAliveResponse.parser(),
           response -> {
             if (response.ok() && response.get().getTTL() > 0) {
-              recordRenewal(askedNs, response.get().getTTL());
+              recordRenewal(sentNs, response.get().getTTL());
             }
           });
     }
@@ -186,8 +186,8 @@ final class LeaseHistory {
       }
     }
 
-    private void recordRenewal(long askedNs, long ttlSeconds) {
-      Renewal renewal = new Renewal(askedNs, ttlSeconds);
+    private void recordRenewal(long sentNs, long ttlSeconds) {
+      Renewal renewal = new Renewal(sentNs, ttlSeconds);
       renewals.add(renewal);
       guaranteedNs = Math.max(guaranteedNs, guaranteedNs(renewal));
       checkReplicatedTtl();
@@ -211,7 +211,7 @@ final class LeaseHistory {
     }
 
     private void checkEnd(Renewal renewal, long goneNs) {
-      long livedNs = goneNs - renewal.askedNs;
+      long livedNs = goneNs - renewal.sentNs;
       that(livedNs >= 0, () -> "P20 lease " + id + " was renewed after its end: " + renewal);
       that(
           revoked || goneNs >= guaranteedNs(renewal),

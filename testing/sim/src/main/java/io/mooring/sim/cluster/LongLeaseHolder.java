@@ -64,8 +64,8 @@ final class LongLeaseHolder {
     long burstNs = 4 * world.settings.delayNs() + world.settings.diskNs();
     for (GrantedLease lease : due) {
       if (random.nextInt(4) > 0) {
-        SimulatedMember asked = random.nextInt(4) == 0 ? world.anyMember() : leader;
-        world.transport.loop.timer(random.nextLong(burstNs), () -> lease.renew(asked));
+        SimulatedMember recipient = random.nextInt(4) == 0 ? world.anyMember() : leader;
+        world.transport.loop.timer(random.nextLong(burstNs), () -> lease.renew(recipient));
       }
     }
     if (world.settings.hasFaults()) {

@@ -46,7 +46,7 @@ final class Operator {
         () -> {
           reconcileMembers();
           if (!stopped) {
-            act(world.anyMember());
+            performRandomAction(world.anyMember());
           }
           start();
         });
@@ -80,35 +80,35 @@ final class Operator {
         .onSuccess(closed -> world.transport.loop.execute(() -> startAgain(incarnation)));
   }
 
-  private void startAgain(Incarnation stoppedLife) {
-    SimulatedMember member = stoppedLife.member;
-    if (member.incarnation() == stoppedLife) {
+  private void startAgain(Incarnation stoppedIncarnation) {
+    SimulatedMember member = stoppedIncarnation.member;
+    if (member.incarnation() == stoppedIncarnation) {
       member.cleanUpAfterStop();
       world.start(member);
     }
   }
 
-  private void act(SimulatedMember asked) {
+  private void performRandomAction(SimulatedMember recipient) {
     if (world.settings.switches().cleanRestarts() && random.nextInt(3) == 0) {
-      restart(asked);
+      restart(recipient);
       return;
     }
     switch (random.nextInt(4)) {
-      case 0 -> transferLeadership(asked);
+      case 0 -> transferLeadership(recipient);
       case 1 -> {
         if (world.settings.compactions()) {
-          compact(asked);
+          compact(recipient);
         }
       }
       default -> {
         if (world.settings.membership()) {
-          changeMembership(asked);
+          changeMembership(recipient);
         }
       }
     }
   }
 
-  private void compact(SimulatedMember asked) {
+  private void compact(SimulatedMember recipient) {
     // A delete at exactly the compact revision must be kept, although older ones are removed (M5).
     long revision =
         random.nextBoolean()
@@ -120,23 +120,23 @@ final class Operator {
             .setPhysical(random.nextInt(3) == 0)
             .build();
     world.transport.send(
-        asked,
+        recipient,
         (incarnation, context) -> incarnation.kv.compact(context, request),
         response -> countIfOk("compaction", response));
   }
 
   /** Asks a member to transfer leadership to a random other member, if it is the leader. */
-  void transferLeadership(SimulatedMember asked) {
+  void transferLeadership(SimulatedMember recipient) {
     List<SimulatedMember> others =
-        world.members().stream().filter(other -> other != asked).toList();
+        world.members().stream().filter(other -> other != recipient).toList();
     if (others.isEmpty()) {
       return;
     }
     long to = others.get(random.nextInt(others.size())).id;
     world.transport.send(
-        asked,
+        recipient,
         (incarnation, context) ->
-            incarnation.raft.status().leaderId() == asked.id
+            incarnation.raft.status().leaderId() == recipient.id
                 ? incarnation
                     .raft
                     .transfer(context.loop(), to, context.deadlineNs())
@@ -149,7 +149,7 @@ final class Operator {
         });
   }
 
-  private void changeMembership(SimulatedMember asked) {
+  private void changeMembership(SimulatedMember recipient) {
     View view = newestView();
     if (view == null || view.members().voters().isEmpty()) {
       return;
@@ -158,7 +158,7 @@ final class Operator {
     List<Long> learners = view.members().learners();
     if (!learners.isEmpty() && random.nextInt(3) > 0) {
       PromoteMember promote = PromoteMember.newBuilder().setId(learners.get(0)).build();
-      propose(asked, "promotion", Command.newBuilder().setPromoteMember(promote));
+      propose(recipient, "promotion", Command.newBuilder().setPromoteMember(promote));
     } else if (random.nextBoolean() && world.members().size() < MAX_MEMBERS) {
       long id = nextId++;
       AddMember add =
@@ -168,17 +168,17 @@ final class Operator {
               .setLearner(random.nextBoolean())
               .setMaxLearners(1)
               .build();
-      propose(asked, "addition", Command.newBuilder().setAddMember(add));
+      propose(recipient, "addition", Command.newBuilder().setAddMember(add));
     } else if (voters.size() > 3) {
       long id = voters.get(random.nextInt(voters.size()));
       RemoveMember remove = RemoveMember.newBuilder().setId(id).build();
-      propose(asked, "removal", Command.newBuilder().setRemoveMember(remove));
+      propose(recipient, "removal", Command.newBuilder().setRemoveMember(remove));
     }
   }
 
-  private void propose(SimulatedMember asked, String what, Command.Builder command) {
+  private void propose(SimulatedMember recipient, String what, Command.Builder command) {
     world.transport.<ReplyBuffer>send(
-        asked,
+        recipient,
         (incarnation, context) -> incarnation.proposer.propose(context, command),
         response -> countIfOk(what, response));
   }
@@ -196,10 +196,12 @@ final class Operator {
     if (view == null) {
       return;
     }
-    Membership now = view.membership();
-    for (long id : concat(now.voters(), now.learners())) {
+    Membership membership = view.membership();
+    for (long id : concat(membership.voters(), membership.learners())) {
       if (world.member(id) == null) {
-        world.start(world.add(id, new Configuration(now.voters(), List.of(), now.learners())));
+        world.start(
+            world.add(
+                id, new Configuration(membership.voters(), List.of(), membership.learners())));
       }
     }
     for (SimulatedMember member : world.members()) {

@@ -45,7 +45,7 @@ final class OutageCheck {
     long startedNs;
 
     /** Why the guard must not defer this lease's expiry; empty if it may. */
-    String exempt = "";
+    String exemptionReason = "";
 
     /**
      * Whether a new leader has inherited the lease. That leader must also count the outages before
@@ -103,7 +103,7 @@ final class OutageCheck {
     }
     instances.subList(0, INSTANCES - 1).forEach(this::renew);
     if (world.reference.changes().stream().anyMatch(change -> change.key().equals(lock))) {
-      locker.exempt = "it has a lock";
+      locker.exemptionReason = "it has a lock";
       locker.relayed = false;
     }
   }
@@ -125,18 +125,18 @@ final class OutageCheck {
 
   private void renewOnce(Instance instance) {
     renew(instance);
-    instance.exempt = "it is not renewed regularly";
+    instance.exemptionReason = "it is not renewed regularly";
   }
 
   /** Advances time while checking the leases that still exist. */
-  private void runAndCheck(long forNs) {
-    for (long untilNs = world.nowNs() + forNs; world.nowNs() < untilNs; ) {
+  private void runAndCheck(long durationNs) {
+    for (long untilNs = world.nowNs() + durationNs; world.nowNs() < untilNs; ) {
       world.run(50 * Settings.MS);
       if (world.reference.last().term() != term) {
         term = world.reference.last().term();
         for (Instance instance : instances) {
           instance.startedNs = world.nowNs();
-          instance.exempt = "this leader has never seen it renewed";
+          instance.exemptionReason = "this leader has never seen it renewed";
           instance.inherited = true;
         }
       }
@@ -147,15 +147,15 @@ final class OutageCheck {
   private void check(Instance instance) {
     long lateNs = world.nowNs() - instance.startedNs - TTL_NS;
     boolean hasGrace = instance.relayed && instance.inherited;
-    boolean mayBeHeld = hasGrace || instance.exempt.isEmpty();
-    long holdNs = hasGrace ? GRACE_NS : MAX_DEFERRAL_NS;
+    boolean mayBeDeferred = hasGrace || instance.exemptionReason.isEmpty();
+    long maxDelayNs = hasGrace ? GRACE_NS : MAX_DEFERRAL_NS;
     that(
-        instance.lease.goneNs() != null || lateNs <= (mayBeHeld ? holdNs : 0) + SLACK_NS,
+        instance.lease.goneNs() != null || lateNs <= (mayBeDeferred ? maxDelayNs : 0) + SLACK_NS,
         () ->
             "L11 lease %s exists %s ms after its TTL, although %s"
                 .formatted(
                     instance.lease.id,
                     lateNs / Settings.MS,
-                    mayBeHeld ? "its hold is over" : instance.exempt));
+                    mayBeDeferred ? "its hold is over" : instance.exemptionReason));
   }
 }

@@ -64,7 +64,7 @@ final class PermissionClient {
   /** Starts the client in half of the runs. The others never enable authentication. */
   void start() {
     if (world.seed % 2 == 0) {
-      later();
+      scheduleNextRound();
     }
   }
 
@@ -72,7 +72,7 @@ final class PermissionClient {
     stopped = true;
   }
 
-  private void later() {
+  private void scheduleNextRound() {
     world.transport.loop.timer(
         random.nextLong(PAUSE_NS),
         () -> {
@@ -85,7 +85,7 @@ final class PermissionClient {
           } else {
             change(nextStep(auth), () -> {});
           }
-          later();
+          scheduleNextRound();
         });
   }
 
@@ -118,8 +118,8 @@ final class PermissionClient {
         AuthCommand.newBuilder()
             .setRoleRevokePermission(
                 AuthRoleRevokePermissionRequest.newBuilder().setRole(GUEST).setKey(key));
-    Runnable takeBack = () -> change(revoke, () -> expect(key, false, () -> {}));
-    change(grant, () -> expect(key, true, takeBack));
+    Runnable revokeAndCheck = () -> change(revoke, () -> checkReadAccess(key, false, () -> {}));
+    change(grant, () -> checkReadAccess(key, true, revokeAndCheck));
   }
 
   /** Sends a change to a random member, and runs {@code next} if it is acknowledged. */
@@ -139,16 +139,16 @@ final class PermissionClient {
    * Reads a key as the guest from a random member. If that member allows or denies the read, checks
    * its decision and runs {@code next}.
    */
-  private void expect(ByteString key, boolean allowed, Runnable next) {
-    SimulatedMember asked = world.anyMember();
+  private void checkReadAccess(ByteString key, boolean allowed, Runnable next) {
+    SimulatedMember recipient = world.anyMember();
     world.transport.send(
-        asked,
+        recipient,
         (incarnation, context) -> mayRead(incarnation, context, key),
         response -> {
           if (response.ok()) {
             that(
                 response.get() == allowed,
-                () -> "M14 " + asked + " uses an old permission for " + key.toStringUtf8());
+                () -> "M14 " + recipient + " uses an old permission for " + key.toStringUtf8());
             world.count("permission checked");
             next.run();
           }

@@ -15,10 +15,10 @@ import java.util.Set;
 /** Collects the previous values in watch events and checks them against the committed log (P15). */
 final class PreviousValues {
 
-  private final List<Shown> shown = new ArrayList<>();
+  private final List<ReportedPrevious> reported = new ArrayList<>();
 
   /** The previous version of a key, as an event reported it. */
-  private record Shown(long revision, String key, Change before) {}
+  private record ReportedPrevious(long revision, String key, Change before) {}
 
   void record(Event event) {
     if (event.hasPrevKv()) {
@@ -30,22 +30,22 @@ final class PreviousValues {
               kv.getValue().toStringUtf8(),
               kv.getCreateRevision(),
               kv.getVersion());
-      shown.add(new Shown(event.getKv().getModRevision(), before.key(), before));
+      reported.add(new ReportedPrevious(event.getKv().getModRevision(), before.key(), before));
     }
   }
 
   void check(CommittedLog log, Report report) {
     Map<String, Change> latest = new HashMap<>();
-    Set<Shown> right = new HashSet<>();
+    Set<ReportedPrevious> expected = new HashSet<>();
     for (Change change : log.changes()) {
       Change before = latest.put(change.key(), change);
       if (before != null) {
-        right.add(new Shown(change.revision(), change.key(), before));
+        expected.add(new ReportedPrevious(change.revision(), change.key(), before));
       }
     }
-    for (Shown each : shown) {
-      report.check(right.contains(each), "P15 not the previous value: %s", each);
+    for (ReportedPrevious each : reported) {
+      report.check(expected.contains(each), "P15 not the previous value: %s", each);
     }
-    report.checked("previous values", shown.size());
+    report.checked("previous values", reported.size());
   }
 }

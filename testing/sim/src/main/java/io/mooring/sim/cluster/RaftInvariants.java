@@ -28,22 +28,22 @@ final class RaftInvariants {
 
   private final World world;
   private final Map<Long, Long> leaderOfTerm = new HashMap<>();
-  private final Map<EntryId, Integer> written = new HashMap<>();
+  private final Map<EntryId, Integer> entryHashes = new HashMap<>();
 
   /** The members that voted for each candidate, by term and candidate. */
   private final Map<EntryId, Set<Long>> votes = new HashMap<>();
 
   /** Each candidate's last entry, by term and candidate. */
-  private final Map<EntryId, EntryId> lastOfCandidate = new HashMap<>();
+  private final Map<EntryId, EntryId> lastEntryByCandidate = new HashMap<>();
 
   /** Highest index that a member acknowledged to the leader of a term, by term and member. */
   private final Map<EntryId, Long> acked = new HashMap<>();
 
   /** The index of the empty entry with which the leader began its term, by term. */
-  private final Map<Long, Long> beginningOfTerm = new HashMap<>();
+  private final Map<Long, Long> firstIndexByTerm = new HashMap<>();
 
   /** When each round of heartbeats began. */
-  private final Map<Round, Long> roundNs = new HashMap<>();
+  private final Map<Round, Long> roundStartNs = new HashMap<>();
 
   /**
    * The start time of the latest heartbeat round that a member has responded to, by term and
@@ -52,7 +52,7 @@ final class RaftInvariants {
   private final Map<EntryId, Long> respondedNs = new HashMap<>();
 
   /** When each ReadIndex request arrived at the leader. */
-  private final Map<Round, Long> readNs = new HashMap<>();
+  private final Map<Round, Long> readArrivalNs = new HashMap<>();
 
   /** The highest index that had been applied or announced when each ReadIndex request was sent. */
   private final Map<Round, Long> visibleAtRequest = new HashMap<>();
@@ -96,7 +96,7 @@ final class RaftInvariants {
     member.sentTerm = Math.max(member.sentTerm, message.term());
     if (message instanceof Message.VoteRequest request) {
       votes(member, request.term(), member.id, durable);
-      lastOfCandidate.put(new EntryId(request.term(), member.id), request.last());
+      lastEntryByCandidate.put(new EntryId(request.term(), member.id), request.last());
     } else if (message instanceof Message.VoteReply reply && reply.granted()) {
       votes(member, reply.term(), reply.to(), durable);
       checkCandidateLog(incarnation, reply);
@@ -112,7 +112,8 @@ final class RaftInvariants {
       announcements.onSend(incarnation, append);
     } else if (message instanceof Message.Heartbeat heartbeat) {
       checkLeader(member, message.term());
-      roundNs.putIfAbsent(new Round(member.id, heartbeat.term(), heartbeat.round()), world.nowNs());
+      roundStartNs.putIfAbsent(
+          new Round(member.id, heartbeat.term(), heartbeat.round()), world.nowNs());
     } else if (message instanceof Message.ReadIndex read) {
       Round request = new Round(member.id, read.term(), read.context());
       visibleAtRequest.put(
@@ -135,12 +136,12 @@ final class RaftInvariants {
   void onArrival(Incarnation incarnation, Message message) {
     announcements.onArrival(incarnation, message);
     if (message instanceof Message.HeartbeatReply reply) {
-      Long beganNs = roundNs.get(new Round(reply.to(), reply.term(), reply.round()));
+      Long beganNs = roundStartNs.get(new Round(reply.to(), reply.term(), reply.round()));
       if (beganNs != null) {
         respondedNs.merge(new EntryId(reply.term(), reply.from()), beganNs, Math::max);
       }
     } else if (message instanceof Message.ReadIndex read) {
-      readNs.putIfAbsent(new Round(read.from(), read.term(), read.context()), world.nowNs());
+      readArrivalNs.putIfAbsent(new Round(read.from(), read.term(), read.context()), world.nowNs());
     }
   }
 
@@ -152,7 +153,7 @@ final class RaftInvariants {
    */
   private void checkReadIndexReply(Incarnation incarnation, Message.ReadIndexReply reply) {
     Round request = new Round(reply.to(), reply.term(), reply.context());
-    Long arrivedNs = readNs.get(request);
+    Long arrivedNs = readArrivalNs.get(request);
     that(arrivedNs != null, () -> "R13 " + reply + " has no request");
     that(
         reply.index() >= visibleAtRequest.getOrDefault(request, 0L),
@@ -213,14 +214,22 @@ final class RaftInvariants {
 
   /** Checks that a voter's log does not extend beyond the candidate's within the same term (R7). */
   private void checkCandidateLog(Incarnation incarnation, Message.VoteReply vote) {
-    EntryId theirs = lastOfCandidate.get(new EntryId(vote.term(), vote.to()));
-    EntryId own = incarnation.log.last();
+    EntryId candidateLast = lastEntryByCandidate.get(new EntryId(vote.term(), vote.to()));
+    EntryId voterLast = incarnation.log.last();
     // While a vote waits to be persisted, the leader of a later term may send more entries.
     boolean laterTerm = incarnation.log.hardState().term() > vote.term();
     that(
-        theirs != null
-            && (laterTerm || own.term() != theirs.term() || own.index() <= theirs.index()),
-        () -> "R7 " + incarnation.member + " has " + own + " and votes for a log up to " + theirs);
+        candidateLast != null
+            && (laterTerm
+                || voterLast.term() != candidateLast.term()
+                || voterLast.index() <= candidateLast.index()),
+        () ->
+            "R7 "
+                + incarnation.member
+                + " has "
+                + voterLast
+                + " and votes for a log up to "
+                + candidateLast);
   }
 
   private void checkAcknowledgement(Incarnation incarnation, Message.Appended ack) {
@@ -241,9 +250,9 @@ final class RaftInvariants {
    * previously committed entry (R7).
    */
   private void checkLeader(SimulatedMember member, long term) {
-    Long known = leaderOfTerm.putIfAbsent(term, member.id);
-    that(known == null || known == member.id, () -> "R1 two leaders in term " + term);
-    if (known != null) {
+    Long existing = leaderOfTerm.putIfAbsent(term, member.id);
+    that(existing == null || existing == member.id, () -> "R1 two leaders in term " + term);
+    if (existing != null) {
       return;
     }
     world.count("leader");
@@ -274,20 +283,20 @@ final class RaftInvariants {
     RaftStatus status = previousStatus.getOrDefault(incarnation.member, incarnation.raft.status());
     long knownIndex =
         coreApplied.getOrDefault(incarnation.member, incarnation.raft.coreAppliedIndex());
-    Collection<List<Long>> possible =
+    Collection<List<Long>> voterSets =
         world.reference.voters(knownIndex, incarnation.apply.view().appliedIndex());
     that(
-        hasMajority(possible, supports),
+        hasMajority(voterSets, supports),
         () ->
             decision.formatted(incarnation.member)
                 + " without a majority of "
-                + possible
+                + voterSets
                 + ": "
                 + status);
   }
 
-  private static boolean hasMajority(Collection<List<Long>> possible, Predicate<Long> supports) {
-    return possible.stream()
+  private static boolean hasMajority(Collection<List<Long>> voterSets, Predicate<Long> supports) {
+    return voterSets.stream()
         .anyMatch(voters -> 2 * voters.stream().filter(supports).count() > voters.size());
   }
 
@@ -295,8 +304,8 @@ final class RaftInvariants {
    * Returns whether the entry at {@code index} in the log of the leader of {@code term} was
    * appended by that leader.
    */
-  boolean isOfTerm(long index, long term) {
-    return index >= beginningOfTerm.getOrDefault(term, Long.MAX_VALUE);
+  boolean wasAppendedInTerm(long index, long term) {
+    return index >= firstIndexByTerm.getOrDefault(term, Long.MAX_VALUE);
   }
 
   /**
@@ -315,9 +324,9 @@ final class RaftInvariants {
    */
   private boolean checkLogMatching(Entry entry) {
     int hash = Arrays.hashCode(entry.data()) * 31 + entry.kind().id();
-    Integer known = written.putIfAbsent(EntryId.of(entry), hash);
-    that(known == null || known == hash, () -> "R5 two entries as " + EntryId.of(entry));
-    return known == null;
+    Integer existing = entryHashes.putIfAbsent(EntryId.of(entry), hash);
+    that(existing == null || existing == hash, () -> "R5 two entries as " + EntryId.of(entry));
+    return existing == null;
   }
 
   // Scheduler steps.
@@ -331,33 +340,37 @@ final class RaftInvariants {
         previousStatus.remove(member);
         continue;
       }
-      RaftStatus now = incarnation.raft.status();
-      RaftStatus old = previousStatus.putIfAbsent(member, now);
-      boolean commitsFirst = now.commitIndex() > commitIndex;
-      commitIndex = Math.max(commitIndex, now.commitIndex());
-      if (old == null || old == now) {
+      RaftStatus current = incarnation.raft.status();
+      RaftStatus old = previousStatus.putIfAbsent(member, current);
+      boolean commitsFirst = current.commitIndex() > commitIndex;
+      commitIndex = Math.max(commitIndex, current.commitIndex());
+      if (old == null || old == current) {
         continue;
       }
-      that(now.term() >= old.term(), () -> "R2 the term of " + member + " fell");
+      that(current.term() >= old.term(), () -> "R2 the term of " + member + " fell");
       that(
-          now.commitIndex() >= old.commitIndex(),
+          current.commitIndex() >= old.commitIndex(),
           () -> "R9 the commit index of " + member + " fell");
-      that(now.appliedIndex() >= old.appliedIndex(), () -> "R9 " + member + " applied less");
-      that(now.appliedIndex() <= now.commitIndex(), () -> "R9 " + member + " applied too much");
-      that(now.commitIndex() <= now.lastIndex(), () -> "R9 " + member + " commits what it lacks");
-      boolean led = old.leaderId() == member.id && old.term() == now.term();
-      if (!led && now.leaderId() == member.id) {
+      that(current.appliedIndex() >= old.appliedIndex(), () -> "R9 " + member + " applied less");
+      that(
+          current.appliedIndex() <= current.commitIndex(),
+          () -> "R9 " + member + " applied too much");
+      that(
+          current.commitIndex() <= current.lastIndex(),
+          () -> "R9 " + member + " commits what it lacks");
+      boolean wasLeader = old.leaderId() == member.id && old.term() == current.term();
+      if (!wasLeader && current.leaderId() == member.id) {
         that(
-            now.lastIndex() > old.lastIndex(),
-            () -> "R12 " + member + " begins term " + now.term() + " without an entry");
-        beginningOfTerm.put(now.term(), old.lastIndex() + 1);
+            current.lastIndex() > old.lastIndex(),
+            () -> "R12 " + member + " begins term " + current.term() + " without an entry");
+        firstIndexByTerm.put(current.term(), old.lastIndex() + 1);
       }
-      if (led && now.commitIndex() > old.commitIndex()) {
-        checkLeaderCommit(incarnation, now);
+      if (wasLeader && current.commitIndex() > old.commitIndex()) {
+        checkLeaderCommit(incarnation, current);
       } else if (commitsFirst && old.leaderId() != member.id) {
-        announcements.checkFollowerCommit(incarnation, now);
+        announcements.checkFollowerCommit(incarnation, current);
       }
-      previousStatus.put(member, now);
+      previousStatus.put(member, current);
       coreApplied.put(member, incarnation.raft.coreAppliedIndex());
     }
   }
@@ -368,7 +381,7 @@ final class RaftInvariants {
    */
   private void checkLeaderCommit(Incarnation incarnation, RaftStatus status) {
     that(
-        isOfTerm(status.commitIndex(), status.term()),
+        wasAppendedInTerm(status.commitIndex(), status.term()),
         () -> "R10 " + incarnation.member + " commits only older terms: " + status);
     checkQuorum(
         incarnation,
@@ -413,12 +426,14 @@ final class RaftInvariants {
     long from =
         Math.max(incarnation.log.previous().index(), incarnation.apply.view().appliedIndex()) + 1;
     try (LogReader reader = incarnation.log.reader(from)) {
-      for (List<Entry> some = reader.next(1 << 16); !some.isEmpty(); some = reader.next(1 << 16)) {
-        for (Entry entry : some) {
+      for (List<Entry> batch = reader.next(1 << 16);
+          !batch.isEmpty();
+          batch = reader.next(1 << 16)) {
+        for (Entry entry : batch) {
           checkLogMatching(entry);
-          boolean mustBe = entry.index() <= incarnation.member.appliedIndex;
+          boolean wasApplied = entry.index() <= incarnation.member.appliedIndex;
           that(
-              !mustBe || world.reference.entry(entry.index()).term() == entry.term(),
+              !wasApplied || world.reference.entry(entry.index()).term() == entry.term(),
               () -> "R8 " + incarnation.member + " finds another entry at " + entry.index());
         }
       }

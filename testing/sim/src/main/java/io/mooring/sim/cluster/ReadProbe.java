@@ -30,11 +30,11 @@ final class ReadProbe {
           leader
               .raft
               .linearizable(leader.peerLoop, deadlineNs)
-              .onSuccess(world.checked(this::checkView));
+              .onSuccess(world.failRunOnException(this::checkView));
           leader
               .raft
               .unappliedCommands(leader.peerLoop, deadlineNs)
-              .onSuccess(world.checked(this::checkCommands));
+              .onSuccess(world.failRunOnException(this::checkCommands));
         });
   }
 

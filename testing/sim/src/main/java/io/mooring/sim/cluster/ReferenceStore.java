@@ -76,14 +76,14 @@ final class ReferenceStore implements AutoCloseable {
   boolean checkAndApply(Entry entry) {
     long index = entry.index();
     if (index <= entries.size()) {
-      Entry known = entries.get((int) index - 1);
+      Entry expected = entries.get((int) index - 1);
       that(
-          known.term() == entry.term() && Arrays.equals(known.data(), entry.data()),
+          expected.term() == entry.term() && Arrays.equals(expected.data(), entry.data()),
           () ->
               "R8 two entries were committed at "
                   + index
                   + ": of terms "
-                  + known.term()
+                  + expected.term()
                   + " and "
                   + entry.term());
       return false;
@@ -108,9 +108,9 @@ final class ReferenceStore implements AutoCloseable {
       sums.add(StateHash.restore(snapshot).sums());
     }
     revisions.add(machine.revision());
-    List<Long> now = machine.membership().voters();
-    if (!now.equals(voters.lastEntry().getValue())) {
-      voters.put(index, now);
+    List<Long> currentVoters = machine.membership().voters();
+    if (!currentVoters.equals(voters.lastEntry().getValue())) {
+      voters.put(index, currentVoters);
     }
     return true;
   }
@@ -162,11 +162,11 @@ final class ReferenceStore implements AutoCloseable {
 
   /** Checks that an entry has the same outcome on a member as here (P25, M9, S15). */
   void checkOutcome(long memberId, long index, Outcome outcome) {
-    Outcome known = outcomes.get((int) index - 1);
+    Outcome expected = outcomes.get((int) index - 1);
     that(
         outcome.deferred() == null
-            ? outcome.equals(known)
-            : known != null && outcome.revision() == known.revision(),
+            ? outcome.equals(expected)
+            : expected != null && outcome.revision() == expected.revision(),
         () ->
             "M9 member "
                 + memberId
@@ -175,7 +175,7 @@ final class ReferenceStore implements AutoCloseable {
                 + " at index "
                 + index
                 + ", not "
-                + known);
+                + expected);
     outcomesCompared++;
   }
 

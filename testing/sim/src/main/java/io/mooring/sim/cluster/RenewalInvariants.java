@@ -36,7 +36,7 @@ final class RenewalInvariants {
         .leases
         .renewForwarded(leader.peerLoop, renewals.ids, renewals.followerId, renewals.term)
         .onSuccess(
-            leader.world.checked(
+            leader.world.failRunOnException(
                 ttls -> {
                   checkLeadershipConfirmed(leader, renewals, arrival);
                   checkTtls(leader, renewals, ttls);

@@ -106,8 +106,8 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
   }
 
   private void failed(Throwable cause) {
-    if (cause instanceof LogException ofDisk && !ofDisk.isCorruption()) {
-      world.onLogFailure(ofDisk);
+    if (cause instanceof LogException logFailure && !logFailure.isCorruption()) {
+      world.onLogFailure(logFailure);
     } else {
       world.fatal(member, "its repair", cause);
     }
@@ -126,12 +126,12 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
 
   @Override
   public Future<RepairAnswer> ask(long to, RepairRequest request, long timeoutNs) {
-    RepairRequest greeted = request.toBuilder().setGreeting(member.greeting()).build();
+    RepairRequest withGreeting = request.toBuilder().setGreeting(member.greeting()).build();
     return world.network.call(
         member,
         peerLoop,
         to,
         timeoutNs,
-        other -> other.replica.repairs().respond(greeted, other.peerLoop.nowNs() + timeoutNs));
+        other -> other.replica.repairs().respond(withGreeting, other.peerLoop.nowNs() + timeoutNs));
   }
 }

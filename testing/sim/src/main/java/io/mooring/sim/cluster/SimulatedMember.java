@@ -100,8 +100,8 @@ final class SimulatedMember {
     this.random = world.random.split();
     this.joining = joining;
     EngineKind[] kinds = EngineKind.values();
-    EngineKind one = world.settings.engine();
-    this.engine = one == null ? kinds[random.nextInt(kinds.length)] : one;
+    EngineKind configuredEngine = world.settings.engine();
+    this.engine = configuredEngine == null ? kinds[random.nextInt(kinds.length)] : configuredEngine;
     this.engines =
         new EngineStorage(root, engine, () -> rejectsSnapshots || world.network.diskIsFull());
     this.disk = new SimFileStore(random.nextLong());
@@ -123,8 +123,8 @@ final class SimulatedMember {
 
   /** Returns how long the next received Raft snapshot takes to load. */
   long nextLoadingNs() {
-    long mostNs = world.settings.loadingNs();
-    return mostNs == 0 || world.injector.isStopped() ? loadingNs : random.nextLong(mostNs);
+    long maxNs = world.settings.loadingNs();
+    return maxNs == 0 || world.injector.isStopped() ? loadingNs : random.nextLong(maxNs);
   }
 
   /**

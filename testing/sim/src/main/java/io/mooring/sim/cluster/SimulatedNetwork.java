@@ -38,10 +38,10 @@ final class SimulatedNetwork {
 
   private final World world;
   private final SplittableRandom random;
-  private final SimLoop wire;
+  private final SimLoop networkLoop;
   private final Set<Link> cut = new HashSet<>();
   private final Map<Link, Long> lastArrivalNs = new HashMap<>();
-  private final List<SimulatedTransfer> transmissions = new ArrayList<>();
+  private final List<SimulatedTransfer> transfers = new ArrayList<>();
 
   private final Set<Message.Kind> dropped = EnumSet.noneOf(Message.Kind.class);
 
@@ -56,7 +56,7 @@ final class SimulatedNetwork {
   SimulatedNetwork(World world) {
     this.world = world;
     this.random = world.random.split();
-    this.wire = world.scheduler.loop("network");
+    this.networkLoop = world.scheduler.loop("network");
   }
 
   void send(Message message) {
@@ -71,8 +71,8 @@ final class SimulatedNetwork {
     deliverLater(maybeStripEntries(message));
     // A peer stream never duplicates a message. Duplicates arise only when a member resends one,
     // and it never resends a proposal, which would then be written twice.
-    boolean again = message.kind() != Message.Kind.PROPOSE;
-    if (again && chance(world.settings.doublePercent())) {
+    boolean mayDuplicate = message.kind() != Message.Kind.PROPOSE;
+    if (mayDuplicate && chance(world.settings.doublePercent())) {
       world.fault("doubled");
       deliverLater(message);
     }
@@ -115,7 +115,7 @@ final class SimulatedNetwork {
       arrivesNs = Math.max(arrivesNs, lastArrivalNs.getOrDefault(link, 0L));
       lastArrivalNs.put(link, arrivesNs);
     }
-    wire.timer(arrivesNs - world.nowNs(), () -> arrive(link, message));
+    networkLoop.timer(arrivesNs - world.nowNs(), () -> arrive(link, message));
   }
 
   /** Round-trips a message through the codec of the {@code peer} package. */
@@ -183,12 +183,12 @@ final class SimulatedNetwork {
         new Link(from.id, to),
         () -> {
           SimulatedMember member = world.member(to);
-          Incarnation there = member == null ? null : member.incarnation();
-          if (there != null) {
-            there.peerLoop.execute(
+          Incarnation remote = member == null ? null : member.incarnation();
+          if (remote != null) {
+            remote.peerLoop.execute(
                 () ->
                     serve
-                        .apply(there)
+                        .apply(remote)
                         .onComplete(
                             value -> deliver(back, () -> response.tryComplete(value)),
                             cause -> deliver(back, () -> response.tryFail(cause))));
@@ -199,7 +199,7 @@ final class SimulatedNetwork {
 
   private void deliver(Link link, Runnable task) {
     if (!chance(world.settings.lossPercent())) {
-      wire.timer(
+      networkLoop.timer(
           1 + random.nextLong(world.settings.delayNs()),
           () -> {
             if (!cut.contains(link)) {
@@ -213,9 +213,9 @@ final class SimulatedNetwork {
 
   void startTransfer(Incarnation from, long to, long term, SnapshotSource source) {
     world.count("transfer");
-    SimulatedTransfer made = new SimulatedTransfer(this, from, to, term, source);
-    transmissions.add(made);
-    made.begin();
+    SimulatedTransfer transfer = new SimulatedTransfer(this, from, to, term, source);
+    transfers.add(transfer);
+    transfer.begin();
   }
 
   /**
@@ -223,7 +223,7 @@ final class SimulatedNetwork {
    * the connection instead.
    */
   void sendOver(SimulatedTransfer connection, Link link, SimLoop end, Runnable task) {
-    wire.timer(
+    networkLoop.timer(
         1 + random.nextLong(world.settings.delayNs()),
         () -> {
           // A simulated snapshot has few chunks, so message loss alone would hardly ever interrupt
@@ -241,7 +241,7 @@ final class SimulatedNetwork {
   void cancelSends(Incarnation incarnation) {
     incarnation.peerLoop.execute(
         () ->
-            List.copyOf(transmissions).stream()
+            List.copyOf(transfers).stream()
                 .filter(each -> each.isSentBy(incarnation))
                 .forEach(
                     each -> {
@@ -264,18 +264,18 @@ final class SimulatedNetwork {
   }
 
   void onTransferEnded(SimulatedTransfer connection) {
-    transmissions.remove(connection);
+    transfers.remove(connection);
   }
 
   /** Breaks the connections to and from a process that died. */
   void onProcessDied(SimulatedMember member) {
-    List.copyOf(transmissions).forEach(each -> each.onProcessDied(member));
+    List.copyOf(transfers).forEach(each -> each.onProcessDied(member));
     if (world.settings.linksKnow()) {
       for (SimulatedMember other : world.members()) {
         Incarnation incarnation = other.incarnation();
         if (incarnation != null && other != member && !isCut(other.id, member.id)) {
           // About the time that a few connection attempts take.
-          wire.timer(
+          networkLoop.timer(
               10 * Settings.MS + random.nextLong(20 * Settings.MS),
               () -> seemsDown(other, incarnation, member));
         }
@@ -290,15 +290,15 @@ final class SimulatedNetwork {
   }
 
   boolean isTransferring(Incarnation from, long to) {
-    return transmissions.stream().anyMatch(each -> each.isSentBy(from) && each.isTo(to));
+    return transfers.stream().anyMatch(each -> each.isSentBy(from) && each.isTo(to));
   }
 
   boolean isReceivingSnapshot(SimulatedMember member) {
-    return transmissions.stream().anyMatch(each -> each.isTo(member.id));
+    return transfers.stream().anyMatch(each -> each.isTo(member.id));
   }
 
   boolean isSendingSnapshot(SimulatedMember member) {
-    return transmissions.stream().anyMatch(each -> each.isFrom(member));
+    return transfers.stream().anyMatch(each -> each.isFrom(member));
   }
 
   World world() {

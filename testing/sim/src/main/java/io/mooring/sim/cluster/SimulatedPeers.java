@@ -92,13 +92,13 @@ final class SimulatedPeers implements Peers, LeaderClient {
 
   @Override
   public Future<CompareAnswer> compare(long to, CompareRequest request, long timeoutNs) {
-    CompareRequest greeted = request.toBuilder().setGreeting(member.greeting()).build();
+    CompareRequest withGreeting = request.toBuilder().setGreeting(member.greeting()).build();
     return world.network.call(
         member,
         incarnation.peerLoop,
         to,
         timeoutNs,
-        other -> Future.succeededFuture(other.replica.comparison().respond(greeted)));
+        other -> Future.succeededFuture(other.replica.comparison().respond(withGreeting)));
   }
 
   @Override

@@ -33,7 +33,7 @@ final class SimulatedReaders implements ReaderPool.Reporting {
   }
 
   @Override
-  public void failed(MvccEngine engine, Throwable cause) {
+  public void reportFailure(MvccEngine engine, Throwable cause) {
     failures.accept(engine, cause);
   }
 }

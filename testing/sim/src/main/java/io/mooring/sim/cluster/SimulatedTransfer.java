@@ -26,8 +26,8 @@ final class SimulatedTransfer {
   private final long term;
   private final SnapshotSource source;
   private @Nullable Receiver to;
-  private SnapshotSource.@Nullable Outgoing opened;
-  private SnapshotSink.@Nullable Incoming arriving;
+  private SnapshotSource.@Nullable Outgoing outgoing;
+  private SnapshotSink.@Nullable Incoming incoming;
   private final ChunkWindow window = new ChunkWindow();
   private final long id;
 
@@ -57,53 +57,55 @@ final class SimulatedTransfer {
 
   private void connect(SnapshotSource.Outgoing state) {
     SimulatedMember receiver = network.world().member(toId);
-    Receiver there = receiver == null ? null : receiver.receiver(term);
-    if (ended || there == null) {
+    Receiver destination = receiver == null ? null : receiver.receiver(term);
+    if (ended || destination == null) {
       state.close();
       finish();
       return;
     }
-    opened = state;
-    to = there;
+    outgoing = state;
+    to = destination;
     Message.InstallSnapshot message =
         new Message.InstallSnapshot(from.member.id, toId, term, state.metadata());
     SnapshotSink.Header header =
         new SnapshotSink.Header(message, state.minBytes(), id, window.rewind());
-    toReceiver(there, () -> arrive(there, header));
+    toReceiver(destination, () -> arrive(destination, header));
   }
 
-  private void toReceiver(Receiver there, Runnable task) {
-    network.sendOver(this, new SimulatedNetwork.Link(from.member.id, toId), there.peerLoop, task);
+  private void toReceiver(Receiver destination, Runnable task) {
+    network.sendOver(
+        this, new SimulatedNetwork.Link(from.member.id, toId), destination.peerLoop, task);
   }
 
   private void toSender(Runnable task) {
     network.sendOver(this, new SimulatedNetwork.Link(toId, from.member.id), from.peerLoop, task);
   }
 
-  private void arrive(Receiver there, SnapshotSink.Header header) {
-    SnapshotSink.Incoming taken = ended ? null : there.sink.begin(there.peerLoop, header);
-    if (taken == null) {
+  private void arrive(Receiver destination, SnapshotSink.Header header) {
+    SnapshotSink.Incoming accepted =
+        ended ? null : destination.sink.begin(destination.peerLoop, header);
+    if (accepted == null) {
       finish();
       return;
     }
-    arriving = taken;
+    incoming = accepted;
     loadedChunks = header.firstChunk();
     if (loadedChunks > 0) {
       network.world().count("resumed transfer");
     }
-    toSender(this::next);
+    toSender(this::sendNextChunk);
   }
 
-  private void next() {
-    SnapshotSource.Outgoing state = opened;
-    Receiver there = to;
-    if (ended || state == null || there == null) {
+  private void sendNextChunk() {
+    SnapshotSource.Outgoing state = outgoing;
+    Receiver destination = to;
+    if (ended || state == null || destination == null) {
       return;
     }
     byte[] unsent = window.poll();
     if (unsent != null) {
       byte[] sent = network.shouldCorruptChunk() ? corrupt(unsent) : unsent;
-      toReceiver(there, () -> receiveChunk(there, sent));
+      toReceiver(destination, () -> receiveChunk(destination, sent));
       return;
     }
     state
@@ -115,7 +117,7 @@ final class SimulatedTransfer {
                 finish(); // the receiver recognizes the last chunk, so this is an error
               } else {
                 window.add(chunk);
-                next();
+                sendNextChunk();
               }
             });
   }
@@ -127,8 +129,8 @@ final class SimulatedTransfer {
     return corrupt;
   }
 
-  private void receiveChunk(Receiver there, byte[] chunk) {
-    SnapshotSink.Incoming sink = arriving;
+  private void receiveChunk(Receiver destination, byte[] chunk) {
+    SnapshotSink.Incoming sink = incoming;
     if (ended || sink == null) {
       return;
     }
@@ -144,8 +146,8 @@ final class SimulatedTransfer {
                 return;
               }
               if (last) {
-                there.member.engines.incomingFlaw = from.diverged ? Flaw.DIVERGED : Flaw.NONE;
-                arriving = null; // from here on, Raft decides
+                destination.member.engines.incomingFlaw = from.diverged ? Flaw.DIVERGED : Flaw.NONE;
+                incoming = null; // from here on, Raft decides
                 sink.install()
                     .onComplete(
                         done -> {
@@ -162,7 +164,7 @@ final class SimulatedTransfer {
 
   private void acknowledged() {
     window.acknowledge(loadedChunks);
-    next();
+    sendNextChunk();
   }
 
   /**
@@ -170,7 +172,7 @@ final class SimulatedTransfer {
    * other broken connection.
    */
   void onConnectionBroken() {
-    SnapshotSource.Outgoing state = opened;
+    SnapshotSource.Outgoing state = outgoing;
     if (ended || state == null || !window.isResumable() || ++resumes > MAX_RESUMES) {
       finish();
       return;
@@ -201,7 +203,7 @@ final class SimulatedTransfer {
     if (member == from.member) {
       finish();
     } else if (to != null && member == to.member) {
-      arriving = null;
+      incoming = null;
       finish();
     }
   }
@@ -223,7 +225,7 @@ final class SimulatedTransfer {
     }
     ended = true;
     network.onTransferEnded(this);
-    SnapshotSource.Outgoing state = opened;
+    SnapshotSource.Outgoing state = outgoing;
     if (state != null) {
       state.close();
     }
@@ -231,10 +233,10 @@ final class SimulatedTransfer {
   }
 
   private void suspendReceiver() {
-    SnapshotSink.Incoming sink = arriving;
-    Receiver there = to;
-    if (sink != null && there != null) {
-      there.peerLoop.execute(sink::suspend);
+    SnapshotSink.Incoming sink = incoming;
+    Receiver destination = to;
+    if (sink != null && destination != null) {
+      destination.peerLoop.execute(sink::suspend);
     }
   }
 }

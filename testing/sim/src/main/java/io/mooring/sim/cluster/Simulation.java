@@ -88,8 +88,8 @@ public final class Simulation {
       }
     } catch (CancellationException e) {
       out.println("Interrupted.");
-    } catch (AssertionError broken) {
-      out.println(broken.getMessage());
+    } catch (AssertionError violation) {
+      out.println(violation.getMessage());
       return 1;
     } finally {
       EngineStorage.delete(directory);

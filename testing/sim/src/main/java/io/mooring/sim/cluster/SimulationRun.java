@@ -265,7 +265,7 @@ final class SimulationRun {
    */
   private boolean watchersCaughtUp() {
     List<Change> committed = world.reference.changes();
-    return world.watchers.stream().allMatch(follower -> follower.hasReceived(committed));
+    return world.watchers.stream().allMatch(watcher -> watcher.hasReceived(committed));
   }
 
   private static Incarnation incarnationOf(@Nullable SimulatedMember member) {
@@ -279,7 +279,7 @@ final class SimulationRun {
     world.clients.forEach(client -> history.addAll(client.history()));
     CommittedLog log = new CommittedLog(world.reference.changes());
     Report report = HistoryChecker.check(history, log, List.of(), List.of());
-    world.watchers.forEach(follower -> follower.check(log, report));
+    world.watchers.forEach(watcher -> watcher.check(log, report));
     checkAppendsAreAtomic(log, report);
     report.checked("ended leases", world.leases.checkEndedLeases());
     report.checked("hashes compared", world.reference.hashesCompared());
@@ -311,14 +311,14 @@ final class SimulationRun {
   private void checkCleanShutdown() {
     world.watchers.forEach(WatchingClient::stop);
     world.run(Settings.SECOND);
-    List<Future<?>> ends = new ArrayList<>();
+    List<Future<?>> stops = new ArrayList<>();
     for (SimulatedMember member : world.members()) {
       Incarnation incarnation = incarnationOf(member);
-      incarnation.checkNothingLeft();
-      ends.add(incarnation.stop(world.transport.loop));
+      incarnation.checkNoLeaks();
+      stops.add(incarnation.stop(world.transport.loop));
     }
     world.await(
-        "members stop", 20 * Settings.SECOND, () -> ends.stream().allMatch(Future::isComplete));
+        "members stop", 20 * Settings.SECOND, () -> stops.stream().allMatch(Future::isComplete));
   }
 
   /** Restarts all members and checks that their disks hold the complete and intact state (C9). */

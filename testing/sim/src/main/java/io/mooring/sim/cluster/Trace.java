@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  */
 final class Trace {
 
-  private static final int KEPT = 150;
+  private static final int KEPT_EVENTS = 150;
   private static final int KEPT_RESPONSES = 100;
   private static final int KEPT_DETAILS = 100;
   private static final int MAX_LENGTH = 300;
@@ -52,11 +52,11 @@ final class Trace {
    * @param what a constant format string with one {@code %d} per number
    */
   void note(String what, long... numbers) {
-    add(tail, KEPT, () -> text(what, numbers), what, numbers);
+    add(tail, KEPT_EVENTS, () -> text(what, numbers), what, numbers);
   }
 
   /** Records a response to a client. Its text is built only if it is printed. */
-  void respond(Supplier<String> text, String what, long... numbers) {
+  void recordResponse(Supplier<String> text, String what, long... numbers) {
     add(responses, KEPT_RESPONSES, text, what, numbers);
   }
 

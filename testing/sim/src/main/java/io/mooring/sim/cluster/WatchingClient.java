@@ -37,13 +37,13 @@ final class WatchingClient {
   private final String prefix;
   private final SplittableRandom random;
   private final List<RecordedWatch> endedRecordings = new ArrayList<>();
-  private final List<Long> endedThrough = new ArrayList<>();
+  private final List<Long> endedRecordingRevisions = new ArrayList<>();
   private final PreviousValues previous = new PreviousValues();
   private RecordedWatch recording;
   private long lastRevision;
   private @Nullable Stream stream;
   private long compactions;
-  private boolean stays;
+  private boolean switchingStopped;
   private boolean stopped;
 
   WatchingClient(World world, int id, String prefix) {
@@ -73,34 +73,34 @@ final class WatchingClient {
 
   /** Opens a stream if there is none, and occasionally closes the current one. */
   private void manageStream() {
-    Stream now = stream;
-    if (now != null
-        && (now.incarnation.member.incarnation() != now.incarnation
-            || (!stays && random.nextInt(3) == 0))) {
+    Stream currentStream = stream;
+    if (currentStream != null
+        && (currentStream.incarnation.member.incarnation() != currentStream.incarnation
+            || (!switchingStopped && random.nextInt(3) == 0))) {
       closeStream();
-      now = null;
+      currentStream = null;
     }
     SimulatedMember to = world.anyMember();
     Incarnation incarnation = to.incarnation();
-    if (now == null && incarnation != null && incarnation.serving) {
-      Stream made = new Stream(incarnation);
-      stream = made;
-      incarnation.clientLoop.execute(made::open);
-    } else if (now != null && random.nextBoolean()) {
-      now.askForProgress();
+    if (currentStream == null && incarnation != null && incarnation.serving) {
+      Stream newStream = new Stream(incarnation);
+      stream = newStream;
+      incarnation.clientLoop.execute(newStream::open);
+    } else if (currentStream != null && random.nextBoolean()) {
+      currentStream.askForProgress();
     }
   }
 
   /** Keeps the current stream from now on, unless its member dies. */
   void stopSwitching() {
-    stays = true;
+    switchingStopped = true;
   }
 
   private void closeStream() {
-    Stream now = stream;
+    Stream currentStream = stream;
     stream = null;
-    if (now != null) {
-      now.incarnation.clientLoop.execute(now::close);
+    if (currentStream != null) {
+      currentStream.incarnation.clientLoop.execute(currentStream::close);
     }
   }
 
@@ -149,7 +149,7 @@ final class WatchingClient {
         () -> "P13 " + name + " needs " + (lastRevision + 1) + ", refused with " + revision);
     compactions++;
     endedRecordings.add(recording);
-    endedThrough.add(lastRevision);
+    endedRecordingRevisions.add(lastRevision);
     lastRevision = revision - 1;
     recording = new RecordedWatch(name, prefix, revision, new ArrayList<>());
   }
@@ -157,7 +157,7 @@ final class WatchingClient {
   /** Checks all received events against the committed log (P9 to P16). */
   void check(CommittedLog log, Report report) {
     for (int i = 0; i < endedRecordings.size(); i++) {
-      WatchCheck.check(endedRecordings.get(i), log, endedThrough.get(i), report);
+      WatchCheck.check(endedRecordings.get(i), log, endedRecordingRevisions.get(i), report);
     }
     WatchCheck.check(recording, log, log.lastRevision(), report);
     previous.check(log, report);

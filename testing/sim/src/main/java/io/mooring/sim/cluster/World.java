@@ -57,12 +57,12 @@ final class World implements AutoCloseable {
   BooleanSupplier canceled = () -> false;
   private final Path root;
   private final TreeMap<Long, SimulatedMember> members = new TreeMap<>();
-  private List<SimulatedMember> all = List.of();
+  private List<SimulatedMember> memberList = List.of();
 
   /** The members whose process has failed in the current step. */
   private final List<SimulatedMember> exiting = new ArrayList<>();
 
-  private int disks;
+  private int directoryCount;
   private @Nullable AssertionError fault;
 
   /**
@@ -120,7 +120,7 @@ final class World implements AutoCloseable {
    */
   void rewind(long lastIndex) {
     try (ReferenceStore former = reference) {
-      reference = newReference(root.resolve("reference-" + disks++));
+      reference = newReference(root.resolve("reference-" + directoryCount++));
       for (long index = 1; index <= lastIndex; index++) {
         reference.checkAndApply(former.entry(index));
       }
@@ -149,10 +149,11 @@ final class World implements AutoCloseable {
   // Members.
 
   SimulatedMember add(long id, @Nullable Configuration joining) {
-    SimulatedMember made =
-        new SimulatedMember(this, id, root.resolve("member-" + id + "-" + disks++), joining);
-    attach(made);
-    return made;
+    SimulatedMember added =
+        new SimulatedMember(
+            this, id, root.resolve("member-" + id + "-" + directoryCount++), joining);
+    attach(added);
+    return added;
   }
 
   /**
@@ -161,7 +162,8 @@ final class World implements AutoCloseable {
    */
   SimulatedMember copy(SimulatedMember original) {
     SimulatedMember copy =
-        new SimulatedMember(this, original.id, root.resolve("copy-" + disks++), original.joining);
+        new SimulatedMember(
+            this, original.id, root.resolve("copy-" + directoryCount++), original.joining);
     copy.bootstrapCommand = original.bootstrapCommand;
     copy.disk = original.disk.crash();
     copy.engines.copyFrom(original.engines);
@@ -170,14 +172,14 @@ final class World implements AutoCloseable {
 
   void attach(SimulatedMember member) {
     members.put(member.id, member);
-    all = List.copyOf(members.values());
+    memberList = List.copyOf(members.values());
   }
 
   /** Cuts a member's power, and removes it and its disk until {@link #attach} is called. */
   void detach(SimulatedMember member) {
     crash(member, true);
     members.remove(member.id);
-    all = List.copyOf(members.values());
+    memberList = List.copyOf(members.values());
   }
 
   /** Returns a member, or null if it does not exist or no longer exists. */
@@ -186,14 +188,14 @@ final class World implements AutoCloseable {
   }
 
   List<SimulatedMember> members() {
-    return all;
+    return memberList;
   }
 
   /** Returns the leader with the highest term, or null if there is none. */
   @Nullable SimulatedMember leader() {
     SimulatedMember newest = null;
     long term = 0;
-    for (SimulatedMember member : all) {
+    for (SimulatedMember member : memberList) {
       Incarnation incarnation = member.incarnation();
       if (incarnation != null
           && incarnation.serving
@@ -207,7 +209,7 @@ final class World implements AutoCloseable {
   }
 
   SimulatedMember anyMember() {
-    return all.get(random.nextInt(all.size()));
+    return memberList.get(random.nextInt(memberList.size()));
   }
 
   void start(SimulatedMember member) {
@@ -217,8 +219,8 @@ final class World implements AutoCloseable {
       count("crash at opening");
       crash(member, random.nextBoolean());
     } catch (RuntimeException e) {
-      if (e instanceof LogException ofDisk && !ofDisk.isCorruption()) {
-        onLogFailure(ofDisk);
+      if (e instanceof LogException diskFailure && !diskFailure.isCorruption()) {
+        onLogFailure(diskFailure);
       } else {
         fatal(member, "its start", e);
         member.crash(false);
@@ -233,7 +235,7 @@ final class World implements AutoCloseable {
     member.deleted = true;
     member.engines.closeAll();
     members.remove(member.id);
-    all = List.copyOf(members.values());
+    memberList = List.copyOf(members.values());
   }
 
   void crash(SimulatedMember member, boolean powerLoss) {
@@ -280,7 +282,7 @@ final class World implements AutoCloseable {
    * Wraps a future's listener so that its exception fails the run. Vert.x would discard it, because
    * a simulated future has no context to report it to.
    */
-  <T> Handler<T> checked(Handler<T> listener) {
+  <T> Handler<T> failRunOnException(Handler<T> listener) {
     return value -> {
       try {
         listener.handle(value);
@@ -294,26 +296,26 @@ final class World implements AutoCloseable {
 
   // Time.
 
-  /** Advances time by {@code forNs}. */
-  void run(long forNs) {
-    long untilNs = nowNs() + forNs;
+  /** Advances time by {@code durationNs}. */
+  void run(long durationNs) {
+    long untilNs = nowNs() + durationNs;
     while (nowNs() < untilNs) {
       step();
     }
   }
 
   /**
-   * Advances time until a condition holds, and fails if that takes longer than {@code atMostNs}.
+   * Advances time until a condition holds, and fails if that takes longer than {@code timeoutNs}.
    */
-  void await(String what, long atMostNs, BooleanSupplier condition) {
-    runUntil(atMostNs, condition);
+  void await(String what, long timeoutNs, BooleanSupplier condition) {
+    runUntil(timeoutNs, condition);
     that(
         condition.getAsBoolean(), () -> "P23 it took too long: " + what + "; " + describeMembers());
   }
 
-  /** Advances time until a condition holds or {@code atMostNs} has elapsed. */
-  void runUntil(long atMostNs, BooleanSupplier condition) {
-    long untilNs = nowNs() + atMostNs;
+  /** Advances time until a condition holds or {@code timeoutNs} has elapsed. */
+  void runUntil(long timeoutNs, BooleanSupplier condition) {
+    long untilNs = nowNs() + timeoutNs;
     while (!condition.getAsBoolean() && nowNs() < untilNs) {
       run(10 * Settings.MS);
     }
@@ -325,10 +327,10 @@ final class World implements AutoCloseable {
     }
     try {
       that(scheduler.step(), "nothing is left to do");
-    } catch (SimCrash ofDisk) {
+    } catch (SimCrash diskFailure) {
       onDiskCrash();
-    } catch (LogException ofDisk) {
-      onLogFailure(ofDisk);
+    } catch (LogException diskFailure) {
+      onLogFailure(diskFailure);
     }
     exiting.forEach(member -> member.crash(false));
     exiting.clear();
@@ -352,22 +354,23 @@ final class World implements AutoCloseable {
    * unsynced data, and stops each member that ran out of disk space.
    */
   void onLogFailure(LogException thrown) {
-    boolean planned = false;
-    for (SimulatedMember member : all) { // including those that have not noticed the failure yet
-      if (member.disk.syncs() >= member.disk.failSync) {
+    boolean wasInjected = false;
+    for (SimulatedMember member :
+        memberList) { // including those that have not noticed the failure yet
+      if (member.disk.syncs() >= member.disk.failAtSync) {
         fault("sync failed");
         crash(member, true);
-        planned = true;
+        wasInjected = true;
       }
     }
-    for (SimulatedMember member : all) {
+    for (SimulatedMember member : memberList) {
       if (member.diskFull && member.disk.rejectedWrites > 0) {
         fault("stopped by a full disk");
         crash(member, false);
-        planned = true;
+        wasInjected = true;
       }
     }
-    if (!planned) {
+    if (!wasInjected) {
       throw thrown;
     }
   }

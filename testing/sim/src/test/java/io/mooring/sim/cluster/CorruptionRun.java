@@ -132,7 +132,7 @@ public final class CorruptionRun {
       case 0 -> {
         what = "damaged log";
         world.crash(member, true);
-        BitRot.damage(member);
+        BitRot.corruptLog(member);
       }
       case 1 -> {
         what = "lost store";
@@ -145,7 +145,7 @@ public final class CorruptionRun {
       default -> {
         boolean stale = random.nextBoolean();
         what = stale ? "stale rows" : "lost rows";
-        if (!member.engines.corruptionRows(random, stale)) {
+        if (!member.engines.corruptRows(random, stale)) {
           return;
         }
         incarnation.flaw = Flaw.LOST_DATA;

@@ -44,7 +44,7 @@ enum Mutant {
       "a new leader answers reads before it has committed an entry of its term",
       "R12",
       "raft.core.Leader",
-      "return log.committedIndex() >= firstIndex;",
+      "return log.committedIndex() >= termStartIndex;",
       "return true;"),
   READ_BEFORE_APPLY(
       "a read does not wait until the confirmed index is applied",
@@ -95,8 +95,8 @@ enum Mutant {
       "a member votes for a candidate that lacks some of its entries",
       "R7",
       "raft.core.Elections",
-      "last.term() == own.term() && last.index() >= own.index()",
-      "last.term() == own.term()"),
+      "last.term() == localLast.term() && last.index() >= localLast.index()",
+      "last.term() == localLast.term()"),
   COMMIT_BEFORE_SYNC(
       "a leader counts its own entries before they are durable",
       "R10",
@@ -109,7 +109,7 @@ enum Mutant {
       "raft.core.Leader",
       """
       if (index > log.committedIndex() && log.term(index) == raft.term()) {
-            Check.that(index >= firstIndex, "commits by counting below its own term (R10)", index);
+            Check.that(index >= termStartIndex, "commits by counting below its own term (R10)", index);
       """,
       "if (index > log.committedIndex()) {"),
   ACKNOWLEDGED_BEFORE_SYNC(
@@ -374,9 +374,9 @@ enum Mutant {
       "compaction removes a delete at exactly the compacted revision",
       "M5|P11",
       "api.storage.ordered.Compactor",
-      "private void count(DeadLookup tombstones, StoreTxn txn) {",
+      "private void accountForChange(DeadLookup tombstones, StoreTxn txn) {",
       """
-      private void count(DeadLookup tombstones, StoreTxn txn) {
+      private void accountForChange(DeadLookup tombstones, StoreTxn txn) {
       if (slot.tombstone()) {
         txn.delete(Space.HISTORY, RevisionKey.of(slot.main, slot.sub));
       }
@@ -582,8 +582,8 @@ enum Mutant {
       "the leader removes a voter that is not connected, to let a newcomer in",
       "R32",
       "membership.LeaderDecision",
-      "Member absent = disconnectedVoter(facts);",
-      "Member absent = disconnectedVoter(facts); if (absent != null) return remove(absent, \"\");"),
+      "Member downVoter = disconnectedVoter(facts);",
+      "Member downVoter = disconnectedVoter(facts); if (downVoter != null) return remove(downVoter, \"\");"),
   PROMOTION_WHILE_LAGGING(
       "the time in which a newcomer lags counts as keeping up",
       "R33",
@@ -600,16 +600,16 @@ enum Mutant {
       "an empty member forgets at a restart that it has met the cluster",
       "R31",
       "membership.ClusterSearch",
-      "persistKnown.accept(now);",
+      "persistKnownCluster.accept(updated);",
       ""),
   MET_CLUSTER_UNTOLD(
       "an empty member that has met the cluster helps another to found a new one",
       "R31",
       "membership.ClusterSearch",
-      "KnownCluster told = request.getKnown();",
+      "KnownCluster announced = request.getKnown();",
       """
-      KnownCluster known = KnownCluster.getDefaultInstance();
-      KnownCluster told = request.getFoundingDigest().isEmpty() ? request.getKnown() : known;
+      KnownCluster knownCluster = KnownCluster.getDefaultInstance();
+      KnownCluster announced = request.getFoundingDigest().isEmpty() ? request.getKnown() : knownCluster;
       """),
   FOUNDING_WITHOUT_INIT(
       "members with join found a cluster by themselves",

@@ -93,8 +93,8 @@ final class PropertyRedirect {
   }
 
   private boolean isRedirected(int methodRef) {
-    int owner = follow(follow(methodRef + 1) + 1);
-    int name = follow(follow(methodRef + 3) + 1);
+    int owner = referencedEntryOffset(referencedEntryOffset(methodRef + 1) + 1);
+    int name = referencedEntryOffset(referencedEntryOffset(methodRef + 3) + 1);
     for (Method method : REDIRECTED) {
       if (isText(owner, method.owner) && isText(name, method.name)) {
         return true;
@@ -104,7 +104,7 @@ final class PropertyRedirect {
   }
 
   /** Reads the constant pool index at {@code at}, and returns the offset of that entry. */
-  private int follow(int at) {
+  private int referencedEntryOffset(int at) {
     return offsets[file.getChar(at)];
   }
 

@@ -25,7 +25,7 @@ public final class StubRegistrations implements AutoCloseable {
    */
   private final Map<Object, Supplier<CompletableFuture<Void>>> closers = new HashMap<>();
 
-  private boolean collecting = true;
+  private boolean tracking = true;
 
   private StubRegistrations(List<URI> clientUrls) {
     this.clientUrls = clientUrls;
@@ -46,8 +46,8 @@ public final class StubRegistrations implements AutoCloseable {
    * Sets whether new registrations are tracked as stubs. Those made between tests belong to a test
    * class's setup.
    */
-  public synchronized void collect(boolean on) {
-    collecting = on;
+  public synchronized void setTracking(boolean on) {
+    tracking = on;
   }
 
   /** Closes all stubs. The future completes once their clients have stopped writing them. */
@@ -75,7 +75,7 @@ public final class StubRegistrations implements AutoCloseable {
   }
 
   synchronized void add(Object registration, Supplier<CompletableFuture<Void>> closer) {
-    if (collecting) {
+    if (tracking) {
       closers.put(registration, closer);
     }
   }

@@ -130,21 +130,22 @@ final class Workspace {
    * closing any channel to a file would release the process's lock on it. A process has several
    * workspaces if a framework loads the test kit more than once.
    */
-  private static void deleteAbandoned(Path own, String ownPrefix) throws IOException {
+  private static void deleteAbandoned(Path ownDirectory, String ownPrefix) throws IOException {
     try (DirectoryStream<Path> all =
-        Files.newDirectoryStream(own.resolveSibling("."), PREFIX + "*")) {
+        Files.newDirectoryStream(ownDirectory.resolveSibling("."), PREFIX + "*")) {
       for (Path other : all) {
-        if (!other.getFileName().toString().startsWith(ownPrefix) && isAbandoned(other, own)) {
+        if (!other.getFileName().toString().startsWith(ownPrefix)
+            && isAbandoned(other, ownDirectory)) {
           delete(other);
         }
       }
     }
   }
 
-  private static boolean isAbandoned(Path other, Path own) {
+  private static boolean isAbandoned(Path other, Path ownDirectory) {
     try {
       if (!Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS)
-          || !Files.getOwner(other).equals(Files.getOwner(own))) {
+          || !Files.getOwner(other).equals(Files.getOwner(ownDirectory))) {
         return false;
       }
       try (FileChannel channel = FileChannel.open(other.resolve(LOCK), StandardOpenOption.WRITE);

@@ -124,7 +124,7 @@ final class SteppedRegistry implements AutoCloseable {
         new HttpPipeline.Parts(
             loop,
             core.access(),
-            member.administration.logins(),
+            member.administration.credentialCache(),
             memory,
             new HttpTraffic(),
             new SlowReaders(loop),

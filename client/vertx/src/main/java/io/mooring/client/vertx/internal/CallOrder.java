@@ -40,38 +40,39 @@ final class CallOrder {
     volatile boolean begun;
   }
 
-  private final SerialExecutor loop;
+  private final SerialExecutor serialExecutor;
 
   /**
    * The latest call in each scope. If a key and its map both have an entry, the key's is the later
    * one.
    */
-  private final NavigableMap<Bytes, QueuedCall> last = new TreeMap<>();
+  private final NavigableMap<Bytes, QueuedCall> latestByScope = new TreeMap<>();
 
-  CallOrder(SerialExecutor loop) {
-    this.loop = loop;
+  CallOrder(SerialExecutor serialExecutor) {
+    this.serialExecutor = serialExecutor;
   }
 
   /**
-   * Runs a call on one key. {@code object} is the map's prefix or, for a counter, the key itself.
+   * Runs a call on one key. {@code objectScope} is the map's prefix or, for a counter, the key
+   * itself.
    */
   synchronized <R extends @Nullable Object> CompletableFuture<R> onKey(
-      Bytes object, Bytes key, Call<R> call) {
-    QueuedCall before = last.getOrDefault(key, last.get(object));
+      Bytes objectScope, Bytes key, Call<R> call) {
+    QueuedCall before = latestByScope.getOrDefault(key, latestByScope.get(objectScope));
     return enqueue(key, before == null ? List.of() : List.of(before), call);
   }
 
   /** Reads a key. Consecutive queued reads share one request, so they do not build up a backlog. */
   synchronized CompletableFuture<Optional<KeyValue>> read(
-      Bytes object, Bytes key, Supplier<CompletableFuture<Optional<KeyValue>>> request) {
-    QueuedCall turn = last.get(key);
-    if (turn != null && turn.read != null && !turn.begun) {
-      return turn.read;
+      Bytes objectScope, Bytes key, Supplier<CompletableFuture<Optional<KeyValue>>> request) {
+    QueuedCall queued = latestByScope.get(key);
+    if (queued != null && queued.read != null && !queued.begun) {
+      return queued.read;
     }
-    CompletableFuture<Optional<KeyValue>> read = onKey(object, key, check -> request.get());
-    turn = last.get(key);
-    if (turn != null) {
-      turn.read = read;
+    CompletableFuture<Optional<KeyValue>> read = onKey(objectScope, key, check -> request.get());
+    queued = latestByScope.get(key);
+    if (queued != null) {
+      queued.read = read;
     }
     return read;
   }
@@ -79,7 +80,8 @@ final class CallOrder {
   /** Runs a call on all keys under a prefix. */
   synchronized <R extends @Nullable Object> CompletableFuture<R> onAll(Bytes prefix, Call<R> call) {
     List<QueuedCall> before = new ArrayList<>();
-    for (Iterator<Map.Entry<Bytes, QueuedCall>> all = last.tailMap(prefix).entrySet().iterator();
+    for (Iterator<Map.Entry<Bytes, QueuedCall>> all =
+            latestByScope.tailMap(prefix).entrySet().iterator();
         all.hasNext(); ) {
       Map.Entry<Bytes, QueuedCall> scope = all.next();
       if (!scope.getKey().startsWith(prefix)) {
@@ -94,27 +96,27 @@ final class CallOrder {
   private <R extends @Nullable Object> CompletableFuture<R> enqueue(
       Bytes scope, List<QueuedCall> before, Call<R> call) {
     long deadlineNs = System.nanoTime() + DEADLINE.toNanos();
-    QueuedCall turn = new QueuedCall();
-    last.put(scope, turn);
+    QueuedCall queued = new QueuedCall();
+    latestByScope.put(scope, queued);
     CompletableFuture<?>[] earlier =
         before.stream().map(each -> each.completed).toArray(CompletableFuture<?>[]::new);
     // After waiting, continue on the serial executor. Otherwise a long queue of immediate failures
     // would overflow the stack.
-    Executor executor = before.isEmpty() ? Runnable::run : loop;
+    Executor executor = before.isEmpty() ? Runnable::run : serialExecutor;
     return CompletableFuture.allOf(earlier)
         .thenComposeAsync(
             ready -> {
-              turn.begun = true;
+              queued.begun = true;
               check(deadlineNs);
               return call.begin(() -> check(deadlineNs));
             },
             executor)
-        .whenComplete((result, failure) -> complete(scope, turn));
+        .whenComplete((result, failure) -> complete(scope, queued));
   }
 
-  private synchronized void complete(Bytes scope, QueuedCall turn) {
-    last.remove(scope, turn);
-    turn.completed.complete(null);
+  private synchronized void complete(Bytes scope, QueuedCall queued) {
+    latestByScope.remove(scope, queued);
+    queued.completed.complete(null);
   }
 
   private static void check(long deadlineNs) {

@@ -40,21 +40,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterView {
   /** How long a task waits for the view to reach its revision when the watch is lagging. */
-  private static final Duration CATCH_UP = Duration.ofSeconds(10);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * How long the first message to an address waits for Mooring before falling back to the local
    * view.
    */
-  private static final Duration LOOKUP = Duration.ofSeconds(2);
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
 
   private final MooringClient client;
   private final ClusterKeys keys;
   private final String nodeId;
-  private final SerialExecutor loop;
+  private final SerialExecutor executor;
   private final MembershipNotifier membership;
   private final RegistrationListener listener;
-  private final NodeKeyWriter presence;
+  private final NodeKeyWriter keyWriter;
 
   private final Map<String, KeyValue> nodes = new HashMap<>();
   private final Map<String, Set<RegistrationInfo>> consumers = new HashMap<>();
@@ -62,7 +62,7 @@ public final class ClusterView {
   /** The addresses for which Vert.x has cached a consumer list. It does not keep empty lists. */
   private final Set<String> cachedAddresses = new HashSet<>();
 
-  private final TreeMap<Long, List<Runnable>> waiting = new TreeMap<>();
+  private final TreeMap<Long, List<Runnable>> tasksByRevision = new TreeMap<>();
   private @Nullable Watcher watcher;
   private long revision;
   private volatile boolean closed;
@@ -71,17 +71,17 @@ public final class ClusterView {
       MooringClient client,
       ClusterKeys keys,
       String nodeId,
-      SerialExecutor loop,
+      SerialExecutor executor,
       MembershipNotifier membership,
       RegistrationListener listener,
-      NodeKeyWriter presence) {
+      NodeKeyWriter keyWriter) {
     this.client = client;
     this.keys = keys;
     this.nodeId = nodeId;
-    this.loop = loop;
+    this.executor = executor;
     this.membership = membership;
     this.listener = listener;
-    this.presence = presence;
+    this.keyWriter = keyWriter;
   }
 
   /** Starts the watch. The future completes when the first listing has been applied. */
@@ -93,7 +93,7 @@ public final class ClusterView {
               @Override
               public void onUpdate(WatchUpdate update) {
                 // Blocking here keeps any backlog in the client, which bounds it.
-                CompletableFuture.runAsync(() -> apply(update), loop).join();
+                CompletableFuture.runAsync(() -> apply(update), executor).join();
               }
 
               @Override
@@ -102,10 +102,10 @@ public final class ClusterView {
                     Level.ERROR,
                     "cannot watch the cluster state; this node is leaving the cluster",
                     error);
-                loop.execute(
+                executor.execute(
                     () -> {
                       close();
-                      var unused = presence.close();
+                      var unused = keyWriter.close();
                     });
               }
             });
@@ -117,7 +117,7 @@ public final class ClusterView {
     if (watcher != null) {
       watcher.close();
     }
-    release(Long.MAX_VALUE);
+    runTasksUpTo(Long.MAX_VALUE);
   }
 
   /** May be called on any thread. */
@@ -128,15 +128,15 @@ public final class ClusterView {
   /**
    * Runs a task once the view has reached a revision, has been closed, or has lagged for too long.
    */
-  public void runAtRevision(long wanted, Runnable task) {
-    if (wanted <= revision || closed) {
+  public void runAtRevision(long targetRevision, Runnable task) {
+    if (targetRevision <= revision || closed) {
       task.run();
       return;
     }
-    if (!waiting.containsKey(wanted)) {
-      loop.schedule(CATCH_UP, () -> release(wanted));
+    if (!tasksByRevision.containsKey(targetRevision)) {
+      executor.schedule(CATCH_UP_TIMEOUT, () -> runTasksUpTo(targetRevision));
     }
-    waiting.computeIfAbsent(wanted, unused -> new ArrayList<>()).add(task);
+    tasksByRevision.computeIfAbsent(targetRevision, unused -> new ArrayList<>()).add(task);
   }
 
   /**
@@ -154,8 +154,8 @@ public final class ClusterView {
         };
     Get newest = Get.prefix(keys.consumers(address)).keysOnly().descending(Get.Sort.MOD_REVISION);
     VertxFutures.relay(
-        client.execute(newest.limit(1), LOOKUP),
-        loop,
+        client.execute(newest.limit(1), LOOKUP_TIMEOUT),
+        executor,
         (read, failure) -> {
           if (failure == null) {
             runAtRevision(read.first().map(KeyValue::modRevision).orElse(0L), response);
@@ -171,14 +171,14 @@ public final class ClusterView {
    */
   public void setLocal(String address, RegistrationInfo info, boolean present) {
     setConsumer(address, info, present);
-    announce(address);
+    publishConsumers(address);
   }
 
   public CompletableFuture<NodeInfo> nodeInfo(String id) {
-    KeyValue known = nodes.get(id);
+    KeyValue cached = nodes.get(id);
     CompletableFuture<Optional<KeyValue>> stored =
-        known != null && known.value().size() > 0
-            ? CompletableFuture.completedFuture(Optional.of(known))
+        cached != null && cached.value().size() > 0
+            ? CompletableFuture.completedFuture(Optional.of(cached))
             : client.get(keys.node(id));
     return stored.thenApply(
         found -> {
@@ -220,14 +220,14 @@ public final class ClusterView {
         }
       }
       if (nodeId.equals(owner)) {
-        presence.onStored(key, present ? event.keyValue().value() : null);
+        keyWriter.onStored(key, present ? event.keyValue().value() : null);
       }
     }
     revision = update.revision();
-    changed.forEach(this::announce);
-    release(restored ? Long.MAX_VALUE : revision);
+    changed.forEach(this::publishConsumers);
+    runTasksUpTo(restored ? Long.MAX_VALUE : revision);
     if (restored) {
-      presence.rejoin("the store's history has changed");
+      keyWriter.rejoin("the store's history has changed");
     }
   }
 
@@ -285,7 +285,7 @@ public final class ClusterView {
    * updates for every address, which receives them without a lookup. We detect such a listener by
    * asking it about the node's key, which is an unused address.
    */
-  private void announce(String address) {
+  private void publishConsumers(String address) {
     if (cachedAddresses.contains(address) || listener.wantsUpdatesFor(keys.node(nodeId))) {
       List<RegistrationInfo> all = consumersOf(address);
       if (all.isEmpty()) {
@@ -297,9 +297,9 @@ public final class ClusterView {
     }
   }
 
-  private void release(long upTo) {
-    while (!waiting.isEmpty() && waiting.firstKey() <= upTo) {
-      waiting.pollFirstEntry().getValue().forEach(Runnable::run);
+  private void runTasksUpTo(long upTo) {
+    while (!tasksByRevision.isEmpty() && tasksByRevision.firstKey() <= upTo) {
+      tasksByRevision.pollFirstEntry().getValue().forEach(Runnable::run);
     }
   }
 }

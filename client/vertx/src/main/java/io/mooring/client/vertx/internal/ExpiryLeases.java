@@ -32,7 +32,7 @@ public final class ExpiryLeases {
   }
 
   /** Returns the ID of a lease that lasts at least {@code ttlMs} from now, or 0 for no lease. */
-  synchronized CompletableFuture<Long> covering(long ttlMs) {
+  synchronized CompletableFuture<Long> leaseFor(long ttlMs) {
     if (ttlMs > MAX_TTL_MS) {
       return CompletableFuture.completedFuture(0L);
     }

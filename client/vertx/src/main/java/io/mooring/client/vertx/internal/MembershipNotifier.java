@@ -39,25 +39,25 @@ public final class MembershipNotifier {
     events.execute(task);
   }
 
-  void added(String id, List<String> after, long revision) {
-    publish(after, revision, told -> told.nodeAdded(id));
+  void added(String id, List<String> nodesAfterEvent, long revision) {
+    publish(nodesAfterEvent, revision, nodeListener -> nodeListener.nodeAdded(id));
   }
 
-  void left(String id, List<String> after, long revision) {
-    publish(after, revision, told -> told.nodeLeft(id));
+  void left(String id, List<String> nodesAfterEvent, long revision) {
+    publish(nodesAfterEvent, revision, nodeListener -> nodeListener.nodeLeft(id));
   }
 
-  private void publish(List<String> after, long revision, Consumer<NodeListener> event) {
+  private void publish(List<String> nodesAfterEvent, long revision, Consumer<NodeListener> event) {
     events.execute(
         () -> {
-          nodes = after;
-          NodeListener told = listener;
-          if (told == null) {
+          nodes = nodesAfterEvent;
+          NodeListener nodeListener = listener;
+          if (nodeListener == null) {
             return;
           }
           eventRevision.set(revision);
           try {
-            event.accept(told);
+            event.accept(nodeListener);
           } finally {
             eventRevision.remove();
           }

@@ -36,12 +36,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeKeyWriter {
   /** Keeps a batch below a server's default limits of 128 operations and 1.5 MiB. */
-  private static final int BATCH = 100;
+  private static final int MAX_BATCH_KEYS = 100;
 
   private static final int MAX_KEY_CHARS = 8192;
 
   private final MooringClient client;
-  private final SerialExecutor loop;
+  private final SerialExecutor executor;
   private final NodeLease lease;
   private final SharedLocks locks;
 
@@ -50,16 +50,18 @@ public final class NodeKeyWriter {
 
   private final Set<String> dirty = new LinkedHashSet<>();
   private final Map<String, List<Completable<Long>>> waiters = new LinkedHashMap<>();
-  private long lastChange;
+  private long lastChangeRevision;
   private boolean writing;
   private boolean closed;
 
-  public NodeKeyWriter(MooringClient client, Duration ttl, SerialExecutor loop, SharedLocks locks) {
+  public NodeKeyWriter(
+      MooringClient client, Duration ttl, SerialExecutor executor, SharedLocks locks) {
     this.client = client;
-    this.loop = loop;
+    this.executor = executor;
     this.locks = locks;
     lease =
-        new NodeLease(client.leases(), ttl, loop, () -> rejoin("its lease expired or was revoked"));
+        new NodeLease(
+            client.leases(), ttl, executor, () -> rejoin("its lease expired or was revoked"));
   }
 
   /**
@@ -103,7 +105,7 @@ public final class NodeKeyWriter {
     }
     LOG.log(Level.WARNING, "this node lost its locks and is rejoining the cluster: " + reason);
     var unused = locks.releaseAll();
-    writeFirst(desired.keySet());
+    moveToFrontOfQueue(desired.keySet());
     write();
   }
 
@@ -114,7 +116,7 @@ public final class NodeKeyWriter {
     return CompletableFuture.allOf(locks.close(), lease.revoke());
   }
 
-  private void writeFirst(Set<String> keys) {
+  private void moveToFrontOfQueue(Set<String> keys) {
     List<String> later = List.copyOf(dirty);
     dirty.clear();
     dirty.addAll(keys);
@@ -128,7 +130,7 @@ public final class NodeKeyWriter {
     writing = true;
     Map<String, @Nullable Bytes> batch = new LinkedHashMap<>();
     List<Completable<Long>> promises = new ArrayList<>();
-    for (String key : dirty.stream().limit(BATCH).toList()) {
+    for (String key : dirty.stream().limit(MAX_BATCH_KEYS).toList()) {
       dirty.remove(key);
       batch.put(key, desired.get(key));
       promises.addAll(waiters.getOrDefault(key, List.of()));
@@ -137,19 +139,19 @@ public final class NodeKeyWriter {
     CompletableFuture<Lease> used = lease.get();
     VertxFutures.relay(
         used.thenCompose(granted -> commit(batch, granted.id())),
-        loop,
+        executor,
         (commit, failure) -> {
           if (failure == null) {
             if (commit.changed()) {
-              lastChange = commit.revision();
-            } else if (commit.revision() < lastChange) {
-              lastChange = 0; // The recorded revision predates a restore.
+              lastChangeRevision = commit.revision();
+            } else if (commit.revision() < lastChangeRevision) {
+              lastChangeRevision = 0; // The recorded revision predates a restore.
             }
-            promises.forEach(promise -> promise.succeed(lastChange));
+            promises.forEach(promise -> promise.succeed(lastChangeRevision));
             writeNext();
             return;
           }
-          writeFirst(batch.keySet());
+          moveToFrontOfQueue(batch.keySet());
           promises.forEach(promise -> promise.fail(failure));
           failWaiters(failure);
           lease.onFailure(used, failure);
@@ -157,7 +159,7 @@ public final class NodeKeyWriter {
           if (!closed) {
             LOG.log(Level.WARNING, "cannot write this node's keys; retrying: " + failure);
             long delayMs = ThreadLocalRandom.current().nextLong(250, 750);
-            loop.schedule(Duration.ofMillis(delayMs), this::writeNext);
+            executor.schedule(Duration.ofMillis(delayMs), this::writeNext);
           }
         });
   }

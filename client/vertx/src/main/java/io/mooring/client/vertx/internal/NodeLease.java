@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 final class NodeLease {
   private final Leases leases;
   private final Duration ttl;
-  private final SerialExecutor loop;
+  private final SerialExecutor executor;
   private final Runnable onGone;
 
   private @Nullable CompletableFuture<Lease> current;
 
-  NodeLease(Leases leases, Duration ttl, SerialExecutor loop, Runnable onGone) {
+  NodeLease(Leases leases, Duration ttl, SerialExecutor executor, Runnable onGone) {
     this.leases = leases;
     this.ttl = ttl;
-    this.loop = loop;
+    this.executor = executor;
     this.onGone = onGone;
   }
 
@@ -68,13 +68,15 @@ final class NodeLease {
 
   /** A renewal does not wait for the previous one, which may be stuck on a partitioned member. */
   private void scheduleRenewal(CompletableFuture<Lease> granted, Lease lease) {
-    loop.schedule(
+    executor.schedule(
         lease.ttl().dividedBy(4),
         () -> {
           if (isCurrent(granted)) {
             scheduleRenewal(granted, lease);
             VertxFutures.relay(
-                leases.renew(lease.id()), loop, (renewed, failure) -> onFailure(granted, failure));
+                leases.renew(lease.id()),
+                executor,
+                (renewed, failure) -> onFailure(granted, failure));
           }
         });
   }

@@ -52,9 +52,9 @@ public final class Serializer {
     if (object instanceof String text && UTF_8.newEncoder().canEncode(text)) {
       return out.appendString("S").appendString(text);
     }
-    if (object instanceof ClusterSerializable own) {
+    if (object instanceof ClusterSerializable serializable) {
       Buffer body = Buffer.buffer();
-      own.writeToBuffer(body);
+      serializable.writeToBuffer(body);
       return out.appendString("C" + object.getClass().getName() + " ").appendBuffer(body);
     }
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();

@@ -33,15 +33,16 @@ public final class SharedDataUpdater {
 
   /** Supplies a put when the queued call starts, and again if the put's lease no longer exists. */
   interface PutSource {
-    <R extends @Nullable Object> CompletableFuture<R> use(Function<Put, CompletableFuture<R>> user);
+    <R extends @Nullable Object> CompletableFuture<R> use(
+        Function<Put, CompletableFuture<R>> action);
   }
 
   private final MooringClient client;
   private final CallOrder order;
 
-  public SharedDataUpdater(MooringClient client, SerialExecutor loop) {
+  public SharedDataUpdater(MooringClient client, SerialExecutor executor) {
     this.client = client;
-    order = new CallOrder(loop);
+    order = new CallOrder(executor);
   }
 
   CompletableFuture<Optional<KeyValue>> read(Bytes object, Bytes key) {
@@ -52,13 +53,15 @@ public final class SharedDataUpdater {
    * Runs a call that covers all keys of a map, after the earlier calls on that map have completed.
    */
   CompletableFuture<Void> onAll(Bytes prefix, Supplier<CompletableFuture<Void>> call) {
-    return order.onAll(prefix, check -> call.get());
+    return order.onAll(prefix, deadlineCheck -> call.get());
   }
 
   /** Writes the key unconditionally. */
   CompletableFuture<Void> write(Bytes object, Bytes key, PutSource write) {
     return order.onKey(
-        object, key, check -> write.use(op -> client.executeOnce(op).thenAccept(done -> {})));
+        object,
+        key,
+        deadlineCheck -> write.use(op -> client.executeOnce(op).thenAccept(done -> {})));
   }
 
   /**
@@ -70,19 +73,26 @@ public final class SharedDataUpdater {
     return order.onKey(
         object,
         key,
-        check ->
+        deadlineCheck ->
             put.use(
-                known ->
+                suppliedPut ->
                     readNow(key)
                         .thenCompose(
-                            first -> attempt(key, first, seen -> rule.apply(seen, known), check))));
+                            first ->
+                                attempt(
+                                    key,
+                                    first,
+                                    seen -> rule.apply(seen, suppliedPut),
+                                    deadlineCheck))));
   }
 
   /** Applies a rule to the key's current value with compare-and-swap, retrying on conflict. */
   <R extends @Nullable Object> CompletableFuture<R> update(
       Bytes object, Bytes key, Function<Optional<KeyValue>, Change<R>> rule) {
     return order.onKey(
-        object, key, check -> readNow(key).thenCompose(seen -> attempt(key, seen, rule, check)));
+        object,
+        key,
+        deadlineCheck -> readNow(key).thenCompose(seen -> attempt(key, seen, rule, deadlineCheck)));
   }
 
   private CompletableFuture<Optional<KeyValue>> readNow(Bytes key) {

@@ -34,7 +34,7 @@ public final class SharedLocks {
   private final MooringClient client;
   private final ClusterKeys keys;
   private final Duration ttl;
-  private final SerialExecutor loop;
+  private final SerialExecutor executor;
 
   /**
    * For each lock name, a future that completes once all requests so far have been granted or have
@@ -51,11 +51,12 @@ public final class SharedLocks {
   private @Nullable CompletableFuture<Session> session;
   private boolean closed;
 
-  public SharedLocks(MooringClient client, ClusterKeys keys, Duration ttl, SerialExecutor loop) {
+  public SharedLocks(
+      MooringClient client, ClusterKeys keys, Duration ttl, SerialExecutor executor) {
     this.client = client;
     this.keys = keys;
     this.ttl = ttl;
-    this.loop = loop;
+    this.executor = executor;
   }
 
   public CompletableFuture<Lock> acquire(String name, long timeoutMs) {
@@ -73,14 +74,14 @@ public final class SharedLocks {
                       ? requestLock(name, timeoutMs == 0 ? 0 : Math.max(leftMs, MIN_WAIT_MS))
                       : CompletableFuture.completedFuture(Optional.empty());
                 },
-                loop);
+                executor);
     track(requests, name, CompletableFuture.allOf(earlier, request).exceptionally(failed -> null));
     return request.thenApply(
         granted -> {
           Hold hold =
               granted.orElseThrow(
                   () -> new VertxException("Timed out waiting to get lock " + name, true));
-          return () -> loop.execute(() -> track(releases, name, hold.closeAsync()));
+          return () -> executor.execute(() -> track(releases, name, hold.closeAsync()));
         });
   }
 
@@ -100,7 +101,7 @@ public final class SharedLocks {
   private CompletableFuture<Optional<Hold>> requestLock(String name, long waitMs) {
     return releases
         .getOrDefault(name, DONE)
-        .thenComposeAsync(released -> session(), loop)
+        .thenComposeAsync(released -> session(), executor)
         .thenCompose(
             open ->
                 client
@@ -131,6 +132,6 @@ public final class SharedLocks {
   private void track(
       Map<String, CompletableFuture<?>> open, String name, CompletableFuture<?> call) {
     open.put(name, call);
-    var unused = call.thenRunAsync(() -> open.remove(name, call), loop);
+    var unused = call.thenRunAsync(() -> open.remove(name, call), executor);
   }
 }

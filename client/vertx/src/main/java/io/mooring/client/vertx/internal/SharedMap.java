@@ -162,21 +162,21 @@ public final class SharedMap<K, V> {
     Buffer stored = Buffer.buffer().appendLong(deadlineMs).appendBuffer(serializer.encode(value));
     Put put = Put.of(key, Bytes.of(stored.getBytes()));
     Supplier<CompletableFuture<Put>> leased =
-        () -> leases.covering(ttlMs).thenApply(id -> id == 0 ? put : put.withLease(id));
+        () -> leases.leaseFor(ttlMs).thenApply(id -> id == 0 ? put : put.withLease(id));
     return new SharedDataUpdater.PutSource() {
       @Override
       public <R extends @Nullable Object> CompletableFuture<R> use(
-          Function<Put, CompletableFuture<R>> user) {
+          Function<Put, CompletableFuture<R>> action) {
         return leased
             .get()
-            .thenCompose(user)
+            .thenCompose(action)
             .exceptionallyCompose(
                 failure -> {
                   if (!VertxFutures.isReason(VertxFutures.cause(failure), Reason.NOT_FOUND)) {
                     return CompletableFuture.failedFuture(failure);
                   }
                   leases.clear();
-                  return leased.get().thenCompose(user);
+                  return leased.get().thenCompose(action);
                 });
       }
     };

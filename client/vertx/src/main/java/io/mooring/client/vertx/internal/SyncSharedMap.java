@@ -52,12 +52,12 @@ public final class SyncSharedMap<K, V> extends AbstractMap<K, V> {
   public Set<Entry<K, V>> entrySet() {
     // When a node leaves, Vert.x fails over every entry whose node is not in the node list. Hide
     // the entries of nodes that joined after that event, so that they are not failed over too.
-    long horizon = membership.currentEventRevision();
+    long eventRevision = membership.currentEventRevision();
     Map<K, V> copy = new HashMap<>();
     await(
         map.scan(
             entry -> {
-              if (entry.createRevision() <= horizon) {
+              if (entry.createRevision() <= eventRevision) {
                 copy.put(map.keyOf(entry), map.valueOf(entry));
               }
             }));

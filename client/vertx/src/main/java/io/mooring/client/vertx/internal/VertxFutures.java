@@ -40,7 +40,7 @@ public final class VertxFutures {
   }
 
   static boolean isReason(@Nullable Throwable failure, MooringException.Reason reason) {
-    return failure instanceof MooringException known && known.reason() == reason;
+    return failure instanceof MooringException mooringFailure && mooringFailure.reason() == reason;
   }
 
   /** Unwraps the {@link CompletionException} that a dependent future adds. */

@@ -78,9 +78,9 @@ public final class AgentIndex {
    * a spurious 404.
    */
   Future<List<InstanceName>> find(ConsulRequest call, LocalId id) {
-    NodeKey agent = NodeKey.of(call);
+    NodeKey nodeKey = NodeKey.of(call);
     return read(call.requester(), Consistency.LOCAL)
-        .compose(reading -> filterAccessible(call, reading, findOwners(reading, agent, id)))
+        .compose(reading -> filterAccessible(call, reading, findOwners(reading, nodeKey, id)))
         .compose(
             names -> names.isEmpty() ? findLinearizable(call, id) : Future.succeededFuture(names));
   }
@@ -89,13 +89,13 @@ public final class AgentIndex {
    * Returns the instances that have the ID, plus the node's record if the ID names one of the
    * node's own checks.
    */
-  public List<InstanceName> findOwners(CatalogReading reading, NodeKey agent, LocalId id) {
-    List<InstanceName> instances = table.find(agent, id);
-    Instance node = NodeRecord.find(reading.view(), agent);
+  public List<InstanceName> findOwners(CatalogReading reading, NodeKey nodeKey, LocalId id) {
+    List<InstanceName> instances = table.find(nodeKey, id);
+    Instance node = NodeRecord.find(reading.view(), nodeKey);
     if (id.kind() != LocalId.Kind.CHECK || node == null || node.check(id.text()) == null) {
       return instances;
     }
-    return Stream.concat(instances.stream(), Stream.of(NodeRecord.keyOf(agent))).toList();
+    return Stream.concat(instances.stream(), Stream.of(NodeRecord.keyOf(nodeKey))).toList();
   }
 
   private Future<List<InstanceName>> findLinearizable(ConsulRequest call, LocalId id) {
@@ -111,10 +111,12 @@ public final class AgentIndex {
   }
 
   private <T> Future<T> failUnknownId(ConsulRequest call, CatalogReading reading, LocalId id) {
-    boolean elsewhere =
+    boolean existsOnOtherNode =
         table.findOnAnyNode(call.namespace(), id).stream().anyMatch(name -> mayRead(reading, name));
     String hint =
-        elsewhere ? ". This ID was registered from another address; see --consul-nodes=shared" : "";
+        existsOnOtherNode
+            ? ". This ID was registered from another address; see --consul-nodes=shared"
+            : "";
     return requireWriteOfAnyInstance(call)
         .compose(
             allowed ->
@@ -175,6 +177,6 @@ public final class AgentIndex {
 
   private static boolean mayRead(CatalogReading reading, InstanceName name) {
     Instance instance = reading.view().instance(name);
-    return instance != null && reading.selection().matches(instance);
+    return instance != null && reading.filter().matches(instance);
   }
 }

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The read routes under {@code agent}, which cover only what is registered on the caller's node.
+ * The read routes under {@code nodeKey}, which cover only what is registered on the caller's node.
  */
 public final class AgentReads {
 
@@ -35,19 +35,19 @@ public final class AgentReads {
   private final DialectLoop loop;
   private final AgentIndex index;
   private final JsonParts json;
-  private final CheckOutputCache notes;
+  private final CheckOutputCache checkOutputs;
 
   public AgentReads(
       RegistryAccess registry,
       DialectLoop loop,
       AgentIndex index,
       JsonParts json,
-      CheckOutputCache notes) {
+      CheckOutputCache checkOutputs) {
     this.registry = registry;
     this.loop = loop;
     this.index = index;
     this.json = json;
-    this.notes = notes;
+    this.checkOutputs = checkOutputs;
   }
 
   public void addTo(ConsulApi api) {
@@ -66,12 +66,12 @@ public final class AgentReads {
       CatalogReading reading,
       List<InstanceName> names,
       ConsulRequest call,
-      CheckOutputCache notes) {
+      CheckOutputCache checkOutputs) {
 
     NodeEntry node() {
       InstanceName key = NodeRecord.keyOf(NodeKey.of(call));
       return NodeEntry.ofCaller(call, reading)
-          .withChecks(check -> notes.withLatestOutput(reading.view(), key, check));
+          .withChecks(check -> checkOutputs.withLatestOutput(reading.view(), key, check));
     }
 
     Stream<ServiceEntry> stream() {
@@ -80,12 +80,12 @@ public final class AgentReads {
 
     private @Nullable ServiceEntry entryOf(InstanceName name) {
       Instance instance = reading.view().instance(name);
-      if (instance == null || !reading.selection().matches(instance)) {
+      if (instance == null || !reading.filter().matches(instance)) {
         return null;
       }
       return ServiceEntry.of(
               new NamedInstance(name.service(), instance), reading, call.settings().datacenter())
-          .withChecks(check -> notes.withLatestOutput(reading.view(), name, check));
+          .withChecks(check -> checkOutputs.withLatestOutput(reading.view(), name, check));
     }
   }
 
@@ -99,16 +99,19 @@ public final class AgentReads {
         registry.leaderId() == 0 ? Consistency.LOCAL : Consistency.LINEARIZABLE;
     return index
         .read(call.requester(), consistency)
-        .map(reading -> new Entries(reading, select.apply(NodeKey.of(call)), call, notes))
+        .map(reading -> new Entries(reading, select.apply(NodeKey.of(call)), call, checkOutputs))
         .compose(entries -> loop.offLoop(() -> encode.apply(entries)));
   }
 
   private Future<HttpReply> serveOne(
-      ConsulRequest call, String id, HttpReply unknown, Function<ServiceEntry, HttpReply> encode) {
+      ConsulRequest call,
+      String id,
+      HttpReply notFoundReply,
+      Function<ServiceEntry, HttpReply> encode) {
     return serve(
         call,
-        agent -> index.table().find(agent, LocalId.ofService(id)),
-        entries -> entries.stream().findAny().map(encode).orElse(unknown));
+        nodeKey -> index.table().find(nodeKey, LocalId.ofService(id)),
+        entries -> entries.stream().findAny().map(encode).orElse(notFoundReply));
   }
 
   private Future<HttpReply> services(ConsulRequest call) {
@@ -134,14 +137,15 @@ public final class AgentReads {
       String idField,
       ConsulRequest call,
       JsonObject sample,
-      Function<Entries, Stream<JsonObject>> shape) {
+      Function<Entries, Stream<JsonObject>> render) {
     Predicate<JsonObject> filter =
         Filter.parse(call.text("filter"), sample, call.exchange()::reserve);
     return serve(
         call,
         index.table()::instancesOf,
         entries ->
-            JsonParts.object(List.of(json.fieldsBy(idField, shape.apply(entries).filter(filter)))));
+            JsonParts.object(
+                List.of(json.fieldsBy(idField, render.apply(entries).filter(filter)))));
   }
 
   private Future<HttpReply> service(ConsulRequest call) {
@@ -180,8 +184,8 @@ public final class AgentReads {
     String segment = RegistryAccess.escapeSegment(name);
     return serve(
         call,
-        agent ->
-            index.table().instancesOf(agent).stream()
+        nodeKey ->
+            index.table().instancesOf(nodeKey).stream()
                 .filter(instance -> instance.service().name().equalsIgnoreCase(segment))
                 .toList(),
         entries -> {

@@ -101,7 +101,7 @@ public final class AgentTable {
     }
   }
 
-  private Map<NodeKey, NodeInstances> agents = new HashMap<>();
+  private Map<NodeKey, NodeInstances> instancesByNode = new HashMap<>();
   private @Nullable CatalogueCursor cursor;
 
   /**
@@ -125,32 +125,32 @@ public final class AgentTable {
   }
 
   public synchronized List<InstanceName> find(NodeKey agent, LocalId id) {
-    NodeInstances ids = agents.get(agent);
-    return ids == null ? List.of() : ids.find(id);
+    NodeInstances nodeInstances = instancesByNode.get(agent);
+    return nodeInstances == null ? List.of() : nodeInstances.find(id);
   }
 
   /** Returns the node's instances, sorted by service ID. */
   public synchronized List<InstanceName> instancesOf(NodeKey agent) {
-    NodeInstances ids = agents.get(agent);
-    return ids == null ? List.of() : ids.services.all();
+    NodeInstances nodeInstances = instancesByNode.get(agent);
+    return nodeInstances == null ? List.of() : nodeInstances.services.all();
   }
 
   /** Returns whether the node has any instances. */
   public synchronized boolean hasInstances(NodeKey agent) {
-    return agents.containsKey(agent);
+    return instancesByNode.containsKey(agent);
   }
 
   /**
    * Returns the node address recorded in the node's instances, or an empty string if it has none.
    */
   public synchronized String addressOf(NodeKey agent) {
-    NodeInstances ids = agents.get(agent);
-    return ids == null ? "" : ids.address;
+    NodeInstances nodeInstances = instancesByNode.get(agent);
+    return nodeInstances == null ? "" : nodeInstances.address;
   }
 
   /** Returns the names of the nodes whose instances record the given node address. */
   synchronized List<String> nodesAt(Namespace namespace, String address) {
-    return agents.entrySet().stream()
+    return instancesByNode.entrySet().stream()
         .filter(agent -> agent.getValue().address.equals(address))
         .filter(agent -> agent.getKey().namespace().equals(namespace))
         .map(agent -> agent.getKey().node())
@@ -159,14 +159,14 @@ public final class AgentTable {
 
   /** Returns the instances that have the ID on any node in the namespace. */
   synchronized List<InstanceName> findOnAnyNode(Namespace namespace, LocalId id) {
-    return agents.entrySet().stream()
+    return instancesByNode.entrySet().stream()
         .filter(agent -> agent.getKey().namespace().equals(namespace))
         .flatMap(agent -> agent.getValue().find(id).stream())
         .toList();
   }
 
   private synchronized void replace(Map<NodeKey, NodeInstances> table) {
-    agents = table;
+    instancesByNode = table;
   }
 
   /** Applies catalog changes to the table. Called with the table's lock held. */
@@ -189,7 +189,7 @@ public final class AgentTable {
     @Override
     public void changed(Change change) {
       remove(change.service(), change.before());
-      add(agents, change.service(), change.after());
+      add(instancesByNode, change.service(), change.after());
     }
   }
 
@@ -211,11 +211,11 @@ public final class AgentTable {
     ConsulDetails details = ConsulDetails.of(instance);
     InstanceName name = new InstanceName(service, instance.id());
     NodeKey agent = new NodeKey(service.namespace(), details.node().name());
-    NodeInstances ids = table.computeIfAbsent(agent, any -> new NodeInstances());
-    ids.services.add(details.id(), name);
-    ids.address = details.node().address();
+    NodeInstances nodeInstances = table.computeIfAbsent(agent, any -> new NodeInstances());
+    nodeInstances.services.add(details.id(), name);
+    nodeInstances.address = details.node().address();
     for (HealthCheck check : instance.checks()) {
-      ids.checks.add(check.id(), name);
+      nodeInstances.checks.add(check.id(), name);
     }
   }
 
@@ -226,13 +226,13 @@ public final class AgentTable {
     ConsulDetails details = ConsulDetails.of(instance);
     InstanceName name = new InstanceName(service, instance.id());
     NodeKey agent = new NodeKey(service.namespace(), details.node().name());
-    NodeInstances ids = agents.getOrDefault(agent, new NodeInstances());
-    ids.services.remove(details.id(), name);
+    NodeInstances nodeInstances = instancesByNode.getOrDefault(agent, new NodeInstances());
+    nodeInstances.services.remove(details.id(), name);
     for (HealthCheck check : instance.checks()) {
-      ids.checks.remove(check.id(), name);
+      nodeInstances.checks.remove(check.id(), name);
     }
-    if (ids.services.isEmpty()) {
-      agents.remove(agent);
+    if (nodeInstances.services.isEmpty()) {
+      instancesByNode.remove(agent);
     }
   }
 }

@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write routes under {@code agent}: registration, checks and maintenance mode. Requests
+ * The write routes under {@code nodeKey}: registration, checks and maintenance mode. Requests
  * identify services and checks by their IDs on the caller's node. Confined to its event loop.
  *
  * <p>Several instances on a node may use the same check ID. In Consul, the last one takes over the
@@ -50,13 +50,13 @@ public final class AgentWrites {
   private final InstanceAccess instances;
   private final AgentIndex index;
   private final NodeWrites nodes;
-  private final CheckOutputCache notes;
+  private final CheckOutputCache checkOutputs;
 
   public AgentWrites(
-      RegistryAccess registry, AgentIndex index, NodeWrites nodes, CheckOutputCache notes) {
+      RegistryAccess registry, AgentIndex index, NodeWrites nodes, CheckOutputCache checkOutputs) {
     this.registry = registry;
     this.nodes = nodes;
-    this.notes = notes;
+    this.checkOutputs = checkOutputs;
     this.instances = registry.instances();
     this.index = index;
   }
@@ -82,33 +82,35 @@ public final class AgentWrites {
 
   private Future<HttpReply> register(ConsulRequest call) {
     ConsulDetails.Node node = new ConsulDetails.Node(call.node(), call.exchange().callerAddress());
-    ServiceDefinition sent = ServiceDefinition.ofAgent(call.body(), node);
+    ServiceDefinition definition = ServiceDefinition.ofAgent(call.body(), node);
     OtherChecks otherChecks =
         call.isTrue("replace-existing-checks") ? OtherChecks.REMOVE : OtherChecks.KEEP;
-    return store(call, sent, otherChecks, view -> nodes.updateCallerAddress(call, view)).map(DONE);
+    return store(call, definition, otherChecks, view -> nodes.updateCallerAddress(call, view))
+        .map(DONE);
   }
 
   /** Adds or replaces a service on the node named in its definition. */
-  public Future<?> store(ConsulRequest call, ServiceDefinition sent, OtherChecks otherChecks) {
-    return store(call, sent, otherChecks, view -> Future.succeededFuture());
+  public Future<?> store(
+      ConsulRequest call, ServiceDefinition definition, OtherChecks otherChecks) {
+    return store(call, definition, otherChecks, view -> Future.succeededFuture());
   }
 
   private Future<?> store(
       ConsulRequest call,
-      ServiceDefinition sent,
+      ServiceDefinition definition,
       OtherChecks otherChecks,
       Function<CatalogueView, Future<?>> prepareNode) {
-    InstanceName spelled = sent.details().nameIn(call.namespace());
+    InstanceName requestedName = definition.details().nameIn(call.namespace());
     return instances
-        .admit(call.requester(), spelled, sent.healthChecks())
+        .admit(call.requester(), requestedName, definition.healthChecks())
         .compose(admitted -> index.readCurrent(call.requester()))
         .compose(reading -> prepareNode.apply(reading.view()).map(reading))
         .compose(
             reading ->
                 instances
-                    .resolve(call.requester(), spelled)
-                    .compose(name -> takeOverChecks(call, reading, sent, name).map(name)))
-        .compose(name -> storeAs(call, sent, name, otherChecks));
+                    .resolve(call.requester(), requestedName)
+                    .compose(name -> takeOverChecks(call, reading, definition, name).map(name)))
+        .compose(name -> storeAs(call, definition, name, otherChecks));
   }
 
   /**
@@ -117,27 +119,30 @@ public final class AgentWrites {
    * a rejected request removes nothing.
    */
   private Future<?> storeAs(
-      ConsulRequest call, ServiceDefinition sent, InstanceName name, OtherChecks otherChecks) {
-    NodeKey agent = new NodeKey(call.namespace(), sent.details().node().name());
+      ConsulRequest call,
+      ServiceDefinition definition,
+      InstanceName name,
+      OtherChecks otherChecks) {
+    NodeKey nodeKey = new NodeKey(call.namespace(), definition.details().node().name());
     List<InstanceName> formerNames =
-        index.table().find(agent, LocalId.ofService(sent.details().id())).stream()
+        index.table().find(nodeKey, LocalId.ofService(definition.details().id())).stream()
             .filter(other -> !other.equals(name))
             .toList();
     AtomicReference<@Nullable InstanceDraft> renamed = new AtomicReference<>();
     InstanceRegistrar.Update remember =
-        own -> {
-          renamed.set(own);
-          return own;
+        draft -> {
+          renamed.set(draft);
+          return draft;
         };
     InstanceRegistrar.Registration registration =
         earlier -> {
           InstanceDraft other = renamed.get();
           return withNodeEffects(
-              sent,
+              definition,
               earlier == null ? other : earlier,
               earlier == null && other != null
-                  ? sent.toDraftAfterRename(name, other, otherChecks)
-                  : sent.toDraft(name, earlier, otherChecks));
+                  ? definition.toDraftAfterRename(name, other, otherChecks)
+                  : definition.toDraft(name, earlier, otherChecks));
         };
     return writeAll(formerNames, former -> instances.update(call.requester(), former, remember))
         .compose(read -> instances.register(call.requester(), name, List.of(), registration))
@@ -149,24 +154,24 @@ public final class AgentWrites {
    * is never up, even briefly.
    */
   private InstanceDraft withNodeEffects(
-      ServiceDefinition sent, @Nullable InstanceDraft earlier, InstanceDraft instance) {
-    NodeKey agent =
-        new NodeKey(instance.name().service().namespace(), sent.details().node().name());
+      ServiceDefinition definition, @Nullable InstanceDraft earlier, InstanceDraft instance) {
+    NodeKey nodeKey =
+        new NodeKey(instance.name().service().namespace(), definition.details().node().name());
     CatalogueView view = registry.view();
     NodeEffects effects =
-        earlier != null && NodeRecord.mayBeOmitted(view, agent)
+        earlier != null && NodeRecord.mayBeOmitted(view, nodeKey)
             ? NodeEffects.storedIn(earlier)
-            : NodeEffects.of(view, agent);
+            : NodeEffects.of(view, nodeKey);
     return effects.isNone() ? instance : effects.applyTo(instance);
   }
 
   private Future<?> takeOverChecks(
-      ConsulRequest call, CatalogReading reading, ServiceDefinition sent, InstanceName name) {
-    NodeKey agent = new NodeKey(call.namespace(), sent.details().node().name());
-    Successor successor = new Successor(name, InstanceDraft.endpoint(sent.endpoint()));
+      ConsulRequest call, CatalogReading reading, ServiceDefinition definition, InstanceName name) {
+    NodeKey nodeKey = new NodeKey(call.namespace(), definition.details().node().name());
+    Successor successor = new Successor(name, InstanceDraft.endpoint(definition.endpoint()));
     return Future.all(
-        sent.checks().stream()
-            .map(check -> takeOverCheck(call, reading, agent, check.id(), successor))
+        definition.checks().stream()
+            .map(check -> takeOverCheck(call, reading, nodeKey, check.id(), successor))
             .toList());
   }
 
@@ -176,7 +181,7 @@ public final class AgentWrites {
   }
 
   private Future<Boolean> remove(ConsulRequest call, InstanceName name) {
-    return instances.update(call.requester(), name, own -> null);
+    return instances.update(call.requester(), name, draft -> null);
   }
 
   /**
@@ -193,7 +198,7 @@ public final class AgentWrites {
     return applyById(
         call,
         id,
-        name -> instances.update(call.requester(), name, own -> withMaintenance(own, reason)));
+        name -> instances.update(call.requester(), name, draft -> withMaintenance(draft, reason)));
   }
 
   private static boolean parseEnable(ConsulRequest call) {
@@ -210,10 +215,10 @@ public final class AgentWrites {
   }
 
   /** Puts the instance in maintenance mode. As in Consul, an existing reason is kept. */
-  private static InstanceDraft withMaintenance(InstanceDraft own, String reason) {
-    ConsulDetails details = ConsulDetails.of(own);
+  private static InstanceDraft withMaintenance(InstanceDraft draft, String reason) {
+    ConsulDetails details = ConsulDetails.of(draft);
     String first = details.maintenance().isEmpty() ? reason : details.maintenance();
-    return details.withMaintenance(first).writeTo(own);
+    return details.withMaintenance(first).writeTo(draft);
   }
 
   /**
@@ -242,17 +247,18 @@ public final class AgentWrites {
       throw Exchange.invalid("Missing check name");
     }
     String id = body.text("ID", body.text("CheckID", body.text("Name")));
-    CheckDefinition sent = CheckDefinition.ofAgent(body, id, call.exchange().callerAddress());
+    CheckDefinition definition = CheckDefinition.ofAgent(body, id, call.exchange().callerAddress());
     if (!body.isSet("ServiceID")) {
-      return nodes.addCheck(call, sent).map(DONE);
+      return nodes.addCheck(call, definition).map(DONE);
     }
     return applyById(
-        call, LocalId.ofService(body.text("ServiceID")), name -> addCheck(call, name, sent));
+        call, LocalId.ofService(body.text("ServiceID")), name -> addCheck(call, name, definition));
   }
 
-  private Future<Boolean> addCheck(ConsulRequest call, InstanceName name, CheckDefinition sent) {
+  private Future<Boolean> addCheck(
+      ConsulRequest call, InstanceName name, CheckDefinition definition) {
     return instances
-        .admit(call.requester(), name, List.of(sent.check()))
+        .admit(call.requester(), name, List.of(definition.check()))
         .compose(admitted -> index.readCurrent(call.requester()))
         .compose(
             reading -> {
@@ -261,14 +267,18 @@ public final class AgentWrites {
                 return Future.succeededFuture();
               }
               Successor successor = new Successor(name, owner.endpoint());
-              return takeOverCheck(call, reading, NodeKey.of(call), sent.id(), successor);
+              return takeOverCheck(call, reading, NodeKey.of(call), definition.id(), successor);
             })
-        .compose(taken -> instances.update(call.requester(), name, own -> withCheck(own, sent)));
+        .compose(
+            taken ->
+                instances.update(call.requester(), name, draft -> withCheck(draft, definition)));
   }
 
-  public static InstanceDraft withCheck(InstanceDraft own, CheckDefinition sent) {
-    sent.addTo(own, own.check(sent.id()));
-    return ConsulDetails.of(own).withLabels(Map.of(sent.id(), sent.label())).writeTo(own);
+  public static InstanceDraft withCheck(InstanceDraft draft, CheckDefinition definition) {
+    definition.addTo(draft, draft.check(definition.id()));
+    return ConsulDetails.of(draft)
+        .withLabels(Map.of(definition.id(), definition.label()))
+        .writeTo(draft);
   }
 
   /**
@@ -297,15 +307,17 @@ public final class AgentWrites {
   private Future<?> takeOverCheck(
       ConsulRequest call,
       CatalogReading reading,
-      NodeKey agent,
+      NodeKey nodeKey,
       String checkId,
       Successor successor) {
     return Future.all(
-        index.table().find(agent, LocalId.ofCheck(checkId)).stream()
-            .filter(holder -> successor.supersedes(holder, reading.view().instance(holder)))
+        index.table().find(nodeKey, LocalId.ofCheck(checkId)).stream()
+            .filter(
+                checkOwner -> successor.supersedes(checkOwner, reading.view().instance(checkOwner)))
             .map(
-                holder ->
-                    instances.update(call.requester(), holder, own -> surrenderCheck(own, checkId)))
+                checkOwner ->
+                    instances.update(
+                        call.requester(), checkOwner, draft -> surrenderCheck(draft, checkId)))
             .toList());
   }
 
@@ -313,13 +325,13 @@ public final class AgentWrites {
    * Removes the check from a previous run. If it was the only check and had a TTL or probe, returns
    * null to deregister the instance, which would otherwise pass indefinitely.
    */
-  private static @Nullable InstanceDraft surrenderCheck(InstanceDraft own, String checkId) {
-    HealthCheck lost = own.check(checkId);
-    long checkCount = own.checks().stream().filter(it -> !NodeEffects.isMirror(it)).count();
-    if (lost != null && CheckDefinition.hasTtlOrProbe(lost) && checkCount == 1) {
+  private static @Nullable InstanceDraft surrenderCheck(InstanceDraft draft, String checkId) {
+    HealthCheck removedCheck = draft.check(checkId);
+    long checkCount = draft.checks().stream().filter(it -> !NodeEffects.isMirror(it)).count();
+    if (removedCheck != null && CheckDefinition.hasTtlOrProbe(removedCheck) && checkCount == 1) {
       return null;
     }
-    return withoutCheck(own, checkId);
+    return withoutCheck(draft, checkId);
   }
 
   private Future<HttpReply> deregisterCheck(ConsulRequest call) {
@@ -333,15 +345,15 @@ public final class AgentWrites {
   }
 
   public Future<Boolean> removeCheck(
-      ConsulRequest call, NodeKey agent, InstanceName name, String checkId) {
+      ConsulRequest call, NodeKey nodeKey, InstanceName name, String checkId) {
     if (name.service().ofNodes()) {
-      return nodes.removeCheck(call, agent, checkId);
+      return nodes.removeCheck(call, nodeKey, checkId);
     }
-    return instances.update(call.requester(), name, own -> withoutCheck(own, checkId));
+    return instances.update(call.requester(), name, draft -> withoutCheck(draft, checkId));
   }
 
-  private static InstanceDraft withoutCheck(InstanceDraft own, String checkId) {
-    return ConsulDetails.of(own).writeTo(own.removeCheck(checkId));
+  private static InstanceDraft withoutCheck(InstanceDraft draft, String checkId) {
+    return ConsulDetails.of(draft).writeTo(draft.removeCheck(checkId));
   }
 
   private Future<HttpReply> updateCheck(ConsulRequest call) {
@@ -379,17 +391,19 @@ public final class AgentWrites {
    * ignored, because the heartbeat has already taken effect.
    */
   private Future<?> recordOutput(
-      ConsulRequest call, InstanceName name, String checkId, String note) {
-    if (!notes.offer(registry.view(), name, checkId, note, registry.unixMs())) {
+      ConsulRequest call, InstanceName name, String checkId, String checkOutput) {
+    if (!checkOutputs.offer(registry.view(), name, checkId, checkOutput, registry.unixMs())) {
       return Future.succeededFuture();
     }
     return instances
         .update(
             call.requester(),
             name,
-            own -> {
-              HealthCheck check = own.check(checkId);
-              return check == null ? own : own.put(check.withResult(check.state(), note));
+            draft -> {
+              HealthCheck check = draft.check(checkId);
+              return check == null
+                  ? draft
+                  : draft.put(check.withResult(check.state(), checkOutput));
             })
         .otherwiseEmpty();
   }

@@ -86,15 +86,15 @@ public final class CallerNodeResolver {
     if (index.table().hasInstances(new NodeKey(namespace, address))) {
       return Future.succeededFuture(address);
     }
-    boolean namesId = !call.pathSuffix().isEmpty();
+    boolean requestHasId = !call.pathSuffix().isEmpty();
     return nodesByAddress.get(
         loop,
-        List.of(namespace.name(), address, host, namesId),
+        List.of(namespace.name(), address, host, requestHasId),
         view.revision(),
         () ->
             host.isEmpty()
                 ? nodeOfUnresolvedHost(view, namespace, address)
-                : previousNode(view, namespace, address, namesId)
+                : previousNode(view, namespace, address, requestHasId)
                     .orElseGet(() -> nodeOfNewHost(view, namespace, address, host)));
   }
 
@@ -105,20 +105,21 @@ public final class CallerNodeResolver {
         .findFirst();
   }
 
-  private boolean isInUse(CatalogueView view, NodeKey agent, boolean evenIfFailed) {
-    Instance stored = NodeRecord.find(view, agent);
+  private boolean isInUse(CatalogueView view, NodeKey nodeKey, boolean evenIfFailed) {
+    Instance stored = NodeRecord.find(view, nodeKey);
     if (stored != null && !NodeRecord.of(stored).hasAgent()) {
       return false; // the node of an external service that shares the caller's address
     }
-    if (stored != null && hasLiveChecks(stored) && (evenIfFailed || appearsAlive(stored))) {
+    if (stored != null && hasTtlOrProbeChecks(stored) && (evenIfFailed || appearsAlive(stored))) {
       return true;
     }
-    return index.table().instancesOf(agent).stream()
+    return index.table().instancesOf(nodeKey).stream()
         .flatMap(name -> Stream.ofNullable(view.instance(name)))
-        .anyMatch(instance -> evenIfFailed || !hasLiveChecks(instance) || appearsAlive(instance));
+        .anyMatch(
+            instance -> evenIfFailed || !hasTtlOrProbeChecks(instance) || appearsAlive(instance));
   }
 
-  private static boolean hasLiveChecks(Instance owner) {
+  private static boolean hasTtlOrProbeChecks(Instance owner) {
     return owner.checks().stream().anyMatch(CheckDefinition::hasTtlOrProbe);
   }
 

@@ -100,8 +100,8 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   private static <T> T validated(Supplier<T> create) {
     try {
       return create.get();
-    } catch (IllegalArgumentException broken) {
-      throw Exchange.invalid(String.valueOf(broken.getMessage()));
+    } catch (IllegalArgumentException invalid) {
+      throw Exchange.invalid(String.valueOf(invalid.getMessage()));
     }
   }
 
@@ -186,18 +186,18 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
    * HTTP client does.
    */
   private static String moveCredentialsToHeader(String url, Map<String, String> headers) {
-    Matcher login = USER_INFO.matcher(url);
-    if (!login.find()) {
+    Matcher userInfo = USER_INFO.matcher(url);
+    if (!userInfo.find()) {
       return url;
     }
     if (headers.keySet().stream().noneMatch("Authorization"::equalsIgnoreCase)) {
-      String sent = login.group("login");
+      String sent = userInfo.group("login");
       String credentials = Exchange.decode(sent.contains(":") ? sent : sent + ":");
       headers.put(
           "Authorization",
           "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(UTF_8)));
     }
-    return login.group("scheme") + url.substring(login.end());
+    return userInfo.group("scheme") + url.substring(userInfo.end());
   }
 
   String id() {

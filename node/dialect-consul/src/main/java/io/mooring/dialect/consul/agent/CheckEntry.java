@@ -43,7 +43,7 @@ record CheckEntry(String id, CheckLabel label, State state, String output, Strin
     return type.equals(MAINTENANCE_TYPE);
   }
 
-  JsonObject toJson(String node, ServiceEntry.Service of, long index) {
+  JsonObject toJson(String node, ServiceEntry.Service service, long index) {
     return new JsonObject()
         .put("Node", node)
         .put("CheckID", id)
@@ -51,9 +51,9 @@ record CheckEntry(String id, CheckLabel label, State state, String output, Strin
         .put("Status", state.text())
         .put("Notes", label.notes())
         .put("Output", output)
-        .put("ServiceID", of.id())
-        .put("ServiceName", of.name())
-        .put("ServiceTags", new JsonArray(of.tags()))
+        .put("ServiceID", service.id())
+        .put("ServiceName", service.name())
+        .put("ServiceTags", new JsonArray(service.tags()))
         .put("Type", type)
         .put("Definition", label.definition())
         .put("CreateIndex", index)

@@ -22,7 +22,7 @@ public final class CheckOutputCache {
   private static final long STORE_AFTER_MS = TimeUnit.MINUTES.toMillis(5);
   private static final int ENTRY_BYTES = 512;
 
-  private record Key(InstanceName holder, String checkId) {}
+  private record Key(InstanceName checkOwner, String checkId) {}
 
   /**
    * Cached output, which is valid as long as the stored check is unchanged.
@@ -38,46 +38,50 @@ public final class CheckOutputCache {
   }
 
   /** Caches a heartbeat's output, and returns whether it should be stored now. */
-  boolean offer(CatalogueView view, InstanceName holder, String checkId, String note, long unixMs) {
-    HealthCheck stored = checkOf(view, holder, checkId);
+  boolean offer(
+      CatalogueView view, InstanceName checkOwner, String checkId, String note, long unixMs) {
+    HealthCheck stored = checkOf(view, checkOwner, checkId);
     if (stored == null) {
       return false;
     }
-    CachedOutput last = find(holder, stored);
-    if (last == null && note.equals(stored.reason())) {
+    CachedOutput previous = find(checkOwner, stored);
+    if (previous == null && note.equals(stored.reason())) {
       return false;
     }
     String text =
         stored
             .withResult(stored.state(), note)
             .reason(); // truncated to the length that would be stored
-    long sinceMs = last == null || last.text.equals(stored.reason()) ? unixMs : last.sinceUnixMs;
-    int chars = holder.id().length() + checkId.length() + text.length() + stored.reason().length();
+    long sinceMs =
+        previous == null || previous.text.equals(stored.reason()) ? unixMs : previous.sinceUnixMs;
+    int chars =
+        checkOwner.id().length() + checkId.length() + text.length() + stored.reason().length();
     budget
         .cache()
         .put(
-            new Key(holder, checkId),
+            new Key(checkOwner, checkId),
             new CachedOutput(stored, text, sinceMs),
             ENTRY_BYTES + 2L * chars);
     return !text.equals(stored.reason()) && unixMs - sinceMs >= STORE_AFTER_MS;
   }
 
   /** Returns an instance or node check with its most recent output. */
-  CheckEntry withLatestOutput(CatalogueView view, InstanceName holder, CheckEntry check) {
-    HealthCheck stored = checkOf(view, holder, check.id());
-    CachedOutput note = stored == null ? null : find(holder, stored);
+  CheckEntry withLatestOutput(CatalogueView view, InstanceName checkOwner, CheckEntry check) {
+    HealthCheck stored = checkOf(view, checkOwner, check.id());
+    CachedOutput note = stored == null ? null : find(checkOwner, stored);
     return note == null
         ? check
         : new CheckEntry(check.id(), check.label(), check.state(), note.text, check.type());
   }
 
-  private static @Nullable HealthCheck checkOf(CatalogueView view, InstanceName holder, String id) {
-    Instance instance = view.instance(holder);
+  private static @Nullable HealthCheck checkOf(
+      CatalogueView view, InstanceName checkOwner, String id) {
+    Instance instance = view.instance(checkOwner);
     return instance == null ? null : instance.check(id);
   }
 
-  private @Nullable CachedOutput find(InstanceName holder, HealthCheck stored) {
-    Object cached = budget.cache().get(new Key(holder, stored.id()));
+  private @Nullable CachedOutput find(InstanceName checkOwner, HealthCheck stored) {
+    Object cached = budget.cache().get(new Key(checkOwner, stored.id()));
     return cached instanceof CachedOutput note && note.stored.equals(stored) ? note : null;
   }
 }

@@ -61,9 +61,9 @@ public record ConsulDetails(
     static Map<String, TaggedAddress> allOf(Fields byTag) {
       Map<String, TaggedAddress> all = new TreeMap<>();
       for (String tag : byTag.json().fieldNames()) {
-        Fields one = byTag.object(tag);
-        int port = JsonFields.nonNegativeInt(one, "Port", ServiceDefinition.MAX_PORT);
-        all.put(tag, new TaggedAddress(one.text("Address"), port));
+        Fields entry = byTag.object(tag);
+        int port = JsonFields.nonNegativeInt(entry, "Port", ServiceDefinition.MAX_PORT);
+        all.put(tag, new TaggedAddress(entry.text("Address"), port));
       }
       return all;
     }
@@ -71,7 +71,8 @@ public record ConsulDetails(
     static JsonObject toJson(Map<String, TaggedAddress> byTag) {
       JsonObject json = new JsonObject();
       byTag.forEach(
-          (tag, one) -> json.put(tag, JsonObject.of("Address", one.address, "Port", one.port)));
+          (tag, entry) ->
+              json.put(tag, JsonObject.of("Address", entry.address, "Port", entry.port)));
       return json;
     }
   }
@@ -131,8 +132,8 @@ public record ConsulDetails(
   }
 
   /** Parses the details of a draft that was registered through the Consul API. */
-  public static ConsulDetails of(InstanceDraft own) {
-    return parse(own.details());
+  public static ConsulDetails of(InstanceDraft storedDraft) {
+    return parse(storedDraft.details());
   }
 
   static String nodeNameOf(Instance instance) {

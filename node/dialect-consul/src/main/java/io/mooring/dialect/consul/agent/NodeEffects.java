@@ -31,8 +31,8 @@ public record NodeEffects(String failure, String address) {
   private static final String IN_MAINTENANCE = "its node is in maintenance";
   private static final NodeEffects NONE = new NodeEffects("", "");
 
-  static NodeEffects of(CatalogueView view, NodeKey agent) {
-    Instance node = NodeRecord.find(view, agent);
+  static NodeEffects of(CatalogueView view, NodeKey nodeKey) {
+    Instance node = NodeRecord.find(view, nodeKey);
     if (node == null) {
       return NONE;
     }

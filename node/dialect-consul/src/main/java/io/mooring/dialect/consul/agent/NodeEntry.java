@@ -61,7 +61,7 @@ public record NodeEntry(
     Instance stored = NodeRecord.find(reading.view(), NodeKey.of(call));
     String datacenter = call.settings().datacenter();
     String address = call.exchange().callerAddress();
-    return stored == null || !reading.selection().matches(stored)
+    return stored == null || !reading.filter().matches(stored)
         ? implicit(call.node(), address, datacenter, 1)
         : of(stored, NodeRecord.of(stored).isInCatalog() ? "" : address, datacenter);
   }
@@ -71,17 +71,22 @@ public record NodeEntry(
    * record learns only whether the node is failing.
    */
   static NodeEntry of(
-      NamedInstance named, ConsulDetails.Node own, CatalogReading reading, String datacenter) {
+      NamedInstance named,
+      ConsulDetails.Node instanceNode,
+      CatalogReading reading,
+      String datacenter) {
     Instance instance = named.instance();
     Instance stored =
-        NodeRecord.find(reading.view(), new NodeKey(named.service().namespace(), own.name()));
-    if (stored == null || !reading.selection().matches(stored)) {
-      return implicit(own.name(), own.address(), datacenter, instance.modRevision())
+        NodeRecord.find(
+            reading.view(), new NodeKey(named.service().namespace(), instanceNode.name()));
+    if (stored == null || !reading.filter().matches(stored)) {
+      return implicit(
+              instanceNode.name(), instanceNode.address(), datacenter, instance.modRevision())
           .withChecks(stored == null ? List.of() : NodeEffects.mirrorOf(stored));
     }
     boolean hasAddressOfRecord =
         NodeRecord.of(stored).isInCatalog() && NodeEffects.usesNodeAddress(instance.checks());
-    return of(stored, hasAddressOfRecord ? "" : own.address(), datacenter);
+    return of(stored, hasAddressOfRecord ? "" : instanceNode.address(), datacenter);
   }
 
   /**
@@ -179,8 +184,8 @@ public record NodeEntry(
       return registeredChecksJson();
     }
     CheckLabel label = new CheckLabel("Serf Health Status", "");
-    CheckEntry ofAgent = new CheckEntry(AGENT_CHECK, label, State.PASSING, "", "");
-    return Stream.concat(registeredChecksJson(), Stream.of(checkJson(ofAgent)));
+    CheckEntry agentCheck = new CheckEntry(AGENT_CHECK, label, State.PASSING, "", "");
+    return Stream.concat(registeredChecksJson(), Stream.of(checkJson(agentCheck)));
   }
 
   private JsonObject checkJson(CheckEntry check) {

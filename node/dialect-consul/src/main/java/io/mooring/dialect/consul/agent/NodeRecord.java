@@ -65,9 +65,9 @@ public final class NodeRecord {
 
   // Finding and editing records in the catalog.
 
-  public static InstanceName keyOf(NodeKey agent) {
+  public static InstanceName keyOf(NodeKey nodeKey) {
     return new InstanceName(
-        ServiceName.nodesOf(agent.namespace()), RegistryAccess.escapeSegment(agent.node()));
+        ServiceName.nodesOf(nodeKey.namespace()), RegistryAccess.escapeSegment(nodeKey.node()));
   }
 
   public static String nameOf(Instance node) {
@@ -75,16 +75,16 @@ public final class NodeRecord {
   }
 
   /** Returns the node's record, or null if it has none. */
-  public static @Nullable Instance find(CatalogueView view, NodeKey agent) {
-    return view.nodes().services().size() == 0 ? null : view.instance(keyOf(agent));
+  public static @Nullable Instance find(CatalogueView view, NodeKey nodeKey) {
+    return view.nodes().services().size() == 0 ? null : view.instance(keyOf(nodeKey));
   }
 
   /**
    * Returns whether the store may contain a record that was omitted from the view for lack of
    * memory.
    */
-  static boolean mayBeOmitted(CatalogueView view, NodeKey agent) {
-    return view.isIncomplete(agent.namespace()) && find(view, agent) == null;
+  static boolean mayBeOmitted(CatalogueView view, NodeKey nodeKey) {
+    return view.isIncomplete(nodeKey.namespace()) && find(view, nodeKey) == null;
   }
 
   public static Iterable<Instance> allOf(CatalogueView view, Namespace namespace) {
@@ -98,13 +98,13 @@ public final class NodeRecord {
    * @param address may be empty
    */
   public static InstanceDraft draft(
-      NodeKey agent, String address, Map<String, String> meta, @Nullable InstanceDraft earlier) {
-    if (agent.node().length() > ConsulLimits.NAME_CHARS) {
+      NodeKey nodeKey, String address, Map<String, String> meta, @Nullable InstanceDraft earlier) {
+    if (nodeKey.node().length() > ConsulLimits.NAME_CHARS) {
       throw Exchange.invalid(
           "Node name must not exceed " + ConsulLimits.NAME_CHARS + " characters");
     }
     InstanceDraft node =
-        InstanceDraft.of(keyOf(agent), ConsulSettings.DIALECT, List.of(urlOf(address)), meta);
+        InstanceDraft.of(keyOf(nodeKey), ConsulSettings.DIALECT, List.of(urlOf(address)), meta);
     if (earlier != null) {
       earlier.checks().forEach(node::put);
       node.details().mergeIn(earlier.details());
@@ -152,14 +152,15 @@ public final class NodeRecord {
    * Adds or replaces a node check. Its removal timeout is dropped, because removing a failed node
    * would make its instances pass.
    */
-  public static InstanceDraft withCheck(InstanceDraft node, CheckDefinition sent) {
-    HealthCheck check = sent.check();
-    HealthCheck lasting =
+  public static InstanceDraft withCheck(InstanceDraft node, CheckDefinition definition) {
+    HealthCheck check = definition.check();
+    HealthCheck withoutRemoval =
         new HealthCheck(
             check.id(), check.probe(), check.ttlSeconds(), 0, 0, check.state(), check.reason());
-    new CheckDefinition(lasting, sent.label()).addTo(node, node.check(sent.id()));
+    new CheckDefinition(withoutRemoval, definition.label())
+        .addTo(node, node.check(definition.id()));
     JsonObject labels = of(node).fields.object(LABELS).json();
-    node.details().put(LABELS, labels.put(sent.id(), sent.label().toJson()));
+    node.details().put(LABELS, labels.put(definition.id(), definition.label().toJson()));
     return node;
   }
 

@@ -55,20 +55,20 @@ public final class NodeWrites {
   /** Adds or replaces a node. {@code checks} are the checks included in this registration. */
   public Future<?> register(
       ConsulRequest call,
-      NodeKey agent,
+      NodeKey nodeKey,
       List<HealthCheck> checks,
       InstanceRegistrar.Registration node) {
-    InstanceName key = NodeRecord.keyOf(agent);
-    return withEffects(agent, () -> instances.register(call.requester(), key, checks, node));
+    InstanceName key = NodeRecord.keyOf(nodeKey);
+    return withEffects(nodeKey, () -> instances.register(call.requester(), key, checks, node));
   }
 
   /** Adds a check to the caller's node. */
-  Future<?> addCheck(ConsulRequest call, CheckDefinition sent) {
+  Future<?> addCheck(ConsulRequest call, CheckDefinition definition) {
     return register(
         call,
         NodeKey.of(call),
-        List.of(sent.check()),
-        earlier -> NodeRecord.withCheck(callerNodeDraft(call, earlier), sent));
+        List.of(definition.check()),
+        earlier -> NodeRecord.withCheck(callerNodeDraft(call, earlier), definition));
   }
 
   /** Puts the caller's node in maintenance mode. As in Consul, an existing reason is kept. */
@@ -109,8 +109,8 @@ public final class NodeWrites {
    * @param view from a linearizable read
    */
   Future<?> updateCallerAddress(ConsulRequest call, CatalogueView view) {
-    NodeKey agent = NodeKey.of(call);
-    Instance stored = NodeRecord.find(view, agent);
+    NodeKey nodeKey = NodeKey.of(call);
+    Instance stored = NodeRecord.find(view, nodeKey);
     if (stored == null || call.settings().sharesNode()) {
       return Future.succeededFuture();
     }
@@ -118,42 +118,42 @@ public final class NodeWrites {
     if (record.hasAgent() && record.address().equals(call.exchange().callerAddress())) {
       return Future.succeededFuture();
     }
-    InstanceName key = NodeRecord.keyOf(agent);
+    InstanceName key = NodeRecord.keyOf(nodeKey);
     Supplier<Future<Boolean>> move =
         () -> instances.update(call.requester(), key, node -> callerNodeDraft(call, node));
     return index
         .filterWritable(call, List.of(key))
         .compose(
             writable ->
-                writable.isEmpty() ? Future.succeededFuture(false) : withEffects(agent, move));
+                writable.isEmpty() ? Future.succeededFuture(false) : withEffects(nodeKey, move));
   }
 
   /** Removes a node check. Returns false if the node has no record. */
-  Future<Boolean> removeCheck(ConsulRequest call, NodeKey agent, String checkId) {
-    InstanceName key = NodeRecord.keyOf(agent);
+  Future<Boolean> removeCheck(ConsulRequest call, NodeKey nodeKey, String checkId) {
+    InstanceName key = NodeRecord.keyOf(nodeKey);
     return withEffects(
-        agent,
+        nodeKey,
         () ->
             instances.update(
                 call.requester(), key, node -> NodeRecord.withoutCheck(node, checkId)));
   }
 
   /** Runs a write to a node, and then updates the node's instances if the node may have changed. */
-  <T> Future<T> withEffects(NodeKey agent, Supplier<Future<T>> write) {
-    Instance before = NodeRecord.find(registry.view(), agent);
+  <T> Future<T> withEffects(NodeKey nodeKey, Supplier<Future<T>> write) {
+    Instance before = NodeRecord.find(registry.view(), nodeKey);
     return write
         .get()
         .compose(
             result ->
-                isUnchanged(agent, before)
+                isUnchanged(nodeKey, before)
                     ? Future.succeededFuture(result)
-                    : applyEffects(List.of(agent), List.of()).otherwiseEmpty().map(result));
+                    : applyEffects(List.of(nodeKey), List.of()).otherwiseEmpty().map(result));
   }
 
-  private boolean isUnchanged(NodeKey agent, @Nullable Instance before) {
+  private boolean isUnchanged(NodeKey nodeKey, @Nullable Instance before) {
     CatalogueView view = registry.view();
-    return !NodeRecord.mayBeOmitted(view, agent)
-        && Objects.equals(before, NodeRecord.find(view, agent));
+    return !NodeRecord.mayBeOmitted(view, nodeKey)
+        && Objects.equals(before, NodeRecord.find(view, nodeKey));
   }
 
   /**
@@ -224,10 +224,10 @@ public final class NodeWrites {
             instances.update(
                 root(),
                 name,
-                own -> {
+                draft -> {
                   CatalogueView view = registry.view();
                   boolean unknown = !absent && NodeRecord.mayBeOmitted(view, node);
-                  return unknown ? own : NodeEffects.of(view, node).applyTo(own);
+                  return unknown ? draft : NodeEffects.of(view, node).applyTo(draft);
                 }));
   }
 

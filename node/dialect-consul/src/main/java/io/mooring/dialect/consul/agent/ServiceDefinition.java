@@ -48,10 +48,10 @@ public record ServiceDefinition(
   public static ServiceDefinition ofAgent(Fields body, Node node) {
     String name = body.text("Name");
     String id = body.text("ID", name);
-    List<Fields> sent = checksOf(body);
+    List<Fields> checkFields = checksOf(body);
     List<CheckDefinition> checks = new ArrayList<>();
-    for (Fields check : sent) {
-      String number = sent.size() > 1 ? ":" + (checks.size() + 1) : "";
+    for (Fields check : checkFields) {
+      String number = checkFields.size() > 1 ? ":" + (checks.size() + 1) : "";
       String checkId = check.text("CheckID", "service:" + id + number);
       checks.add(CheckDefinition.ofAgent(check, checkId, node.address()));
     }

@@ -150,11 +150,11 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
 
   private static Weights weightsOf(Instance instance, ConsulDetails details) {
     Weights registered = Objects.requireNonNullElse(details.weights(), Weights.DEFAULT);
-    InstanceOverride control = instance.override();
-    if (control == null || control.weight() == 0) {
+    InstanceOverride override = instance.override();
+    if (override == null || override.weight() == 0) {
       return registered;
     }
-    return new Weights(control.weight(), registered.warning());
+    return new Weights(override.weight(), registered.warning());
   }
 
   /**

@@ -113,26 +113,29 @@ public record CatalogRegistration(Fields body) {
    * Returns the node record to store.
    *
    * @param impliedAddress the node's address if it exists without a record, otherwise empty
-   * @param isCallers whether this is the caller's own node
+   * @param isCallerNode whether this is the caller's own node
    */
   public InstanceDraft toDraft(
-      NodeKey agent, @Nullable InstanceDraft earlier, String impliedAddress, boolean isCallers) {
+      NodeKey nodeKey,
+      @Nullable InstanceDraft earlier,
+      String impliedAddress,
+      boolean isCallerNode) {
     InstanceDraft node;
     if (skipsNodeUpdate() && earlier != null) {
       node = earlier;
     } else if (skipsNodeUpdate() && !impliedAddress.isEmpty()) {
-      node = NodeRecord.draft(agent, impliedAddress, Map.of(), null);
+      node = NodeRecord.draft(nodeKey, impliedAddress, Map.of(), null);
       NodeRecord.of(node).setHasAgent();
     } else {
       Map<String, String> meta = JsonFields.stringMap(body, "NodeMeta");
-      node = NodeRecord.draft(agent, body.text("Address"), meta, earlier);
+      node = NodeRecord.draft(nodeKey, body.text("Address"), meta, earlier);
       NodeRecord.of(node)
           .setInCatalog(body.text("ID"), JsonFields.stringMap(body, "TaggedAddresses"));
       if (!body.isSet("Service") && checksOfOtherServices().isEmpty()) {
         NodeRecord.of(node).setPermanent();
       }
     }
-    if (isCallers) {
+    if (isCallerNode) {
       NodeRecord.of(node).setHasAgent();
     }
     NodeRecord.of(node).setIdleSince(0);

@@ -87,22 +87,22 @@ public final class CatalogRoutes {
    * The version of a cached fragment. It covers the instances' nodes too, because the fragment
    * includes them.
    *
-   * @param forNodes the caller's permissions, or null if the caller may read all nodes
+   * @param nodePermissions the caller's permissions, or null if the caller may read all nodes
    */
   private record PartVersion(
-      RegistryAccess.Version ofServices,
+      RegistryAccess.Version servicesVersion,
       long nodesRevision,
-      RegistryAccess.@Nullable Permissions forNodes) {}
+      RegistryAccess.@Nullable Permissions nodePermissions) {}
 
   /** A catalog reading, with the revisions at which the parts of its view last changed. */
   private record ReadingWithRevisions(CatalogReading reading, Revisions revisions) {
 
     PartVersion versionOf(List<Service> services) {
-      boolean seesNodes = reading.mayReadNodes(services.get(0).fullName().namespace());
+      boolean mayReadNodes = reading.mayReadNodes(services.get(0).fullName().namespace());
       return new PartVersion(
           reading.versionOf(services),
           revisions.ofNodes(services),
-          seesNodes ? null : reading.permissions());
+          mayReadNodes ? null : reading.permissions());
     }
   }
 
@@ -154,10 +154,10 @@ public final class CatalogRoutes {
 
   // Services.
 
-  private Future<HttpReply> serveService(ConsulRequest call, EntryRenderer ofRoute) {
+  private Future<HttpReply> serveService(ConsulRequest call, EntryRenderer routeRenderer) {
     String name = RegistryAccess.escapeSegment(call.requiredPathSuffix("service name"));
-    EntryRenderer shape = filtered(call, ofRoute);
-    Predicate<ServiceEntry> wanted = wanted(call);
+    EntryRenderer renderer = filtered(call, routeRenderer);
+    Predicate<ServiceEntry> wanted = entryFilter(call);
     Namespace namespace = call.namespace();
     PartKey key = new PartKey(call.selector(), name);
     call.exchange()
@@ -171,11 +171,11 @@ public final class CatalogRoutes {
         feeds.of(new ServiceName(namespace, name)),
         first -> {
           // Skip the node index if no node has ever been stored, because it would add nothing.
-          ReadingWithRevisions dated =
+          ReadingWithRevisions revisionedReading =
               first.view().nodes().revision() == 0
                   ? new ReadingWithRevisions(first, Revisions.of(first.view()))
                   : withRevisions(first);
-          CatalogReading reading = dated.reading;
+          CatalogReading reading = revisionedReading.reading;
           List<Service> services = caches.names.named(reading.view(), namespace, name);
           long revision = reading.view().revision();
           if (services.isEmpty()) {
@@ -184,15 +184,16 @@ public final class CatalogRoutes {
             return Future.succeededFuture(
                 new IndexedResult(JsonParts.array(List.of()), revision, revision));
           }
-          long ofInstances =
+          long instancesRevision =
               Math.max(
                   services.stream().mapToLong(Service::revision).max().orElseThrow(),
                   caches.names.lastRemovalRevision(reading.view(), namespace, name));
-          long index = Math.max(ofInstances, dated.revisions.ofNodes(services));
-          Supplier<byte[]> encode = () -> encode(entries(reading, services, call, wanted), shape);
+          long index = Math.max(instancesRevision, revisionedReading.revisions.ofNodes(services));
+          Supplier<byte[]> encode =
+              () -> encode(entries(reading, services, call, wanted), renderer);
           return caches
               .parts
-              .get(loop, key, dated.versionOf(services), encode)
+              .get(loop, key, revisionedReading.versionOf(services), encode)
               .map(part -> new IndexedResult(JsonParts.array(List.of(part)), index, revision));
         });
   }
@@ -217,18 +218,19 @@ public final class CatalogRoutes {
     Predicate<JsonObject> filter = filterOf(call, CHECKS);
     Predicate<JsonObject> inState =
         check -> state.equals(ANY_STATE) || state.equals(check.getString("Status"));
-    EntryRenderer shape = entry -> checks.of(entry).filter(inState);
+    EntryRenderer renderer = entry -> checks.of(entry).filter(inState);
     return serveAllServices(
         call,
         indexed::ofCatalogue,
-        dated -> {
+        revisionedReading -> {
           Stream<JsonObject> ofNodes =
-              storedNodes(dated.reading, call)
+              storedNodes(revisionedReading.reading, call)
                   .filter(node -> node.hasMeta(call.all("node-meta")))
                   .flatMap(NodeEntry::registeredChecksJson);
           List<byte[]> parts = new ArrayList<>();
           parts.add(json.elements(ofNodes.filter(inState.and(filter))));
-          parts.addAll(parts(call, dated, (name, entries) -> encode(entries, shape)));
+          parts.addAll(
+              parts(call, revisionedReading, (name, entries) -> encode(entries, renderer)));
           return JsonParts.array(parts);
         });
   }
@@ -238,22 +240,25 @@ public final class CatalogRoutes {
    * so it returns even if the service names are unchanged.
    */
   private Future<HttpReply> serviceNames(ConsulRequest call) {
-    EntryRenderer shape = applySelection(call, CATALOG);
-    PartEncoder encoder = (name, entries) -> encodeNameAndTags(name, entries, shape);
+    EntryRenderer renderer = applySelection(call, CATALOG);
+    PartEncoder encoder = (name, entries) -> encodeNameAndTags(name, entries, renderer);
     return serveAllServices(
-        call, indexed::ofCatalogueIndex, dated -> JsonParts.object(parts(call, dated, encoder)));
+        call,
+        indexed::ofCatalogueIndex,
+        revisionedReading -> JsonParts.object(parts(call, revisionedReading, encoder)));
   }
 
   /**
    * Encodes one field that maps the service name to the tags of all selected instances. Returns no
    * bytes if no instance is selected.
    */
-  private byte[] encodeNameAndTags(String name, Stream<ServiceEntry> entries, EntryRenderer shape) {
+  private byte[] encodeNameAndTags(
+      String name, Stream<ServiceEntry> entries, EntryRenderer renderer) {
     Set<String> tags = new TreeSet<>();
     boolean anySelected = false;
     for (Iterator<ServiceEntry> all = entries.iterator(); all.hasNext(); ) {
       ServiceEntry entry = all.next();
-      if (shape.of(entry).findAny().isPresent()) {
+      if (renderer.of(entry).findAny().isPresent()) {
         anySelected = true;
         tags.addAll(entry.service().tags());
       }
@@ -274,13 +279,13 @@ public final class CatalogRoutes {
         (reading, index) -> {
           Map<String, Supplier<NodeEntry>> byName = new TreeMap<>();
           for (Instance stored : NodeRecord.allOf(reading.view(), call.namespace())) {
-            if (reading.selection().matches(stored)) {
+            if (reading.filter().matches(stored)) {
               byName.put(NodeRecord.nameOf(stored), () -> entryOf(stored, call));
             }
           }
           for (NodeName node : index.nodesIn(namespace)) {
             index.instancesOn(node).stream()
-                .filter(named -> reading.selection().matches(named.instance()))
+                .filter(named -> reading.filter().matches(named.instance()))
                 .findFirst()
                 .ifPresent(
                     one -> byName.putIfAbsent(node.name(), () -> nodeOf(one, reading, call)));
@@ -297,7 +302,7 @@ public final class CatalogRoutes {
   private static Stream<NodeEntry> storedNodes(CatalogReading reading, ConsulRequest call) {
     Iterable<Instance> all = NodeRecord.allOf(reading.view(), call.namespace());
     return StreamSupport.stream(all.spliterator(), false)
-        .filter(reading.selection()::matches)
+        .filter(reading.filter()::matches)
         .map(stored -> entryOf(stored, call));
   }
 
@@ -314,7 +319,7 @@ public final class CatalogRoutes {
       ConsulRequest call,
       Function<Stream<JsonObject>, HttpReply> collect,
       @Nullable JsonObject ifUnknown) {
-    EntryRenderer shape = applySelection(call, SERVICE);
+    EntryRenderer renderer = applySelection(call, SERVICE);
     return serveNode(
         call,
         HttpReply.json(200, ifUnknown),
@@ -322,7 +327,7 @@ public final class CatalogRoutes {
             JsonParts.object(
                 json.oneField("Node", node.toJson()),
                 "Services",
-                collect.apply(entries.flatMap(shape::of))));
+                collect.apply(entries.flatMap(renderer::of))));
   }
 
   private HttpReply asMap(Stream<JsonObject> services) {
@@ -335,19 +340,19 @@ public final class CatalogRoutes {
 
   private Future<HttpReply> checksOfNode(ConsulRequest call) {
     Predicate<JsonObject> filter = filterOf(call, CHECKS);
-    EntryRenderer ofServices = applySelection(call, CHECKS);
+    EntryRenderer servicesVersion = applySelection(call, CHECKS);
     return serveNode(
         call,
         JsonParts.array(List.of()),
         (node, entries) -> {
           byte[] ofNode = json.elements(node.allChecksJson().filter(filter));
-          return JsonParts.array(List.of(ofNode, encode(entries, ofServices)));
+          return JsonParts.array(List.of(ofNode, encode(entries, servicesVersion)));
         });
   }
 
   private Future<HttpReply> serveNode(
       ConsulRequest call,
-      HttpReply unknown,
+      HttpReply notFoundReply,
       BiFunction<NodeEntry, Stream<ServiceEntry>, HttpReply> query) {
     NodeName name = new NodeName(call.namespace(), call.requiredPathSuffix("node name"));
     return serveIndexed(
@@ -358,7 +363,7 @@ public final class CatalogRoutes {
           List<ListedInstance> onNode =
               ListedInstance.onNode(index.instancesOn(name), reading, call.settings().datacenter());
           NodeEntry node = findNode(call, reading, onNode);
-          return node == null ? unknown : query.apply(node, entriesOf(reading, onNode, call));
+          return node == null ? notFoundReply : query.apply(node, entriesOf(reading, onNode, call));
         });
   }
 
@@ -366,7 +371,7 @@ public final class CatalogRoutes {
       ConsulRequest call, CatalogReading reading, List<ListedInstance> onNode) {
     Instance stored =
         NodeRecord.find(reading.view(), new NodeKey(call.namespace(), call.pathSuffix()));
-    if (stored != null && reading.selection().matches(stored)) {
+    if (stored != null && reading.filter().matches(stored)) {
       return entryOf(stored, call);
     }
     if (!onNode.isEmpty()) {
@@ -388,8 +393,9 @@ public final class CatalogRoutes {
   }
 
   /** Returns one fragment per service, re-encoding only the services that have changed. */
-  private List<byte[]> parts(ConsulRequest call, ReadingWithRevisions dated, PartEncoder encoder) {
-    CatalogReading reading = dated.reading;
+  private List<byte[]> parts(
+      ConsulRequest call, ReadingWithRevisions revisionedReading, PartEncoder encoder) {
+    CatalogReading reading = revisionedReading.reading;
     String selector = call.selector();
     List<byte[]> parts = new ArrayList<>();
     for (List<Service> services :
@@ -397,7 +403,9 @@ public final class CatalogRoutes {
       String name = services.get(0).name();
       Supplier<byte[]> encode =
           () -> encoder.encode(name, entries(reading, services, call, entry -> true));
-      parts.add(caches.parts.get(new PartKey(selector, name), dated.versionOf(services), encode));
+      parts.add(
+          caches.parts.get(
+              new PartKey(selector, name), revisionedReading.versionOf(services), encode));
     }
     return parts;
   }
@@ -413,10 +421,11 @@ public final class CatalogRoutes {
         feeds.of(namespace),
         sources,
         reading -> {
-          ReadingWithRevisions dated = withRevisions(reading);
-          long index = dated.revisions.ofNamespace(namespace);
-          long revision = dated.reading.view().revision();
-          return loop.offLoop(() -> new IndexedResult(query.apply(dated), index, revision));
+          ReadingWithRevisions revisionedReading = withRevisions(reading);
+          long index = revisionedReading.revisions.ofNamespace(namespace);
+          long revision = revisionedReading.reading.view().revision();
+          return loop.offLoop(
+              () -> new IndexedResult(query.apply(revisionedReading), index, revision));
         });
   }
 
@@ -505,20 +514,20 @@ public final class CatalogRoutes {
    * Restricts a renderer to what the request's parameters select. Invalid parameters are rejected
    * immediately.
    */
-  private static EntryRenderer applySelection(ConsulRequest call, EntryRenderer shape) {
-    EntryRenderer filtered = filtered(call, shape);
-    Predicate<ServiceEntry> wanted = wanted(call);
+  private static EntryRenderer applySelection(ConsulRequest call, EntryRenderer renderer) {
+    EntryRenderer filtered = filtered(call, renderer);
+    Predicate<ServiceEntry> wanted = entryFilter(call);
     return entry -> wanted.test(entry) ? filtered.of(entry) : Stream.empty();
   }
 
   /** Applies the {@code filter} parameter, which is evaluated on the JSON. */
-  private static EntryRenderer filtered(ConsulRequest call, EntryRenderer shape) {
-    Predicate<JsonObject> filter = filterOf(call, shape);
-    return entry -> shape.of(entry).filter(filter);
+  private static EntryRenderer filtered(ConsulRequest call, EntryRenderer renderer) {
+    Predicate<JsonObject> filter = filterOf(call, renderer);
+    return entry -> renderer.of(entry).filter(filter);
   }
 
   /** Applies the parameters that can be evaluated before an entry is sorted and encoded. */
-  private static Predicate<ServiceEntry> wanted(ConsulRequest call) {
+  private static Predicate<ServiceEntry> entryFilter(ConsulRequest call) {
     boolean onlyPassing = call.isTrue("passing");
     List<String> tags = call.all("tag").stream().filter(tag -> !tag.isEmpty()).toList();
     List<String> nodeMeta = call.all("node-meta");
@@ -529,12 +538,12 @@ public final class CatalogRoutes {
     };
   }
 
-  private static Predicate<JsonObject> filterOf(ConsulRequest call, EntryRenderer shape) {
-    JsonObject sample = shape.of(ServiceEntry.SAMPLE).findFirst().orElseThrow();
+  private static Predicate<JsonObject> filterOf(ConsulRequest call, EntryRenderer renderer) {
+    JsonObject sample = renderer.of(ServiceEntry.SAMPLE).findFirst().orElseThrow();
     return Filter.parse(call.text("filter"), sample, call.exchange()::reserve);
   }
 
-  private byte[] encode(Stream<ServiceEntry> entries, EntryRenderer shape) {
-    return json.elements(entries.flatMap(shape::of));
+  private byte[] encode(Stream<ServiceEntry> entries, EntryRenderer renderer) {
+    return json.elements(entries.flatMap(renderer::of));
   }
 }

@@ -75,11 +75,11 @@ public final class CatalogWrites {
   private Future<HttpReply> register(ConsulRequest call) {
     Fields body = call.body();
     call.requireInScope(body.object("Service"));
-    CatalogRegistration sent = new CatalogRegistration(body);
+    CatalogRegistration registration = new CatalogRegistration(body);
     return index
         .requireWriteOfAnyInstance(call)
         .compose(allowed -> index.readCurrent(call.requester()))
-        .compose(reading -> new RegisterRequest(call, reading, sent).write())
+        .compose(reading -> new RegisterRequest(call, reading, registration).write())
         .map(DONE);
   }
 
@@ -90,26 +90,27 @@ public final class CatalogWrites {
   private final class RegisterRequest {
     private final ConsulRequest call;
     private final CatalogReading reading;
-    private final CatalogRegistration sent;
-    private final NodeKey agent;
+    private final CatalogRegistration registration;
+    private final NodeKey nodeKey;
 
-    RegisterRequest(ConsulRequest call, CatalogReading reading, CatalogRegistration sent) {
+    RegisterRequest(ConsulRequest call, CatalogReading reading, CatalogRegistration registration) {
       this.call = call;
       this.reading = reading;
-      this.sent = sent;
-      this.agent = new NodeKey(call.namespace(), sent.node());
+      this.registration = registration;
+      this.nodeKey = new NodeKey(call.namespace(), registration.node());
     }
 
     Future<?> write() {
-      ServiceDefinition service = sent.service(currentAddress());
+      ServiceDefinition service = registration.service(currentAddress());
       Map<InstanceName, List<CheckDefinition>> otherChecks = new LinkedHashMap<>();
       List<Future<?>> permissions = new ArrayList<>();
-      sent.checksOfOtherServices()
+      registration
+          .checksOfOtherServices()
           .forEach(
               (id, checks) ->
                   permissions.add(findWritableService(id).map(it -> otherChecks.put(it, checks))));
       if (service != null) {
-        InstanceName name = service.details().nameIn(agent.namespace());
+        InstanceName name = service.details().nameIn(nodeKey.namespace());
         permissions.add(instances.requireWrite(call.requester(), name));
       }
       return Future.all(permissions)
@@ -125,26 +126,27 @@ public final class CatalogWrites {
 
     /** Returns the node's current address, or an empty string if the node does not exist. */
     private String currentAddress() {
-      Instance stored = NodeRecord.find(reading.view(), agent);
+      Instance stored = NodeRecord.find(reading.view(), nodeKey);
       if (stored != null) {
         return NodeRecord.of(stored).address();
       }
-      return isCallerNode() ? call.exchange().callerAddress() : index.table().addressOf(agent);
+      return isCallerNode() ? call.exchange().callerAddress() : index.table().addressOf(nodeKey);
     }
 
     private boolean isCallerNode() {
-      return agent.node().equals(call.node());
+      return nodeKey.node().equals(call.node());
     }
 
     private Future<InstanceName> findWritableService(String serviceId) {
       return index
-          .filterAccessible(call, reading, index.table().find(agent, LocalId.ofService(serviceId)))
+          .filterAccessible(
+              call, reading, index.table().find(nodeKey, LocalId.ofService(serviceId)))
           .compose(
               found -> {
                 if (found.isEmpty()) {
                   throw Exchange.invalid(
                       "failed inserting check: Missing service registration on node \""
-                          + agent.node()
+                          + nodeKey.node()
                           + "\"");
                 }
                 return instances.requireWrite(call.requester(), found.get(0)).map(found.get(0));
@@ -157,22 +159,24 @@ public final class CatalogWrites {
      */
     private Future<?> writeNode() {
       String address = currentAddress();
-      if (sent.skipsNodeUpdate() && !address.isEmpty() && sent.nodeChecks().isEmpty()) {
+      if (registration.skipsNodeUpdate()
+          && !address.isEmpty()
+          && registration.nodeChecks().isEmpty()) {
         return Future.succeededFuture();
       }
       return index
-          .filterWritable(call, List.of(NodeRecord.keyOf(agent)))
+          .filterWritable(call, List.of(NodeRecord.keyOf(nodeKey)))
           .compose(
               writable -> {
-                if (writable.isEmpty() && !sent.needsNodeRecord()) {
+                if (writable.isEmpty() && !registration.needsNodeRecord()) {
                   return Future.succeededFuture();
                 }
                 return nodeWrites
                     .register(
                         call,
-                        agent,
+                        nodeKey,
                         List.of(),
-                        earlier -> sent.toDraft(agent, earlier, address, isCallerNode()))
+                        earlier -> registration.toDraft(nodeKey, earlier, address, isCallerNode()))
                     .mapEmpty();
               });
     }
@@ -193,17 +197,19 @@ public final class CatalogWrites {
     if (!body.isSet("Node")) {
       throw Exchange.invalid("Must provide node");
     }
-    NodeKey agent = new NodeKey(call.namespace(), body.text("Node"));
+    NodeKey nodeKey = new NodeKey(call.namespace(), body.text("Node"));
     String serviceId = body.text("ServiceID");
     String checkId = body.text("CheckID");
     Future<Boolean> removed =
-        serviceId.isEmpty() ? Future.succeededFuture(false) : removeKnown(call, agent, serviceId);
+        serviceId.isEmpty()
+            ? Future.succeededFuture(false)
+            : removeLocallyKnown(call, nodeKey, serviceId);
     return removed
         .compose(any -> index.requireWriteOfAnyInstance(call))
         .compose(allowed -> index.readCurrent(call.requester()))
         .compose(
             reading ->
-                new DeregisterRequest(call, reading, agent, removed.result())
+                new DeregisterRequest(call, reading, nodeKey, removed.result())
                     .remove(serviceId, checkId))
         .map(DONE);
   }
@@ -212,12 +218,14 @@ public final class CatalogWrites {
    * Removes the instances that this member currently has under the service ID, and returns whether
    * any existed. The write also brings the member up to date, which saves a linearizable read.
    */
-  private Future<Boolean> removeKnown(ConsulRequest call, NodeKey agent, String serviceId) {
+  private Future<Boolean> removeLocallyKnown(
+      ConsulRequest call, NodeKey nodeKey, String serviceId) {
     return index
         .read(call.requester(), Consistency.LOCAL)
         .compose(
             reading ->
-                index.filterWritable(call, index.table().find(agent, LocalId.ofService(serviceId))))
+                index.filterWritable(
+                    call, index.table().find(nodeKey, LocalId.ofService(serviceId))))
         .compose(
             names ->
                 AgentWrites.writeAll(names, name -> instances.deregister(call.requester(), name)));
@@ -226,17 +234,17 @@ public final class CatalogWrites {
   private final class DeregisterRequest {
     private final ConsulRequest call;
     private final CatalogReading reading;
-    private final NodeKey agent;
+    private final NodeKey nodeKey;
 
-    /** Whether {@link #removeKnown} found the service. */
-    private final boolean removedKnown;
+    /** Whether {@link #removeLocallyKnown} found the service. */
+    private final boolean alreadyRemoved;
 
     DeregisterRequest(
-        ConsulRequest call, CatalogReading reading, NodeKey agent, boolean removedKnown) {
-      this.removedKnown = removedKnown;
+        ConsulRequest call, CatalogReading reading, NodeKey nodeKey, boolean alreadyRemoved) {
+      this.alreadyRemoved = alreadyRemoved;
       this.call = call;
       this.reading = reading;
-      this.agent = agent;
+      this.nodeKey = nodeKey;
     }
 
     /**
@@ -251,8 +259,8 @@ public final class CatalogWrites {
     }
 
     private Future<?> removeService(String id) {
-      List<InstanceName> own = index.table().find(agent, LocalId.ofService(id));
-      if (removedKnown || !own.isEmpty()) {
+      List<InstanceName> own = index.table().find(nodeKey, LocalId.ofService(id));
+      if (alreadyRemoved || !own.isEmpty()) {
         return removeConsulInstances(own);
       }
       return removeOtherApiInstances(entry -> entry.service().id().equals(id));
@@ -263,18 +271,19 @@ public final class CatalogWrites {
      * may be rejected.
      */
     private Future<?> removeNode() {
-      boolean hasRecord = NodeRecord.find(reading.view(), agent) != null;
+      boolean hasRecord = NodeRecord.find(reading.view(), nodeKey) != null;
       return removeOtherApiInstances(any -> true)
-          .compose(done -> removeConsulInstances(index.table().instancesOf(agent)))
+          .compose(done -> removeConsulInstances(index.table().instancesOf(nodeKey)))
           .compose(
               done ->
-                  removeConsulInstances(hasRecord ? List.of(NodeRecord.keyOf(agent)) : List.of()));
+                  removeConsulInstances(
+                      hasRecord ? List.of(NodeRecord.keyOf(nodeKey)) : List.of()));
     }
 
     private Future<?> removeCheck(String id) {
-      List<InstanceName> holders = index.findOwners(reading, agent, LocalId.ofCheck(id));
-      if (!holders.isEmpty()) {
-        return forAccessible(holders, name -> agentWrites.removeCheck(call, agent, name, id));
+      List<InstanceName> checkOwners = index.findOwners(reading, nodeKey, LocalId.ofCheck(id));
+      if (!checkOwners.isEmpty()) {
+        return forAccessible(checkOwners, name -> agentWrites.removeCheck(call, nodeKey, name, id));
       }
       return findListed(entry -> entry.hasCheck(id))
           .map(
@@ -299,8 +308,8 @@ public final class CatalogWrites {
           .compose(accessible -> Future.all(accessible.stream().map(write).toList()));
     }
 
-    private Future<?> removeOtherApiInstances(Predicate<ServiceEntry> wanted) {
-      return findListed(wanted)
+    private Future<?> removeOtherApiInstances(Predicate<ServiceEntry> filter) {
+      return findListed(filter)
           .compose(
               found ->
                   Future.all(
@@ -320,19 +329,19 @@ public final class CatalogWrites {
     }
 
     /** Returns the matching instances among those that the caller sees on the node. */
-    private Future<List<NamedInstance>> findListed(Predicate<ServiceEntry> wanted) {
+    private Future<List<NamedInstance>> findListed(Predicate<ServiceEntry> filter) {
       return nodes
           .get(reading.view(), loop)
-          .compose(indexed -> loop.offLoop(() -> listedIn(indexed, wanted)));
+          .compose(indexed -> loop.offLoop(() -> listedIn(indexed, filter)));
     }
 
     private List<NamedInstance> listedIn(
-        NodeIndex.Snapshot indexed, Predicate<ServiceEntry> wanted) {
+        NodeIndex.Snapshot indexed, Predicate<ServiceEntry> filter) {
       CatalogReading current = reading.at(indexed.view());
       String datacenter = call.settings().datacenter();
-      return indexed.instancesOn(new NodeName(agent.namespace(), agent.node())).stream()
-          .filter(named -> current.selection().matches(named.instance()))
-          .filter(named -> wanted.test(ServiceEntry.of(named, current, datacenter)))
+      return indexed.instancesOn(new NodeName(nodeKey.namespace(), nodeKey.node())).stream()
+          .filter(named -> current.filter().matches(named.instance()))
+          .filter(named -> filter.test(ServiceEntry.of(named, current, datacenter)))
           .toList();
     }
   }

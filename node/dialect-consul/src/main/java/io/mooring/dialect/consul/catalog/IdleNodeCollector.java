@@ -50,7 +50,7 @@ public final class IdleNodeCollector implements LeaderTask.Duty {
    *
    * @param expiredMarkMs the node's idle-since time if the retention period has passed, otherwise 0
    */
-  private record PendingUpdate(NodeKey agent, long expiredMarkMs) {}
+  private record PendingUpdate(NodeKey nodeKey, long expiredMarkMs) {}
 
   public IdleNodeCollector(RegistryAccess registry, DialectLoop loop, AgentIndex index) {
     this.registry = registry;
@@ -97,35 +97,35 @@ public final class IdleNodeCollector implements LeaderTask.Duty {
         continue; // a node's services may have been omitted from the view
       }
       for (Instance node : nodes.allInstances()) {
-        NodeKey agent = new NodeKey(nodes.fullName().namespace(), NodeRecord.nameOf(node));
+        NodeKey nodeKey = new NodeKey(nodes.fullName().namespace(), NodeRecord.nameOf(node));
         NodeRecord record = NodeRecord.of(node);
         long sinceMs = record.idleSinceUnixMs();
         boolean expired = cutoff.hasExpired(node.modRevision(), Instant.ofEpochMilli(sinceMs));
-        boolean changes =
-            isIdle(agent, record, node.checks()) ? sinceMs == 0 || expired : sinceMs != 0;
-        if (changes && ConsulDetails.isConsulInstance(node) && due.size() < WRITES_PER_TICK) {
-          due.add(new PendingUpdate(agent, expired ? sinceMs : 0));
+        boolean needsUpdate =
+            isIdle(nodeKey, record, node.checks()) ? sinceMs == 0 || expired : sinceMs != 0;
+        if (needsUpdate && ConsulDetails.isConsulInstance(node) && due.size() < WRITES_PER_TICK) {
+          due.add(new PendingUpdate(nodeKey, expired ? sinceMs : 0));
         }
       }
     }
     return due;
   }
 
-  private boolean isIdle(NodeKey agent, NodeRecord record, List<HealthCheck> checks) {
+  private boolean isIdle(NodeKey nodeKey, NodeRecord record, List<HealthCheck> checks) {
     return !record.isPermanent()
-        && !index.table().hasInstances(agent)
+        && !index.table().hasInstances(nodeKey)
         && checks.stream().noneMatch(CheckDefinition::indicatesHostAlive);
   }
 
   private Future<?> update(PendingUpdate due) {
     return registry
         .instances()
-        .update(root(), NodeRecord.keyOf(due.agent), node -> applyUpdate(due, node));
+        .update(root(), NodeRecord.keyOf(due.nodeKey), node -> applyUpdate(due, node));
   }
 
   private @Nullable InstanceDraft applyUpdate(PendingUpdate due, InstanceDraft node) {
     NodeRecord record = NodeRecord.of(node);
-    if (!isIdle(due.agent, record, node.checks())) {
+    if (!isIdle(due.nodeKey, record, node.checks())) {
       record.setIdleSince(0);
     } else if (record.idleSinceUnixMs() == 0) {
       record.setIdleSince(registry.unixMs());

@@ -22,11 +22,11 @@ record ListedInstance(NamedInstance named, String node, String id, int weight) {
 
   /** Keeps the order stable, because Go watches compare entire responses. */
   private static final Comparator<ListedInstance> BY_NODE_AND_ID =
-      Comparator.comparing((ListedInstance one) -> one.node).thenComparing(one -> one.id);
+      Comparator.comparing((ListedInstance item) -> item.node).thenComparing(item -> item.id);
 
   private static final Comparator<ListedInstance> BY_SERVICE_AND_ID =
-      Comparator.comparing((ListedInstance one) -> FoldedNames.fold(one.named.service().name()))
-          .thenComparing(one -> one.id);
+      Comparator.comparing((ListedInstance item) -> FoldedNames.fold(item.named.service().name()))
+          .thenComparing(item -> item.id);
 
   /**
    * Lists the instances that the caller may see across services whose names differ only in case.
@@ -34,28 +34,28 @@ record ListedInstance(NamedInstance named, String node, String id, int weight) {
    * catalog's weights otherwise. The ratios can differ because the default weight is 1 in Consul
    * and 100 in the catalog.
    *
-   * @param wanted selects the entries to list; the others still affect the choice of weights
+   * @param filter selects the entries to list; the others still affect the choice of weights
    */
   static List<ListedInstance> allOf(
       List<Service> services,
       CatalogReading reading,
       String datacenter,
-      Predicate<ServiceEntry> wanted) {
+      Predicate<ServiceEntry> filter) {
     List<ListedInstance> listed = new ArrayList<>();
     ListedInstance first = null;
     boolean sameScale = true;
     for (NamedInstance named : reading.instances(services)) {
       ServiceEntry entry = ServiceEntry.of(named, reading, datacenter);
-      ListedInstance one = of(named, entry);
-      first = first == null ? one : first;
-      sameScale &= one.hasSameWeightRatio(first);
-      if (wanted.test(entry)) {
-        listed.add(one);
+      ListedInstance item = of(named, entry);
+      first = first == null ? item : first;
+      sameScale &= item.hasSameWeightRatio(first);
+      if (filter.test(entry)) {
+        listed.add(item);
       }
     }
     if (!sameScale) {
       listed.replaceAll(
-          one -> new ListedInstance(one.named, one.node, one.id, one.catalogueWeight()));
+          item -> new ListedInstance(item.named, item.node, item.id, item.catalogueWeight()));
     }
     listed.sort(BY_NODE_AND_ID);
     return listed;
@@ -68,7 +68,7 @@ record ListedInstance(NamedInstance named, String node, String id, int weight) {
   static List<ListedInstance> onNode(
       List<NamedInstance> instances, CatalogReading reading, String datacenter) {
     return instances.stream()
-        .filter(named -> reading.selection().matches(named.instance()))
+        .filter(named -> reading.filter().matches(named.instance()))
         .map(named -> of(named, ServiceEntry.of(named, reading, datacenter)))
         .sorted(BY_SERVICE_AND_ID)
         .toList();

@@ -46,19 +46,19 @@ public final class NodeEffectsReconciler implements LeaderTask.Duty {
 
   @Override
   public Future<?> tick() {
-    Candidates suspects = new Candidates();
-    CatalogueView view = instanceCursor.deliver(suspects);
-    nodeCursor.deliver(view, suspects);
+    Candidates candidates = new Candidates();
+    CatalogueView view = instanceCursor.deliver(candidates);
+    nodeCursor.deliver(view, candidates);
     if (!incomplete.equals(view.shares().incomplete())) {
       incomplete = view.shares().incomplete();
-      suspects.reset(
+      candidates.reset(
           view); // deleting a node that was omitted from the view produces no change event
     }
-    suspects.instances.removeIf(name -> !mayBeAffected(view, name));
-    if (suspects.nodes.isEmpty() && suspects.instances.isEmpty()) {
+    candidates.instances.removeIf(name -> !mayBeAffected(view, name));
+    if (candidates.nodes.isEmpty() && candidates.instances.isEmpty()) {
       return Future.succeededFuture();
     }
-    return writes.applyEffects(suspects.nodes, suspects.instances).onFailure(cause -> start());
+    return writes.applyEffects(candidates.nodes, candidates.instances).onFailure(cause -> start());
   }
 
   private static boolean mayBeAffected(CatalogueView view, InstanceName name) {

@@ -37,7 +37,7 @@ final class SharedNodeIndex {
   /** Returns a snapshot that is at least as recent as {@code view}, which must be fully loaded. */
   Future<Snapshot> get(CatalogueView view, DialectLoop loop) {
     CompletableFuture<Snapshot> built;
-    boolean builds;
+    boolean startsBuild;
     synchronized (this) {
       Snapshot current = index == null ? null : index.catchUp();
       reportSize();
@@ -45,11 +45,11 @@ final class SharedNodeIndex {
         return Future.succeededFuture(current);
       }
       index = null;
-      builds = building == null;
+      startsBuild = building == null;
       built = building == null ? new CompletableFuture<>() : building;
       building = built;
     }
-    if (builds) {
+    if (startsBuild) {
       return build(view, loop).onComplete(built::complete, built::completeExceptionally);
     }
     // The build in progress may be for an older view, so catch up afterward.

@@ -230,7 +230,7 @@ public final class BlockingQueries {
     }
 
     /** Completes with the result and the index to send to the client. */
-    Future<IndexedResult> respond() {
+    Future<IndexedResult> whenReady() {
       return response.future();
     }
 
@@ -286,8 +286,8 @@ public final class BlockingQueries {
       if (result.revision() <= knownRevision) {
         return false;
       }
-      boolean indexTells = topic.source.hasExactIndex() && result.index() > clientIndex;
-      return contentChanged || indexTells || clientWasAhead;
+      boolean indexAdvanced = topic.source.hasExactIndex() && result.index() > clientIndex;
+      return contentChanged || indexAdvanced || clientWasAhead;
     }
 
     /**

@@ -85,8 +85,8 @@ public final class ConsulApi implements WebApi {
    *     becomes {@link ConsulRequest#pathSuffix}
    */
   public RouteTable.Route add(String method, String path, Handler handler) {
-    boolean takesRest = path.endsWith("/");
-    String pattern = ROOT + path + (takesRest ? "{rest...}" : "");
+    boolean hasWildcard = path.endsWith("/");
+    String pattern = ROOT + path + (hasWildcard ? "{rest...}" : "");
     boolean shared = settings.sharesNode();
     boolean needsHostName =
         settings.nodes() == ConsulSettings.Nodes.HOST
@@ -98,7 +98,7 @@ public final class ConsulApi implements WebApi {
         exchange -> {
           String node = shared ? ConsulSettings.SHARED_NODE : exchange.callerAddress();
           ConsulRequest call =
-              new ConsulRequest(exchange, settings, takesRest ? exchange.path("rest") : "", node);
+              new ConsulRequest(exchange, settings, hasWildcard ? exchange.path("rest") : "", node);
           call.checkCommonParameters();
           return needsHostName
               ? callerNode.apply(call).map(call::withNode).compose(handler::serve)
@@ -133,19 +133,19 @@ public final class ConsulApi implements WebApi {
    * cannot renew tokens.
    */
   @Override
-  public PresentedCredentials login(HttpServerRequest request) {
-    PresentedCredentials login = ofToken(request.getHeader("X-Consul-Token"));
-    if (login.isNone()) {
-      login = ofAuthorization(request.getHeader(HttpHeaders.AUTHORIZATION));
+  public PresentedCredentials credentialsOf(HttpServerRequest request) {
+    PresentedCredentials credentials = ofToken(request.getHeader("X-Consul-Token"));
+    if (credentials.isNone()) {
+      credentials = ofAuthorization(request.getHeader(HttpHeaders.AUTHORIZATION));
     }
-    if (login.isNone() && request.query() != null) {
+    if (credentials.isNone() && request.query() != null) {
       try {
-        login = ofToken(request.getParam("token"));
+        credentials = ofToken(request.getParam("token"));
       } catch (IllegalArgumentException e) {
         throw Exchange.invalid("invalid percent-encoding in the query string");
       }
     }
-    return login;
+    return credentials;
   }
 
   private static PresentedCredentials ofAuthorization(@Nullable String header) {

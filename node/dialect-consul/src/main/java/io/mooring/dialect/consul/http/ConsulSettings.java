@@ -41,8 +41,8 @@ public record ConsulSettings(Namespace namespace, String datacenter, Nodes nodes
   }
 
   /** Throws unless the request targets this cluster. Any of the names may be empty. */
-  void requireLocal(String wantedDatacenter, String partition, String peer) {
-    if (!wantedDatacenter.isEmpty() && !wantedDatacenter.equals(datacenter)) {
+  void requireLocal(String requestedDatacenter, String partition, String peer) {
+    if (!requestedDatacenter.isEmpty() && !requestedDatacenter.equals(datacenter)) {
       throw Exchange.error(
           Code.INTERNAL, "No path to datacenter: the only datacenter is " + datacenter);
     }

@@ -107,8 +107,10 @@ public final class IndexedReads {
     // The topic key includes the status, because the keys that a source watches may depend on
     // whether anything was found. It includes the credentials, because a topic reads with those of
     // its first query.
-    String login = call.requester().fingerprint();
-    String topic = JsonArray.of(call.selector(), login, variant, first.reply().status()).encode();
+    String credentialsFingerprint = call.requester().fingerprint();
+    String topic =
+        JsonArray.of(call.selector(), credentialsFingerprint, variant, first.reply().status())
+            .encode();
     BlockingQueries.Waiter waiter =
         blocking.add(new BlockingQueries.Request(topic, call.mode(), index, waitNs), first, source);
     try {
@@ -118,16 +120,16 @@ public final class IndexedReads {
       throw noMemory;
     }
 
-    return waiter.respond().map(this::toReply);
+    return waiter.whenReady().map(this::toReply);
   }
 
   private long waitNs(ConsulRequest call) {
     String wait = call.text("wait");
-    Long wantedNs = Fields.parseDurationNs(wait.isEmpty() ? "0s" : wait);
-    if (wantedNs == null) {
+    Long requestedNs = Fields.parseDurationNs(wait.isEmpty() ? "0s" : wait);
+    if (requestedNs == null) {
       throw Exchange.invalid("Invalid wait time");
     }
-    long waitNs = wantedNs <= 0 ? DEFAULT_WAIT_NS : Math.min(wantedNs, MAX_WAIT_NS);
+    long waitNs = requestedNs <= 0 ? DEFAULT_WAIT_NS : Math.min(requestedNs, MAX_WAIT_NS);
     return waitNs + jitter.nextLong(waitNs / JITTER_DIVISOR + 1);
   }
 

@@ -32,12 +32,12 @@ public final class JsonFields {
     return new Fields(json, BODY);
   }
 
-  private static RuntimeException rejection(Fields.FieldError fault) {
+  private static RuntimeException rejection(Fields.FieldError fieldError) {
     return Exchange.invalid(
-        switch (fault.kind()) {
-          case TYPE -> "Request decode failed: " + fault.text();
-          case DURATION -> "invalid duration: " + fault.text();
-          case MISSING, RANGE -> fault.text();
+        switch (fieldError.kind()) {
+          case TYPE -> "Request decode failed: " + fieldError.text();
+          case DURATION -> "invalid duration: " + fieldError.text();
+          case MISSING, RANGE -> fieldError.text();
         });
   }
 
@@ -53,10 +53,9 @@ public final class JsonFields {
   public static Map<String, String> stringMap(Fields fields, String name) {
     Map<String, String> map = new TreeMap<>();
     for (Map.Entry<String, Object> entry : fields.object(name).json()) {
-      if (entry.getValue() instanceof JsonArray several) {
+      if (entry.getValue() instanceof JsonArray array) {
         map.put(
-            entry.getKey(),
-            several.stream().map(String::valueOf).collect(Collectors.joining(", ")));
+            entry.getKey(), array.stream().map(String::valueOf).collect(Collectors.joining(", ")));
       } else {
         map.put(entry.getKey(), Objects.toString(entry.getValue(), ""));
       }

@@ -74,7 +74,7 @@ public final class ConsulKeys {
     return DELETED + directory;
   }
 
-  public static String held(String sessionId, String key) {
+  public static String heldLock(String sessionId, String key) {
     return HELD + sessionId + key;
   }
 

@@ -49,8 +49,8 @@ public record KvMeta(long flags, long lockIndex, String session) {
    * Returns the metadata after an acquire. Reacquiring by the same session does not increment the
    * lock index.
    */
-  KvMeta lockedBy(String holder) {
-    return session.equals(holder) ? this : new KvMeta(flags, lockIndex + 1, holder);
+  KvMeta lockedBy(String sessionId) {
+    return session.equals(sessionId) ? this : new KvMeta(flags, lockIndex + 1, sessionId);
   }
 
   KvMeta unlocked() {

@@ -71,7 +71,7 @@ final class KvReader {
     PageSize size = query.scope().isPrefix() ? PageSize.FIRST : new PageSize(1);
     return size.read(
             store.transactions(),
-            (bounded, fitting) -> readFirstPage(bounded, root, query, fitting))
+            (bounded, pageSize) -> readFirstPage(bounded, root, query, pageSize))
         .recover(
             cause ->
                 query.clientIndex() != 0 && isUnknownRevision(cause)
@@ -142,11 +142,11 @@ final class KvReader {
      */
     long indexIn(ReadResult found, Read values) {
       long marked = markedIndex(found, values);
-      boolean lacksDelete =
+      boolean hasUnmarkedDelete =
           countAtClientIndex != null
               && marked <= clientIndex
               && found.count(values) < found.count(countAtClientIndex);
-      return lacksDelete ? found.revision() : marked;
+      return hasUnmarkedDelete ? found.revision() : marked;
     }
 
     private long markedIndex(ReadResult found, Read values) {
@@ -207,14 +207,14 @@ final class KvReader {
      * metadata read can end first only if some metadata keys have outlived their values.
      */
     private @Nullable ByteString lastCompleteKey(ReadResult found) {
-      List<ByteString> ends = new ArrayList<>();
+      List<ByteString> lastKeys = new ArrayList<>();
       if (found.hasMore(values)) {
-        ends.add(found.all(values).get(size.keyCount() - 1).keyBytes());
+        lastKeys.add(found.all(values).get(size.keyCount() - 1).keyBytes());
       }
       if (found.hasMore(metas)) {
-        ends.add(keyOfMeta(found.all(metas).get(size.keyCount() - 1)));
+        lastKeys.add(keyOfMeta(found.all(metas).get(size.keyCount() - 1)));
       }
-      return ends.stream().min(KEY_ORDER).orElse(null);
+      return lastKeys.stream().min(KEY_ORDER).orElse(null);
     }
 
     private Future<KvPage<Pair>> readNext(Keys rest, long revision) {
@@ -222,8 +222,8 @@ final class KvReader {
       return size.next()
           .read(
               store.transactions(),
-              (bounded, fitting) -> {
-                PageReads page = new PageReads(rest, content, fitting, revision);
+              (bounded, pageSize) -> {
+                PageReads page = new PageReads(rest, content, pageSize, revision);
                 return bounded
                     .read(root, Consistency.LOCAL, page.values, page.metas)
                     .map(found -> page.toPage(found, revision));

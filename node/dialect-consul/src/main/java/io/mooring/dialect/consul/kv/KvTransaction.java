@@ -85,8 +85,8 @@ final class KvTransaction {
     this.treeReads = treeReadsAt(0);
     Set<String> returned = new HashSet<>();
     operations.stream()
-        .filter(one -> one.verb().returnsValue())
-        .forEach(one -> returned.add(one.key()));
+        .filter(op -> op.verb().returnsValue())
+        .forEach(op -> returned.add(op.key()));
     for (int position = 0; position < operations.size(); position++) {
       TxnOperation operation = operations.get(position);
       String key = operation.key();
@@ -116,7 +116,7 @@ final class KvTransaction {
    */
   TreeReads treeReadsAt(long revision) {
     Stream<String> prefixes =
-        operations.stream().filter(one -> one.verb() == Verb.GET_TREE).map(TxnOperation::key);
+        operations.stream().filter(op -> op.verb() == Verb.GET_TREE).map(TxnOperation::key);
     return new TreeReads(prefixes.toList(), revision);
   }
 
@@ -237,10 +237,10 @@ final class KvTransaction {
           run(position, operations.get(position));
         }
       }
-      boolean changes =
+      boolean hasChanges =
           !deletedTrees.isEmpty()
               || copies.values().stream().anyMatch(copy -> copy.written || isDeleted(copy));
-      boolean writes = changes && failures.isEmpty();
+      boolean writes = hasChanges && failures.isEmpty();
       Outcome outcome = new Outcome(results, failures, treeReads.in(found), writes);
       return writes ? Decision.commit(toTransaction(), outcome) : Decision.done(outcome);
     }
@@ -302,9 +302,9 @@ final class KvTransaction {
 
     private void runOnKey(int position, TxnOperation operation) {
       WorkingCopy copy = Objects.requireNonNull(copies.get(operation.key()));
-      String objection = failureReason(position, operation, copy);
-      if (objection != null) {
-        failures.add(new Failure(position, objection));
+      String failureText = failureReason(position, operation, copy);
+      if (failureText != null) {
+        failures.add(new Failure(position, failureText));
         return;
       }
       switch (operation.verb()) {
@@ -383,10 +383,10 @@ final class KvTransaction {
         mark(step.delete(key), ConsulKeys.directoryOf(key));
       }
       if (copy.storedMeta.isLocked() && !copy.storedMeta.session().equals(copy.meta.session())) {
-        step.delete(ConsulKeys.held(copy.storedMeta.session(), key));
+        step.delete(ConsulKeys.heldLock(copy.storedMeta.session(), key));
       }
       if (copy.meta.isLocked()) {
-        step.touch(ConsulKeys.held(copy.meta.session(), key));
+        step.touch(ConsulKeys.heldLock(copy.meta.session(), key));
       }
       return step;
     }
@@ -401,12 +401,12 @@ final class KvTransaction {
         ByteString from = ByteString.copyFromUtf8(base + prefix);
         for (WorkingCopy copy : copiesUnder(prefix)) {
           if (copy.written) {
-            String spared = base + copy.stored.key();
-            ByteString to = ByteString.copyFromUtf8(spared);
+            String keptKey = base + copy.stored.key();
+            ByteString to = ByteString.copyFromUtf8(keptKey);
             if (!from.equals(to)) {
               ranges.add(new Keys(from, to));
             }
-            from = ByteString.copyFromUtf8(spared + '\0');
+            from = ByteString.copyFromUtf8(keptKey + '\0');
           }
         }
         ranges.add(new Keys(from, Keys.prefix(base + prefix).end()));
@@ -436,7 +436,7 @@ final class KvTransaction {
     return copy.stored.exists() && !copy.exists;
   }
 
-  private static @Nullable String failureUnless(boolean holds, String objection) {
-    return holds ? null : objection;
+  private static @Nullable String failureUnless(boolean holds, String failureText) {
+    return holds ? null : failureText;
   }
 }

@@ -97,7 +97,7 @@ public final class KvWriter {
             return Decision.done(false);
           }
           TxnBuilder locking =
-              lock.ifUnchanged(new TxnBuilder(), found).touch(ConsulKeys.held(sessionId, key));
+              lock.ifUnchanged(new TxnBuilder(), found).touch(ConsulKeys.heldLock(sessionId, key));
           return write(current, put, current.meta.lockedBy(sessionId), locking);
         });
   }
@@ -111,7 +111,7 @@ public final class KvWriter {
           if (!current.meta.session().equals(sessionId)) {
             return Decision.done(false);
           }
-          TxnBuilder unlocking = new TxnBuilder().delete(ConsulKeys.held(sessionId, put.key()));
+          TxnBuilder unlocking = new TxnBuilder().delete(ConsulKeys.heldLock(sessionId, put.key()));
           return write(current, put, current.meta.unlocked(), unlocking);
         });
   }

@@ -133,8 +133,11 @@ public record ConsulSession(
     // Older clients opt out of the default check by sending an empty Checks list.
     boolean dropsDefault =
         body.has("NodeChecks") || (body.has("Checks") && body.texts("Checks").isEmpty());
-    List<String> named = dropsDefault ? body.texts("NodeChecks") : List.of(NodeEntry.AGENT_CHECK);
-    return Stream.concat(named.stream(), body.texts("Checks").stream()).distinct().toList();
+    List<String> explicitChecks =
+        dropsDefault ? body.texts("NodeChecks") : List.of(NodeEntry.AGENT_CHECK);
+    return Stream.concat(explicitChecks.stream(), body.texts("Checks").stream())
+        .distinct()
+        .toList();
   }
 
   private static List<String> idsOf(List<Fields> serviceChecks) {

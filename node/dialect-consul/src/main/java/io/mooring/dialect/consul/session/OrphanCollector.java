@@ -152,7 +152,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWriteMarker
     return switch (kind) {
       case SESSION -> collectSession(ConsulSession.of(key));
       case META -> collectMeta(key);
-      case HELD -> collectHeld(key);
+      case HELD -> collectHeldLock(key);
       case MARK -> collectMark(key);
     };
   }
@@ -182,19 +182,20 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWriteMarker
         .compose(exists -> exists ? NOT_ORPHANED : remove(meta, new TxnBuilder().ifAbsent(key)));
   }
 
-  private Future<Boolean> collectHeld(StoredKey held) {
-    int keyStart = held.key().indexOf('/', ConsulKeys.HELD.length());
+  private Future<Boolean> collectHeldLock(StoredKey lockEntry) {
+    int keyStart = lockEntry.key().indexOf('/', ConsulKeys.HELD.length());
     if (keyStart < 0) {
       return NOT_ORPHANED;
     }
-    String sessionId = held.key().substring(ConsulKeys.HELD.length(), keyStart);
-    String key = held.key().substring(keyStart);
+    String sessionId = lockEntry.key().substring(ConsulKeys.HELD.length(), keyStart);
+    String key = lockEntry.key().substring(keyStart);
     Read value = Read.key(key).keysOnly();
     Read meta = Read.key(ConsulKeys.meta(key));
     return read(value, meta)
         .map(found -> KvMeta.of(found.one(value), found.one(meta)).session())
         .compose(
-            holder -> holder.equals(sessionId) ? NOT_ORPHANED : remove(held, new TxnBuilder()));
+            holder ->
+                holder.equals(sessionId) ? NOT_ORPHANED : remove(lockEntry, new TxnBuilder()));
   }
 
   /**

@@ -65,7 +65,7 @@ public final class SessionChecks implements LeaderTask.Duty {
    *
    * @param needsRecord whether removing the node's record invalidates the session
    */
-  private record Dependencies(NodeKey agent, List<String> checkIds, boolean needsRecord) {
+  private record Dependencies(NodeKey nodeKey, List<String> checkIds, boolean needsRecord) {
 
     static Dependencies parse(JsonObject value) {
       Fields stored = Fields.tolerant(value);
@@ -80,8 +80,8 @@ public final class SessionChecks implements LeaderTask.Duty {
 
     String encode() {
       return new JsonObject()
-          .put("namespace", agent.namespace().name())
-          .put("node", agent.node())
+          .put("namespace", nodeKey.namespace().name())
+          .put("node", nodeKey.node())
           .put("checks", new JsonArray(checkIds))
           .put("needsRecord", needsRecord)
           .encode();
@@ -106,9 +106,9 @@ public final class SessionChecks implements LeaderTask.Duty {
 
     @Override
     public List<Dependents.NodeCheck> checksOf(JsonObject session) {
-      Dependencies needs = Dependencies.parse(session);
-      InstanceName node = NodeRecord.keyOf(needs.agent);
-      return needs.checkIds.stream().map(id -> new Dependents.NodeCheck(node, id)).toList();
+      Dependencies dependencies = Dependencies.parse(session);
+      InstanceName node = NodeRecord.keyOf(dependencies.nodeKey);
+      return dependencies.checkIds.stream().map(id -> new Dependents.NodeCheck(node, id)).toList();
     }
 
     @Override
@@ -119,7 +119,7 @@ public final class SessionChecks implements LeaderTask.Duty {
     }
   }
 
-  private record CheckName(NodeKey agent, String id) {}
+  private record CheckName(NodeKey nodeKey, String id) {}
 
   /**
    * An unmet dependency.
@@ -159,24 +159,25 @@ public final class SessionChecks implements LeaderTask.Duty {
    */
   Future<?> create(ConsulRequest call, ConsulSession session) {
     Requester root = store.asRoot(call.requester());
-    NodeKey agent = new NodeKey(call.namespace(), session.node());
-    if (session.checkIds().isEmpty() && agent.equals(NodeKey.of(call))) {
+    NodeKey nodeKey = new NodeKey(call.namespace(), session.node());
+    if (session.checkIds().isEmpty() && nodeKey.equals(NodeKey.of(call))) {
       return sessions.create(root, session, null);
     }
     return index
         .read(call.requester(), Consistency.LINEARIZABLE)
         .compose(
             reading -> {
-              Instance node = NodeRecord.find(reading.view(), agent);
+              Instance node = NodeRecord.find(reading.view(), nodeKey);
               boolean needsRecord = node != null && !NodeRecord.of(node).hasAgent();
               if (session.checkIds().isEmpty() && !needsRecord) {
                 return sessions.create(root, session, null).mapEmpty();
               }
-              Dependencies needs = new Dependencies(agent, session.checkIds(), needsRecord);
-              requireDependenciesMet(reading, needs);
+              Dependencies dependencies =
+                  new Dependencies(nodeKey, session.checkIds(), needsRecord);
+              requireDependenciesMet(reading, dependencies);
               return sessions
-                  .create(root, session, needs.encode())
-                  .compose(created -> recheckAfterCreate(call, session, needs));
+                  .create(root, session, dependencies.encode())
+                  .compose(created -> recheckAfterCreate(call, session, dependencies));
             });
   }
 
@@ -185,10 +186,10 @@ public final class SessionChecks implements LeaderTask.Duty {
    * background task may have processed a failure before the session's key existed.
    */
   private Future<Void> recheckAfterCreate(
-      ConsulRequest call, ConsulSession session, Dependencies needs) {
+      ConsulRequest call, ConsulSession session, Dependencies dependencies) {
     return index
         .read(call.requester(), Consistency.LOCAL)
-        .map(reading -> requireDependenciesMet(reading, needs))
+        .map(reading -> requireDependenciesMet(reading, dependencies))
         .<Void>mapEmpty()
         .recover(
             cause ->
@@ -197,23 +198,24 @@ public final class SessionChecks implements LeaderTask.Duty {
                     .transform(any -> Future.failedFuture(cause)));
   }
 
-  private CatalogReading requireDependenciesMet(CatalogReading reading, Dependencies needs) {
-    List<UnmetDependency> problems = unmetDependencies(reading, needs);
+  private CatalogReading requireDependenciesMet(CatalogReading reading, Dependencies dependencies) {
+    List<UnmetDependency> problems = unmetDependencies(reading, dependencies);
     if (!problems.isEmpty()) {
       throw Exchange.error(Code.INTERNAL, problems.get(0).text()); // 500, as in Consul
     }
     return reading;
   }
 
-  private List<UnmetDependency> unmetDependencies(CatalogReading reading, Dependencies needs) {
+  private List<UnmetDependency> unmetDependencies(
+      CatalogReading reading, Dependencies dependencies) {
     List<UnmetDependency> problems = new ArrayList<>();
-    if (needs.needsRecord && NodeRecord.find(reading.view(), needs.agent) == null) {
+    if (dependencies.needsRecord && NodeRecord.find(reading.view(), dependencies.nodeKey) == null) {
       problems.add(new UnmetDependency("Missing node registration", true));
     }
-    for (String id : needs.checkIds) {
+    for (String id : dependencies.checkIds) {
       List<HealthCheck> checks =
-          index.findOwners(reading, needs.agent, LocalId.ofCheck(id)).stream()
-              .map(holder -> visibleCheck(reading, holder, id))
+          index.findOwners(reading, dependencies.nodeKey, LocalId.ofCheck(id)).stream()
+              .map(checkOwner -> visibleCheck(reading, checkOwner, id))
               .filter(Objects::nonNull)
               .toList();
       if (checks.isEmpty()) {
@@ -226,9 +228,9 @@ public final class SessionChecks implements LeaderTask.Duty {
   }
 
   private static @Nullable HealthCheck visibleCheck(
-      CatalogReading reading, InstanceName holder, String id) {
-    Instance instance = reading.view().instance(holder);
-    return instance != null && reading.selection().matches(instance) ? instance.check(id) : null;
+      CatalogReading reading, InstanceName checkOwner, String id) {
+    Instance instance = reading.view().instance(checkOwner);
+    return instance != null && reading.filter().matches(instance) ? instance.check(id) : null;
   }
 
   // The background task.
@@ -292,24 +294,27 @@ public final class SessionChecks implements LeaderTask.Duty {
   }
 
   private boolean mustInvalidate(StoredKey key, CatalogReading reading, Failures failures) {
-    Dependencies needs = Dependencies.parse(key.json());
-    List<UnmetDependency> problems = unmetDependencies(reading, needs);
-    Namespace namespace = needs.agent.namespace();
+    Dependencies dependencies = Dependencies.parse(key.json());
+    List<UnmetDependency> problems = unmetDependencies(reading, dependencies);
+    Namespace namespace = dependencies.nodeKey.namespace();
     if (reading.view().isIncomplete(namespace) && problems.removeIf(UnmetDependency::isMissing)) {
       postponed.add(namespace);
     }
     return !problems.isEmpty()
-        || needs.checkIds.stream()
-            .anyMatch(id -> lastFailure(reading, failures, needs.agent, id) > key.createRevision());
+        || dependencies.checkIds.stream()
+            .anyMatch(
+                id ->
+                    lastFailure(reading, failures, dependencies.nodeKey, id)
+                        > key.createRevision());
   }
 
-  private long lastFailure(CatalogReading reading, Failures seen, NodeKey agent, String checkId) {
-    long revision = seen.revisionOf(agent, checkId);
-    for (InstanceName name : index.findOwners(reading, agent, LocalId.ofCheck(checkId))) {
-      Instance holder = reading.view().instance(name);
-      HealthCheck check = holder == null ? null : holder.check(checkId);
-      if (holder != null && check != null) {
-        revision = Math.max(revision, check.lastFailure(holder.modRevision()));
+  private long lastFailure(CatalogReading reading, Failures seen, NodeKey nodeKey, String checkId) {
+    long revision = seen.revisionOf(nodeKey, checkId);
+    for (InstanceName name : index.findOwners(reading, nodeKey, LocalId.ofCheck(checkId))) {
+      Instance checkOwner = reading.view().instance(name);
+      HealthCheck check = checkOwner == null ? null : checkOwner.check(checkId);
+      if (checkOwner != null && check != null) {
+        revision = Math.max(revision, check.lastFailure(checkOwner.modRevision()));
       }
     }
     return revision;
@@ -324,8 +329,8 @@ public final class SessionChecks implements LeaderTask.Duty {
     private final Map<CheckName, Long> revisions = new HashMap<>();
     private boolean any;
 
-    long revisionOf(NodeKey agent, String checkId) {
-      return revisions.getOrDefault(new CheckName(agent, checkId), 0L);
+    long revisionOf(NodeKey nodeKey, String checkId) {
+      return revisions.getOrDefault(new CheckName(nodeKey, checkId), 0L);
     }
 
     @Override
@@ -341,24 +346,24 @@ public final class SessionChecks implements LeaderTask.Duty {
         return;
       }
       any |= after == null && change.service().ofNodes();
-      for (HealthCheck was : before.checks()) {
-        HealthCheck is = after == null ? null : after.check(was.id());
-        if (is == null) {
+      for (HealthCheck oldCheck : before.checks()) {
+        HealthCheck newCheck = after == null ? null : after.check(oldCheck.id());
+        if (newCheck == null) {
           any = true; // the check may have moved to another instance
-        } else if (is.isFailing() && !was.isFailing()) {
+        } else if (newCheck.isFailing() && !oldCheck.isFailing()) {
           any = true;
-          revisions.put(new CheckName(agentOf(change, before), was.id()), change.revision());
+          revisions.put(new CheckName(nodeKeyOf(change, before), oldCheck.id()), change.revision());
         } else {
-          any |= is.failedAtRevision() != was.failedAtRevision();
+          any |= newCheck.failedAtRevision() != oldCheck.failedAtRevision();
         }
       }
     }
 
-    private static NodeKey agentOf(Change change, Instance holder) {
+    private static NodeKey nodeKeyOf(Change change, Instance checkOwner) {
       String node =
           change.service().ofNodes()
-              ? NodeRecord.nameOf(holder)
-              : ConsulDetails.of(holder).node().name();
+              ? NodeRecord.nameOf(checkOwner)
+              : ConsulDetails.of(checkOwner).node().name();
       return new NodeKey(change.service().namespace(), node);
     }
   }

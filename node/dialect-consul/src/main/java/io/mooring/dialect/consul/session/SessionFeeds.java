@@ -32,11 +32,11 @@ public final class SessionFeeds {
    */
   private static final int MAX_READS = 256;
 
-  private record OfSession(String id) {}
+  private record SessionSubject(String id) {}
 
-  private record OfNode(String namespace, String node) {}
+  private record NodeSubject(String namespace, String node) {}
 
-  private record OfNamespace(String namespace) {}
+  private record NamespaceSubject(String namespace) {}
 
   private final StoreAccess store;
   private final DialectLoop loop;
@@ -48,15 +48,15 @@ public final class SessionFeeds {
   }
 
   Feed ofSession(String id) {
-    return feedOf(new OfSession(id));
+    return feedOf(new SessionSubject(id));
   }
 
   Feed ofNode(Namespace namespace, String node) {
-    return feedOf(new OfNode(namespace.name(), node));
+    return feedOf(new NodeSubject(namespace.name(), node));
   }
 
   Feed ofNamespace(Namespace namespace) {
-    return feedOf(new OfNamespace(namespace.name()));
+    return feedOf(new NamespaceSubject(namespace.name()));
   }
 
   private Feed feedOf(Object subject) {
@@ -71,9 +71,9 @@ public final class SessionFeeds {
   private static Stream<Object> subjectsOf(ConsulSession session) {
     String namespace = session.owner().namespace();
     return Stream.of(
-        new OfSession(session.id()),
-        new OfNode(namespace, session.node()),
-        new OfNamespace(namespace));
+        new SessionSubject(session.id()),
+        new NodeSubject(namespace, session.node()),
+        new NamespaceSubject(namespace));
   }
 
   /**

@@ -43,7 +43,7 @@ public final class SessionRoutes {
 
   /** Reads sessions as root. */
   private interface Lookup {
-    Future<Listing<ConsulSession>> as(Requester root);
+    Future<Listing<ConsulSession>> readAs(Requester root);
   }
 
   private record Caller(String user, boolean isRoot, String namespace) {
@@ -76,7 +76,7 @@ public final class SessionRoutes {
     api.add("PUT", "session/destroy/", this::destroy);
     api.add("GET", "session/info/", this::listOne).countsAs(READ);
     api.add("GET", "session/list", this::listAll).countsAs(READ);
-    api.add("GET", "session/node/", this::listOfNode).countsAs(READ);
+    api.add("GET", "session/node/", this::listForNode).countsAs(READ);
   }
 
   /**
@@ -104,23 +104,23 @@ public final class SessionRoutes {
 
   private Future<HttpReply> renew(ConsulRequest call) {
     String id = call.requiredPathSuffix("session");
-    HttpReply unknown = HttpReply.text(404, "Session id '" + id + "' not found");
+    HttpReply notFoundReply = HttpReply.text(404, "Session id '" + id + "' not found");
     // Session records are immutable, so only a miss needs to contact the leader.
     return findOwned(call, root -> sessions.find(root, id, Consistency.LOCAL))
         .compose(
-            known ->
-                known.isPresent()
-                    ? Future.succeededFuture(known)
+            localResult ->
+                localResult.isPresent()
+                    ? Future.succeededFuture(localResult)
                     : findOwned(call, lookupById(call)))
         .compose(
             found -> {
               if (found.isEmpty()) {
-                return Future.succeededFuture(unknown);
+                return Future.succeededFuture(notFoundReply);
               }
               HttpReply renewed = HttpReply.json(200, JsonArray.of(found.get().toJson()));
               return sessions
                   .renew(store.asRoot(call.requester()), id)
-                  .map(live -> live ? renewed : unknown);
+                  .map(live -> live ? renewed : notFoundReply);
             });
   }
 
@@ -144,7 +144,7 @@ public final class SessionRoutes {
         .compose(
             caller ->
                 lookup
-                    .as(store.asRoot(call.requester()))
+                    .readAs(store.asRoot(call.requester()))
                     .compose(found -> requireOwnership(call, caller, found.first().items())));
   }
 
@@ -168,7 +168,7 @@ public final class SessionRoutes {
     return list(call, feeds.ofNamespace(call.namespace()), lookupAll(call), any -> true);
   }
 
-  private Future<HttpReply> listOfNode(ConsulRequest call) {
+  private Future<HttpReply> listForNode(ConsulRequest call) {
     String node = call.requiredPathSuffix("node name");
     Feed feed = feeds.ofNode(call.namespace(), node);
     return list(call, feed, lookupAll(call), session -> session.node().equals(node));
@@ -182,7 +182,7 @@ public final class SessionRoutes {
                 .compose(
                     caller ->
                         lookup
-                            .as(store.asRoot(requester))
+                            .readAs(store.asRoot(requester))
                             .map(found -> encode(found, selected.and(caller::owns))));
     BlockingQueries.Source source =
         indexed.ofStore(feed, () -> read.apply(call.requesterWithNewDeadline()));

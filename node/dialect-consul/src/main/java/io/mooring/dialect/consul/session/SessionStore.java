@@ -74,15 +74,16 @@ public final class SessionStore {
 
   /** Enforces the session limits, which exist because a session without a TTL never expires. */
   private Future<?> requireCapacity(Requester root, String namespace) {
-    Read ofCluster = Read.prefix(ConsulKeys.SESSIONS).countOnly();
-    Read ofNamespace =
+    Read clusterCount = Read.prefix(ConsulKeys.SESSIONS).countOnly();
+    Read namespaceCount =
         Read.prefix(ConsulKeys.session(ConsulSession.idPrefixOf(namespace))).countOnly();
     return transactions
-        .read(root, Consistency.LOCAL, ofCluster, ofNamespace)
+        .read(root, Consistency.LOCAL, clusterCount, namespaceCount)
         .map(
             found -> {
-              requireBelow(ConsulLimits.NAMESPACE_SESSIONS, found.count(ofNamespace), "namespace");
-              requireBelow(ConsulLimits.SESSIONS, found.count(ofCluster), "cluster");
+              requireBelow(
+                  ConsulLimits.NAMESPACE_SESSIONS, found.count(namespaceCount), "namespace");
+              requireBelow(ConsulLimits.SESSIONS, found.count(clusterCount), "cluster");
               return found;
             });
   }
@@ -167,11 +168,11 @@ public final class SessionStore {
   Future<Boolean> renew(Requester root, String id) {
     return readAlive(root, id, Consistency.LOCAL)
         .compose(
-            known ->
+            aliveKey ->
                 registry
                     .instances()
-                    .renewAndCatchUp(root, known.leaseId())
-                    .map(renewed -> renewed || known.leaseId() == 0))
+                    .renewAndCatchUp(root, aliveKey.leaseId())
+                    .map(renewed -> renewed || aliveKey.leaseId() == 0))
         .compose(
             inTime ->
                 readAlive(root, id, Consistency.LOCAL).map(alive -> inTime && alive.exists()));
@@ -208,26 +209,28 @@ public final class SessionStore {
    */
   Future<?> releaseLocksAndDelete(Requester root, String id, IntSupplier locksPerStep) {
     Read record = Read.key(ConsulKeys.session(id));
-    Read held = Read.prefix(ConsulKeys.held(id, "/")).limit(locksPerStep.getAsInt());
-    int keyStart = ConsulKeys.held(id, "").length();
+    Read heldLocks = Read.prefix(ConsulKeys.heldLock(id, "/")).limit(locksPerStep.getAsInt());
+    int keyStart = ConsulKeys.heldLock(id, "").length();
     return transactions
-        .read(root, Consistency.LINEARIZABLE, record, held)
+        .read(root, Consistency.LINEARIZABLE, record, heldLocks)
         .compose(
             found -> {
               StoredKey stored = found.one(record);
               List<String> keys =
-                  found.all(held).stream().map(lock -> lock.key().substring(keyStart)).toList();
+                  found.all(heldLocks).stream()
+                      .map(lock -> lock.key().substring(keyStart))
+                      .toList();
               if (keys.isEmpty() && !stored.exists()) {
                 return Future.succeededFuture();
               }
-              TxnBuilder forget = new TxnBuilder();
-              keys.forEach(key -> forget.delete(ConsulKeys.held(id, key)));
-              boolean isLast = !found.hasMore(held);
+              TxnBuilder cleanup = new TxnBuilder();
+              keys.forEach(key -> cleanup.delete(ConsulKeys.heldLock(id, key)));
+              boolean isLast = !found.hasMore(heldLocks);
               if (isLast) {
-                forget.nested(removal(id, stored));
+                cleanup.nested(removal(id, stored));
               }
               return releaseLocks(root, ConsulSession.of(stored), keys)
-                  .compose(abandoned -> transactions.commit(root, forget))
+                  .compose(abandoned -> transactions.commit(root, cleanup))
                   .compose(
                       forgotten ->
                           isLast

@@ -39,7 +39,7 @@ class BlockingQueriesTest {
   private Future<String> block(ReadMode mode, long index, IndexedResult first) {
     assertThat(queries.mustWait(index, first)).isTrue();
     Request request = new Request("topic", mode, index, TimeUnit.SECONDS.toNanos(WAIT_SECONDS));
-    return queries.add(request, first, source).respond().map(BlockingQueriesTest::show);
+    return queries.add(request, first, source).whenReady().map(BlockingQueriesTest::show);
   }
 
   private static String show(IndexedResult answer) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests what compaction removes, what it keeps, and when. */
 abstract class CompactionCases extends ContractCases {
 
-  private static final byte[] FIRST = {};
+  private static final byte[] EMPTY_KEY = {};
 
   @Test
   @Covers("M5")
@@ -148,7 +148,7 @@ abstract class CompactionCases extends ContractCases {
   @Covers("S14")
   void anOpenSnapshotKeepsItsHistory() {
     smallHistory(new Random(7));
-    ReferenceModel.Commit then = store.model().last();
+    ReferenceModel.Commit earlierCommit = store.model().last();
     try (Snapshot old = engine().snapshot()) {
       for (int round = 0; round < 3; round++) {
         for (int i = 0; i < 9; i++) {
@@ -156,7 +156,7 @@ abstract class CompactionCases extends ContractCases {
         }
         store.commit(store.revision());
         maintainAll();
-        assertReader(old, store.model(), then);
+        assertReader(old, store.model(), earlierCommit);
       }
     }
     reclaimTo(store.revision());
@@ -175,7 +175,7 @@ abstract class CompactionCases extends ContractCases {
       assertThat(pin.broken()).isFalse();
       try (Snapshot later = engine().snapshot()) {
         for (long revision = pinned; revision <= store.revision(); revision++) {
-          assertRange(later, store.model(), FIRST, null, revision);
+          assertRange(later, store.model(), EMPTY_KEY, null, revision);
           assertGet(later, store.model(), bytes("k1"), revision);
         }
         assertChanges(later, store.model(), pinned, store.revision());
@@ -242,8 +242,8 @@ abstract class CompactionCases extends ContractCases {
   private void assertAtAndAfter(long at) {
     TckAssertions.assertState(engine(), store.model());
     try (Snapshot snapshot = engine().snapshot()) {
-      assertRange(snapshot, store.model(), FIRST, null, at);
-      assertRange(snapshot, store.model(), FIRST, null, store.revision());
+      assertRange(snapshot, store.model(), EMPTY_KEY, null, at);
+      assertRange(snapshot, store.model(), EMPTY_KEY, null, store.revision());
       assertChanges(snapshot, store.model(), at, store.revision());
     }
   }

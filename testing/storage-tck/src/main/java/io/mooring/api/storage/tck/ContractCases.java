@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the contracts of batches, snapshots and cursors. */
 abstract class ContractCases extends TckBase {
 
-  private static final byte[] FIRST = {};
+  private static final byte[] EMPTY_KEY = {};
   private static final long NEWEST = Long.MAX_VALUE;
 
   @Test
@@ -43,7 +43,7 @@ abstract class ContractCases extends TckBase {
     assertEqualsModel(engine(), store.model());
     try (Snapshot snapshot = engine().snapshot()) {
       assertThat(snapshot.get(bytes("a"), NEWEST, true)).isNull();
-      assertThat(snapshot.count(FIRST, null, 1)).isZero();
+      assertThat(snapshot.count(EMPTY_KEY, null, 1)).isZero();
       assertThat(snapshot.tableGet(Table.META, bytes("a"))).isNull();
       try (ChangeCursor changes = snapshot.changes(1, NEWEST)) {
         assertThat(changes.next()).isFalse();
@@ -82,11 +82,11 @@ abstract class ContractCases extends TckBase {
     assertThat(batch.get(bytes("b"), 5, true)).isNotNull();
     assertThat(batch.tableGet(Table.LEASE, bytes("l"))).isEqualTo(bytes("2"));
     for (long revision = 1; revision <= store.revision(); revision++) {
-      assertRange(batch, store.model(), FIRST, null, revision);
+      assertRange(batch, store.model(), EMPTY_KEY, null, revision);
     }
     assertRange(batch, store.model(), bytes("b"), bytes("d"), NEWEST);
     TckAssertions.assertChanges(batch, store.model(), 1, store.revision());
-    assertScan(batch, Table.LEASE, FIRST, null, store.model().table(Table.LEASE));
+    assertScan(batch, Table.LEASE, EMPTY_KEY, null, store.model().table(Table.LEASE));
     assertThat(batch.state().revision()).as("state of the last commit").isEqualTo(4);
 
     try (Snapshot outside = engine().snapshot()) {
@@ -128,9 +128,9 @@ abstract class ContractCases extends TckBase {
   @Covers("S14")
   void laterCommitsDoNotChangeASnapshot() {
     store.put("a", "1").put("b", "1").row(Table.META, bytes("m"), bytes("1")).commit();
-    ReferenceModel.Commit then = store.model().last();
+    ReferenceModel.Commit earlierCommit = store.model().last();
     try (Snapshot old = engine().snapshot();
-        VersionCursor walk = old.range(FIRST, null, NEWEST)) {
+        VersionCursor walk = old.range(EMPTY_KEY, null, NEWEST)) {
       assertThat(walk.next()).isTrue();
       store.put("a", "2").delete("b").put("c", "2").put("aa", "2");
       store.row(Table.META, bytes("m"), bytes("2")).commit();
@@ -139,8 +139,8 @@ abstract class ContractCases extends TckBase {
       assertThat(walk.next()).isTrue();
       assertThat(copy(walk.key())).isEqualTo(bytes("b"));
       assertThat(walk.next()).isFalse();
-      assertThat(old.state().revision()).isEqualTo(then.revision());
-      assertReader(old, store.model(), then);
+      assertThat(old.state().revision()).isEqualTo(earlierCommit.revision());
+      assertReader(old, store.model(), earlierCommit);
     }
     assertEqualsModel(engine(), store.model());
   }
@@ -151,12 +151,12 @@ abstract class ContractCases extends TckBase {
       store.put(key, key);
     }
     store.delete("bb").commit();
-    byte[][] borders = {
-      FIRST, bytes("a"), bytes("b"), bytes("b\0"), bytes("bb"), bytes("c"), bytes("z")
+    byte[][] boundaries = {
+      EMPTY_KEY, bytes("a"), bytes("b"), bytes("b\0"), bytes("bb"), bytes("c"), bytes("z")
     };
     try (Snapshot snapshot = engine().snapshot()) {
-      for (byte[] from : borders) {
-        for (byte[] to : borders) {
+      for (byte[] from : boundaries) {
+        for (byte[] to : boundaries) {
           for (long revision : new long[] {1, 4, 6, store.revision()}) {
             assertRange(snapshot, store.model(), from, to, revision);
           }
@@ -171,7 +171,7 @@ abstract class ContractCases extends TckBase {
   void borrowedBuffersAreReadOnlyAndMayBeMoved() {
     store.put("a", "one").put("b", "two").commit();
     try (Snapshot snapshot = engine().snapshot();
-        VersionCursor cursor = snapshot.range(FIRST, null, NEWEST)) {
+        VersionCursor cursor = snapshot.range(EMPTY_KEY, null, NEWEST)) {
       assertThat(cursor.next()).isTrue();
       ByteBuffer key = cursor.key();
       ByteBuffer payload = cursor.payload();
@@ -205,12 +205,12 @@ abstract class ContractCases extends TckBase {
   void useAfterCloseIsAnException() {
     store.put("a", "1").row(Table.META, bytes("m"), bytes("1")).commit();
     Snapshot snapshot = engine().snapshot();
-    VersionCursor cursor = snapshot.range(FIRST, null, NEWEST);
+    VersionCursor cursor = snapshot.range(EMPTY_KEY, null, NEWEST);
     assertThat(cursor.next()).isTrue();
     snapshot.close();
     snapshot.close();
     assertClosed(() -> snapshot.get(bytes("a"), NEWEST, true));
-    assertClosed(() -> snapshot.range(FIRST, null, NEWEST));
+    assertClosed(() -> snapshot.range(EMPTY_KEY, null, NEWEST));
     assertClosed(() -> snapshot.changes(1, 2));
     assertClosed(() -> snapshot.tableGet(Table.META, bytes("m")));
     assertClosed(cursor::next);

@@ -44,7 +44,7 @@ public final class CrashChild {
       }
       print(out, "start " + model.index());
       for (long batches = 1; ; batches++) {
-        playBatch(model, engine);
+        applyBatch(model, engine);
         engine.maintain();
         if (batches % BATCHES_PER_SYNC == 0) {
           engine.sync();
@@ -66,7 +66,7 @@ public final class CrashChild {
         .open(config);
   }
 
-  private static void playBatch(CrashModel model, MvccEngine engine) {
+  private static void applyBatch(CrashModel model, MvccEngine engine) {
     WriteBatch batch = engine.begin();
     CrashModel.Entry entry;
     do {

@@ -83,13 +83,13 @@ final class CrashModel {
   }
 
   private Change change(long main, int sub) {
-    long dice = mix(seed, main, 100 + sub);
-    byte[] key = key((int) (dice % KEYS));
+    long randomBits = mix(seed, main, 100 + sub);
+    byte[] key = key((int) (randomBits % KEYS));
     ArrayList<Change> chain = versions.computeIfAbsent(key, k -> new ArrayList<>());
     @Nullable Change last = chain.isEmpty() ? null : chain.get(chain.size() - 1);
     boolean alive = last != null && !last.tombstone();
     Change change;
-    if (alive && dice / KEYS % 6 == 0) {
+    if (alive && randomBits / KEYS % 6 == 0) {
       change = new Change(main, sub, key, 0, 0, 0);
     } else {
       change =
@@ -99,7 +99,7 @@ final class CrashModel {
               key,
               alive ? last.create() : main,
               alive ? last.version() + 1 : 1,
-              dice / KEYS % 4 == 1 ? dice >>> 40 : 0);
+              randomBits / KEYS % 4 == 1 ? randomBits >>> 40 : 0);
     }
     chain.add(change);
     return change;
@@ -179,14 +179,17 @@ final class CrashModel {
 
   /** The payload of the put at a revision. */
   byte[] payload(long main, int sub) {
-    long dice = mix(seed, main, 200 + sub);
-    int size = dice % 200 == 0 ? 20_000 + (int) (dice >>> 8) % 50_000 : (int) (dice >>> 8) % 600;
+    long randomBits = mix(seed, main, 200 + sub);
+    int size =
+        randomBits % 200 == 0
+            ? 20_000 + (int) (randomBits >>> 8) % 50_000
+            : (int) (randomBits >>> 8) % 600;
     byte[] bytes = new byte[Math.abs(size)];
     for (int i = 0; i < bytes.length; i++) {
       if (i % 8 == 0) {
-        dice = dice * 6_364_136_223_846_793_005L + 1_442_695_040_888_963_407L;
+        randomBits = randomBits * 6_364_136_223_846_793_005L + 1_442_695_040_888_963_407L;
       }
-      bytes[i] = (byte) (dice >>> 8 * (i % 8));
+      bytes[i] = (byte) (randomBits >>> 8 * (i % 8));
     }
     return bytes;
   }

@@ -19,14 +19,14 @@ import org.junit.jupiter.api.Test;
 /** Tests keys that are likely to break an engine's key encoding. */
 abstract class KeyCases extends CompactionCases {
 
-  private static final byte[] FIRST = {};
+  private static final byte[] EMPTY_KEY = {};
 
   /** The highest allowed value of {@code max-request-bytes}. */
   private static final int LARGEST_REQUEST_BYTES = 64 << 20;
 
   @Test
   @Covers("S15")
-  void shortKeysAndRuns() {
+  void keysOfOneRepeatedByte() {
     List<byte[]> keys = new ArrayList<>();
     for (int value : new int[] {0x00, 0x01, 0x02, 0x7f, 0x80, 0xfe, 0xff}) {
       for (int length : new int[] {1, 2, 3, 7, 8, 9, 16, 100}) {
@@ -86,7 +86,7 @@ abstract class KeyCases extends CompactionCases {
 
   @Test
   @Covers({"S13", "S15"})
-  void longKeysThatDifferOnlyFarBehind() {
+  void longKeysThatDifferOnlyAtTheEnd() {
     List<byte[]> keys = new ArrayList<>();
     for (int length : new int[] {480, 511, 512, 600, 5_000}) {
       for (int tail : new int[] {0, 1, 2, 'x', 0xfe, 0xff}) {
@@ -117,7 +117,7 @@ abstract class KeyCases extends CompactionCases {
     engine().sync();
     reopen();
     try (Snapshot snapshot = engine().snapshot()) {
-      assertRange(snapshot, store.model(), FIRST, null, store.revision());
+      assertRange(snapshot, store.model(), EMPTY_KEY, null, store.revision());
       assertRange(snapshot, store.model(), key, bytes("l"), store.revision());
       assertRange(
           snapshot, store.model(), repeatedBytes('k', bytes + 1), bytes("v"), store.revision());
@@ -130,7 +130,7 @@ abstract class KeyCases extends CompactionCases {
 
   @Test
   @Covers("S15")
-  void randomKeysOfTheWorstAlphabet() {
+  void randomKeysOfBoundaryBytes() {
     Seeds.run(
         3,
         random -> {
@@ -202,7 +202,7 @@ abstract class KeyCases extends CompactionCases {
         long past = revision - random.nextInt(keys.size());
         long readable = Math.max(past, store.model().last().compactRevision());
         assertRange(snapshot, store.model(), after, to, readable);
-        assertRange(snapshot, store.model(), FIRST, from, revision);
+        assertRange(snapshot, store.model(), EMPTY_KEY, from, revision);
         byte[] before = Arrays.copyOf(from, from.length - 1);
         assertThat(snapshot.get(after, revision, true) == null)
             .isEqualTo(store.model().aliveAt(after, revision) == null);

@@ -31,7 +31,7 @@ abstract class MetamorphicCases extends CorruptionCases {
   private static final int STEPS = Integer.getInteger("tck.steps", Volume.of(150, 300));
   private static final List<Table> TABLES = List.of(Table.values());
 
-  private record Held(Snapshot snapshot, ReferenceModel.Commit as) {}
+  private record OpenSnapshot(Snapshot snapshot, ReferenceModel.Commit commit) {}
 
   @Test
   @Covers({"M1", "M2", "M5", "S15"})
@@ -102,7 +102,7 @@ abstract class MetamorphicCases extends CorruptionCases {
   private final class RandomRun {
     private final Random random;
     private final boolean restarts;
-    private final Deque<Held> held = new ArrayDeque<>();
+    private final Deque<OpenSnapshot> openSnapshots = new ArrayDeque<>();
     private PinRegistry.Pin pin;
 
     RandomRun(Random random, boolean restarts) {
@@ -190,11 +190,11 @@ abstract class MetamorphicCases extends CorruptionCases {
 
     private void randomMaintenance() {
       switch (random.nextInt(30)) {
-        case 0 -> held.add(new Held(engine().snapshot(), store.model().last()));
+        case 0 -> openSnapshots.add(new OpenSnapshot(engine().snapshot(), store.model().last()));
         case 1 -> {
-          Held oldest = held.poll();
+          OpenSnapshot oldest = openSnapshots.poll();
           if (oldest != null) {
-            assertReader(oldest.snapshot, store.model(), oldest.as);
+            assertReader(oldest.snapshot, store.model(), oldest.commit);
             oldest.snapshot.close();
           }
         }
@@ -228,8 +228,8 @@ abstract class MetamorphicCases extends CorruptionCases {
     }
 
     private void release() {
-      held.forEach(one -> one.snapshot.close());
-      held.clear();
+      openSnapshots.forEach(one -> one.snapshot.close());
+      openSnapshots.clear();
       if (pin != null) {
         pin.close();
         pin = null;

@@ -25,7 +25,7 @@ import java.util.TreeMap;
 /** Assertions that compare an engine's results with those of the {@link ReferenceModel}. */
 public final class TckAssertions {
 
-  private static final byte[] FIRST = {};
+  private static final byte[] EMPTY_KEY = {};
 
   private TckAssertions() {}
 
@@ -51,11 +51,11 @@ public final class TckAssertions {
    */
   public static void assertState(MvccEngine engine, ReferenceModel model) {
     var actual = engine.state();
-    var most = model.state();
-    assertThat(actual.withLogicalBytes(0)).isEqualTo(most.withLogicalBytes(0));
+    var unreclaimed = model.state();
+    assertThat(actual.withLogicalBytes(0)).isEqualTo(unreclaimed.withLogicalBytes(0));
     assertThat(actual.logicalBytes())
         .as("logicalBytes")
-        .isBetween(model.stateReclaimed().logicalBytes(), most.logicalBytes());
+        .isBetween(model.stateReclaimed().logicalBytes(), unreclaimed.logicalBytes());
   }
 
   /**
@@ -65,7 +65,7 @@ public final class TckAssertions {
   public static void assertReader(VersionReader reader, ReferenceModel model, Commit as) {
     long lowest = Math.max(1, as.compactRevision());
     for (long revision = lowest; revision <= as.revision(); revision++) {
-      assertRange(reader, model, FIRST, null, revision);
+      assertRange(reader, model, EMPTY_KEY, null, revision);
     }
     for (Change change : model.changes(lowest, as.revision())) {
       assertGet(reader, model, change.key(), change.main());
@@ -201,7 +201,7 @@ public final class TckAssertions {
     for (Table table : Table.values()) {
       NavigableMap<byte[], byte[]> rows =
           expected.getOrDefault(table, new TreeMap<>(Arrays::compareUnsigned));
-      assertScan(reader, table, FIRST, null, rows);
+      assertScan(reader, table, EMPTY_KEY, null, rows);
       rows.forEach((key, value) -> assertBytes(reader.tableGet(table, key), value));
     }
   }

@@ -118,10 +118,11 @@ abstract class TransferCases extends ConcurrencyCases {
     store.commit(store.revision() - 50);
     while (engine().maintain()) {}
     byte[] expected = contentDigest(engine());
-    ReferenceModel.Commit then = store.model().last();
+    ReferenceModel.Commit earlierCommit = store.model().last();
     ChunkEncoder encoder = new ChunkEncoder();
     List<byte[]> stream = new ArrayList<>(List.of(encoder.header()));
-    try (PinRegistry.Pin pin = pins.pin(then.compactRevision(), "transfer", Long.MAX_VALUE)) {
+    try (PinRegistry.Pin pin =
+        pins.pin(earlierCommit.compactRevision(), "transfer", Long.MAX_VALUE)) {
       List<RecordRange> ranges;
       List<RecordBuffer> tables;
       try (Snapshot first = engine().snapshot()) {
@@ -142,7 +143,7 @@ abstract class TransferCases extends ConcurrencyCases {
     assertThat(encoder.contentDigest()).isEqualTo(expected);
     MvccEngine loaded = open(newDirectory());
     read(stream, loaded);
-    assertThat(loaded.state().revision()).isEqualTo(then.revision());
+    assertThat(loaded.state().revision()).isEqualTo(earlierCommit.revision());
     assertThat(contentDigest(loaded)).isEqualTo(expected);
   }
 

@@ -60,7 +60,7 @@ public final class ClusterDriver implements ClusterControl {
     List<URI> peerUrls = new ArrayList<>();
     StringJoiner initialCluster = new StringJoiner(",");
     for (int index = 0; index < spec.flags().size(); index++) {
-      peerUrls.add(reserve("http"));
+      peerUrls.add(reserveUrl("http"));
       initialCluster.add(nameOf(index) + "=" + peerUrls.get(index));
     }
     shared.put("initial-cluster", initialCluster.toString());
@@ -75,7 +75,7 @@ public final class ClusterDriver implements ClusterControl {
       flags.put("data-dir", dataDirectories.get(index).toString());
       flags.replaceAll(
           (flag, value) -> flag.startsWith("listen-") ? withPort(value.strip()) : value);
-      URI clientUrl = reserve(ca == null ? "http" : "https");
+      URI clientUrl = reserveUrl(ca == null ? "http" : "https");
       members.add(
           new MemberSlot(name, clientUrl, peerUrls.get(index), flags, spec.memoryBytes(), log));
     }
@@ -87,7 +87,7 @@ public final class ClusterDriver implements ClusterControl {
     return "m" + index;
   }
 
-  private URI reserve(String scheme) {
+  private URI reserveUrl(String scheme) {
     ReservedPort port = new ReservedPort();
     ports.add(port);
     return port.url(scheme);
@@ -98,11 +98,11 @@ public final class ClusterDriver implements ClusterControl {
     if (!address.endsWith(":0")) {
       return address;
     }
-    int port = reserve("dns").getPort();
+    int port = reserveUrl("dns").getPort();
     for (int i = 0;
         i < UDP_ATTEMPTS && !FreePorts.isFreeForUdp(InetAddress.getLoopbackAddress(), port);
         i++) {
-      port = reserve("dns").getPort();
+      port = reserveUrl("dns").getPort();
     }
     return address.substring(0, address.length() - 1) + port;
   }
@@ -202,13 +202,13 @@ public final class ClusterDriver implements ClusterControl {
 
   @Override
   public void partition(List<Integer> side) {
-    log.note("partition " + side.stream().map(ClusterDriver::nameOf).toList());
+    log.logAction("partition " + side.stream().map(ClusterDriver::nameOf).toList());
     members.partition(side.stream().map(members::get).toList());
   }
 
   @Override
   public void heal() {
-    log.note("heal");
+    log.logAction("heal");
     members.heal();
   }
 
@@ -221,25 +221,25 @@ public final class ClusterDriver implements ClusterControl {
       throw new IllegalArgumentException(
           "a cluster cannot advance by more than 100 years in total");
     }
-    log.note("advance by " + time);
+    log.logAction("advance by " + time);
     MemberSlot leader = members.awaitCurrentLeader();
     List<CompletableFuture<Integer>> prepared =
         members.all().stream().map(MemberSlot::prepareAdvance).toList();
     int jumps = 1;
     for (MemberSlot member : members.majority()) {
-      CompletableFuture<Integer> own = prepared.get(members.all().indexOf(member));
-      members.await("the leases and health checks that are due", own::isDone);
-      jumps = Math.max(jumps, own.exceptionally(failure -> 1).join());
+      CompletableFuture<Integer> memberJumps = prepared.get(members.all().indexOf(member));
+      members.await("the leases and health checks that are due", memberJumps::isDone);
+      jumps = Math.max(jumps, memberJumps.exceptionally(failure -> 1).join());
     }
     for (Duration rest = time; jumps > 0; jumps--) {
       Duration part = rest.dividedBy(jumps);
-      jump(leader, part);
+      advanceClocks(leader, part);
       rest = rest.minus(part);
     }
   }
 
   /** Advances all clocks and waits for the effects. */
-  private void jump(MemberSlot leader, Duration time) {
+  private void advanceClocks(MemberSlot leader, Duration time) {
     List<CompletableFuture<Long>> all =
         members.all().stream().map(member -> member.advance(time)).toList();
     CompletableFuture<Long> expired = all.get(members.all().indexOf(leader));
@@ -257,7 +257,7 @@ public final class ClusterDriver implements ClusterControl {
 
   @Override
   public long compact() {
-    log.note("compact");
+    log.logAction("compact");
     AtomicLong revision = new AtomicLong();
     LeaderProposer.run(
         members, "the compaction", leader -> revision.set(StoreOperations.compact(leader)));
@@ -266,7 +266,7 @@ public final class ClusterDriver implements ClusterControl {
 
   @Override
   public void reset() {
-    log.note("reset");
+    log.logAction("reset");
     members.heal();
     members.all().forEach(MemberSlot::clearFaults);
     if (members.all().stream().allMatch(this::isIntact)) {
@@ -280,8 +280,9 @@ public final class ClusterDriver implements ClusterControl {
   }
 
   private boolean isIntact(MemberSlot member) {
-    List<Member> known = member.membership();
-    return member.failure() == null && (known.isEmpty() || known.equals(initialMembership));
+    List<Member> knownMembership = member.membership();
+    return member.failure() == null
+        && (knownMembership.isEmpty() || knownMembership.equals(initialMembership));
   }
 
   private void clearState(LeaderProposer leader) {
@@ -295,7 +296,7 @@ public final class ClusterDriver implements ClusterControl {
   }
 
   private void bootstrapAgain() {
-    log.note("bootstrap the cluster again because its membership changed or a member failed");
+    log.logAction("bootstrap the cluster again because its membership changed or a member failed");
     members.killAll();
     members.all().forEach(MemberSlot::forgetMembership);
     for (Path directory : dataDirectories) {
@@ -335,7 +336,7 @@ public final class ClusterDriver implements ClusterControl {
 
   /** Logs an action, and returns the member that it applies to. */
   private MemberSlot logAndGet(String action, int index) {
-    log.note(action + " " + nameOf(index));
+    log.logAction(action + " " + nameOf(index));
     return members.get(index);
   }
 }

@@ -52,7 +52,7 @@ final class ClusterLog {
   }
 
   /** Records what the test does to the cluster. */
-  void note(String action) {
+  void logAction(String action) {
     add(LogLine.KIT, Level.INFO, action);
   }
 

@@ -62,11 +62,11 @@ public final class LogCapture implements SLF4JServiceProvider {
   private static final class MemberLogger extends LegacyAbstractLogger {
 
     /** Whether this is a Mooring logger. Library loggers report only warnings and errors. */
-    private final boolean own;
+    private final boolean isMooringLogger;
 
     MemberLogger(String name) {
       this.name = name;
-      this.own = name.startsWith("io.mooring.");
+      this.isMooringLogger = name.startsWith("io.mooring.");
     }
 
     @Override
@@ -76,12 +76,12 @@ public final class LogCapture implements SLF4JServiceProvider {
 
     @Override
     public boolean isDebugEnabled() {
-      return own && isEnabled(Level.DEBUG);
+      return isMooringLogger && isEnabled(Level.DEBUG);
     }
 
     @Override
     public boolean isInfoEnabled() {
-      return own && isEnabled(Level.INFO);
+      return isMooringLogger && isEnabled(Level.INFO);
     }
 
     @Override

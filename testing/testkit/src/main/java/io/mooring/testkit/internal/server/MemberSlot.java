@@ -105,12 +105,12 @@ final class MemberSlot {
   }
 
   /** Stops the member if it is up, and waits until it has shut down completely. */
-  void stop(Consumer<ControlledMember> how) {
-    MemberRun ending = currentRun;
-    if (ending != null) {
+  void stop(Consumer<ControlledMember> stopAction) {
+    MemberRun stoppingRun = currentRun;
+    if (stoppingRun != null) {
       lastMembership = membership();
       currentRun = null;
-      how.accept(ending.member);
+      stopAction.accept(stoppingRun.member);
     }
   }
 

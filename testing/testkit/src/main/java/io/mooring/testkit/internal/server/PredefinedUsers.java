@@ -29,7 +29,7 @@ final class PredefinedUsers {
   private static final int MAX_PASSWORD_BYTES = 72;
 
   /** The commands that create the builder's users, starting from none. */
-  private final List<AuthCommand.Builder> install = new ArrayList<>();
+  private final List<AuthCommand.Builder> installCommands = new ArrayList<>();
 
   /**
    * The auth state after the last installation. Any change to users, roles or whether
@@ -58,28 +58,28 @@ final class PredefinedUsers {
             .forEach(prefix -> permit(user.name(), prefix));
       }
     }
-    install.add(auth().setEnable(AuthEnableRequest.getDefaultInstance()));
+    installCommands.add(auth().setEnable(AuthEnableRequest.getDefaultInstance()));
   }
 
   /** Adds a user, and a role with the same name. */
   private void add(AuthUserAddRequest.Builder user) {
     String name = user.getName();
-    install.add(auth().setUserAdd(user));
-    install.add(auth().setRoleAdd(AuthRoleAddRequest.newBuilder().setName(name)));
-    install.add(
+    installCommands.add(auth().setUserAdd(user));
+    installCommands.add(auth().setRoleAdd(AuthRoleAddRequest.newBuilder().setName(name)));
+    installCommands.add(
         auth().setUserGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name)));
   }
 
   private void permit(String role, String prefix) {
     Permission.Builder keys = Permission.newBuilder().setPermType(Permission.Type.READWRITE);
     if (prefix.isEmpty()) {
-      keys.setKey(StoreOperations.ZERO).setRangeEnd(StoreOperations.ZERO);
+      keys.setKey(StoreOperations.ZERO_BYTE).setRangeEnd(StoreOperations.ZERO_BYTE);
     } else {
       byte[] end = prefix.getBytes(StandardCharsets.UTF_8);
       end[end.length - 1]++; // cannot overflow: UTF-8 never contains 0xff
       keys.setKey(ByteString.copyFromUtf8(prefix)).setRangeEnd(ByteString.copyFrom(end));
     }
-    install.add(
+    installCommands.add(
         auth()
             .setRoleGrantPermission(
                 AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(keys)));
@@ -99,7 +99,7 @@ final class PredefinedUsers {
     for (String role : table.roleNames()) {
       commands.add(auth().setRoleDelete(AuthRoleDeleteRequest.newBuilder().setRole(role)));
     }
-    commands.addAll(install);
+    commands.addAll(installCommands);
     leader.propose(commands.stream().map(each -> Command.newBuilder().setAuth(each)).toList());
     installed = leader.view().auth().state();
   }

@@ -52,8 +52,8 @@ public final class PrivateProperties {
     return PROPERTIES.getProperty(name);
   }
 
-  public static @Nullable String getProperty(String name, @Nullable String absent) {
-    return PROPERTIES.getProperty(name, absent);
+  public static @Nullable String getProperty(String name, @Nullable String defaultValue) {
+    return PROPERTIES.getProperty(name, defaultValue);
   }
 
   public static @Nullable String setProperty(String name, String value) {
@@ -72,15 +72,15 @@ public final class PrivateProperties {
     return getInteger(name, null);
   }
 
-  public static @Nullable Integer getInteger(String name, int absent) {
-    return getInteger(name, Integer.valueOf(absent));
+  public static @Nullable Integer getInteger(String name, int defaultValue) {
+    return getInteger(name, Integer.valueOf(defaultValue));
   }
 
-  public static @Nullable Integer getInteger(String name, @Nullable Integer absent) {
+  public static @Nullable Integer getInteger(String name, @Nullable Integer defaultValue) {
     try {
       return Integer.decode(PROPERTIES.getProperty(name, ""));
     } catch (NumberFormatException e) {
-      return absent;
+      return defaultValue;
     }
   }
 
@@ -88,15 +88,15 @@ public final class PrivateProperties {
     return getLong(name, null);
   }
 
-  public static @Nullable Long getLong(String name, long absent) {
-    return getLong(name, Long.valueOf(absent));
+  public static @Nullable Long getLong(String name, long defaultValue) {
+    return getLong(name, Long.valueOf(defaultValue));
   }
 
-  public static @Nullable Long getLong(String name, @Nullable Long absent) {
+  public static @Nullable Long getLong(String name, @Nullable Long defaultValue) {
     try {
       return Long.decode(PROPERTIES.getProperty(name, ""));
     } catch (NumberFormatException e) {
-      return absent;
+      return defaultValue;
     }
   }
 }

@@ -15,12 +15,13 @@ import java.util.List;
 final class StoreOperations {
 
   /** The lowest key. As a range end, it means that the range is unbounded. */
-  static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+  static final ByteString ZERO_BYTE = ByteString.copyFrom(new byte[1]);
 
   private StoreOperations() {}
 
   static void deleteKeys(LeaderProposer leader) {
-    DeleteRangeRequest all = DeleteRangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO).build();
+    DeleteRangeRequest all =
+        DeleteRangeRequest.newBuilder().setKey(ZERO_BYTE).setRangeEnd(ZERO_BYTE).build();
     leader.propose(List.of(Command.newBuilder().setDeleteRange(all)));
   }
 

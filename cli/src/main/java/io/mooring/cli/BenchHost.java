@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Gives {@code mooring bench} access to this program's engines, readers and parsers. */
-final class BenchProgram implements io.mooring.bench.options.HostApplication {
+final class BenchHost implements io.mooring.bench.options.HostApplication {
 
   private static final int BACKUP_HEAP_DIVISOR = 3;
   private static final Duration METRICS_TIMEOUT = Duration.ofSeconds(10);

@@ -10,4 +10,4 @@ import java.util.List;
  * @param previous the entry immediately before them
  * @param entries never empty
  */
-public record LogPart(EntryId previous, List<Entry> entries) {}
+public record CommittedEntries(EntryId previous, List<Entry> entries) {}

@@ -7,22 +7,22 @@ import java.util.Deque;
  * The components that startup has opened so far, to be closed in reverse order. Used by one thread
  * at a time.
  */
-final class StartedParts {
+final class StartedComponents {
 
-  private record Part(String closing, Runnable close) {}
+  private record Component(String closing, Runnable close) {}
 
   private final OpenedMember opened;
 
   /** The components above the {@link MemberCore}, newest first. */
-  private final Deque<Part> parts = new ArrayDeque<>();
+  private final Deque<Component> parts = new ArrayDeque<>();
 
-  StartedParts(OpenedMember opened) {
+  StartedComponents(OpenedMember opened) {
     this.opened = opened;
   }
 
   /** Adds a component. {@code closing} describes its shutdown step in log messages. */
   void add(String closing, Runnable close) {
-    parts.push(new Part(closing, close));
+    parts.push(new Component(closing, close));
   }
 
   /** Only logs failures, so that they don't mask the reason why startup failed. */
