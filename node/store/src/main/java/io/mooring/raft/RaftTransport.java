@@ -7,9 +7,9 @@ import java.util.List;
 public interface RaftTransport {
 
   /**
-   * Sends one turn's messages, preserving their order for each recipient. Called on the Raft event
-   * loop; never blocks. A message that cannot be sent is dropped and reported through {@link
-   * RaftDriver#unreachable}.
+   * Sends the messages from one iteration of the Raft loop, preserving their order for each
+   * recipient. Called on the Raft event loop; never blocks. A message that cannot be sent is
+   * dropped and reported through {@link RaftDriver#unreachable}.
    */
   void send(List<Message> messages);
 

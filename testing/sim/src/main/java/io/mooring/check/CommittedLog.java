@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The ordered sequence of all committed changes, which gives the state of each object at any
  * revision.
  *
- * <p>A list element's key consists of the list's name, a slash and the element's value. Every other
- * key is a register.
+ * <p>An <i>object</i> is either a list or a register. A list stores each element under its own key,
+ * {@code LIST/VALUE}. Every other key is a register, which holds a single value.
  */
 public final class CommittedLog {
 

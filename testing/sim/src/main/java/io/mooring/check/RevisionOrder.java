@@ -11,6 +11,9 @@ import java.util.Map;
  * must have its own revision. An operation that was called after another returned must have a
  * higher revision, or at least the same revision if it changes nothing. The check runs in {@code
  * O(n log n)}, so it suits histories of any length.
+ *
+ * <p>Each failure message starts with the violated rule: P2 and P3 are in {@code
+ * docs/reference/guarantees.md}, and M11 is in {@code docs/internals/invariants.md}.
  */
 public final class RevisionOrder {
 

@@ -15,8 +15,8 @@ final class BandwidthProbe {
   static final long PAYLOAD = 0x02041010_090e0707L;
 
   /**
-   * The data to send before a delayed acknowledgment is due: a quarter of the client's initial
-   * window, which grows once two thirds of it are used.
+   * A delayed acknowledgment is sent after this many data bytes. This is a quarter of the client's
+   * initial window, well below the two thirds at which the client enlarges the window.
    */
   static final int ACK_THRESHOLD_BYTES = 16 << 10;
 

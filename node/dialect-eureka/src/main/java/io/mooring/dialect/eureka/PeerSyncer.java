@@ -18,10 +18,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Fetches the Eureka servers' lists and runs a {@link SyncRound} with them.
  *
- * <p>Every member does this at startup, until its {@link InitialSync} is done. After that, the
- * member responsible for the task repeats it every 30 s, because a server replicates nothing until
- * it is configured with Mooring's URL, and never sends an old instance that does not renew. Rounds
- * on different members may overlap safely, because they write the same data. Confined to its event
+ * <p>Every member does this at startup, until its {@link InitialSync} is done. After that, one
+ * member repeats it every 30 s as a {@link LeaderTask}, because Eureka's own replication leaves
+ * gaps. A Eureka server replicates nothing until it is configured with Mooring's URL. Even then, it
+ * sends a previously registered instance only if that instance renews its lease. Rounds on
+ * different members may overlap safely, because they write the same data. Confined to its event
  * loop.
  */
 final class PeerSyncer implements LeaderTask.Duty {
@@ -87,8 +88,9 @@ final class PeerSyncer implements LeaderTask.Duty {
   }
 
   /**
-   * Returns the delay before the next attempt. Polling an unreachable server is cheap, but every
-   * round with failed writes fetches full lists, so those back off.
+   * Returns the delay before the next attempt. Polling an unreachable server is cheap, so it is
+   * retried quickly. Repeated write failures cause a backoff, because each retry fetches the full
+   * lists again.
    */
   private long retryPauseNs() {
     return failedRounds < MAX_FAILED_ROUNDS
@@ -151,8 +153,8 @@ final class PeerSyncer implements LeaderTask.Duty {
       return Future.succeededFuture();
     }
     if (failedRounds < MAX_FAILED_ROUNDS && !initialSync.allowsLists(registry)) {
-      initialSync.transitionTo(
-          State.UNDER_WAY); // keep lists blocked after the first instance is copied
+      // In state FAILED, the member would serve a partial list once the first instance is copied.
+      initialSync.transitionTo(State.UNDER_WAY);
     }
     return new SyncRound(registry, loop, instances, rejections)
         .run(responses)

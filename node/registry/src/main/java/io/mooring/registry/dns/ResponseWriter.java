@@ -70,8 +70,8 @@ final class ResponseWriter {
   }
 
   /**
-   * Returns how many of a name's records a response must contain to be complete rather than
-   * truncated.
+   * Returns the number of answers to send for a name that has {@code records} records. A response
+   * with fewer answers counts as truncated.
    */
   int completeAnswerCount(int records) {
     return Math.min(records, maxAnswers);
@@ -112,7 +112,8 @@ final class ResponseWriter {
 
   /**
    * Writes address records to the answer section. The caller must ensure that they fit. This
-   * produces most of a typical response, so each record is written with a few wide stores.
+   * produces most of a typical response, so each record is written as whole longs and ints, not
+   * field by field.
    *
    * @param addresses concatenated addresses of {@code length} bytes each
    * @param order its first {@code count} elements are the indexes of the addresses to write
