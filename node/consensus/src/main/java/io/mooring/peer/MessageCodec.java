@@ -34,7 +34,7 @@ public final class MessageCodec {
             .setTo(message.to())
             .setTerm(message.term());
     switch (message.kind()) {
-      case APPEND_ENTRIES -> out.setAppendEntries(append((Message.AppendEntries) message));
+      case APPEND_ENTRIES -> out.setAppendEntries(encodeAppend((Message.AppendEntries) message));
       case APPENDED -> {
         Message.Appended appended = (Message.Appended) message;
         out.setAppended(
@@ -47,7 +47,7 @@ public final class MessageCodec {
         out.setAppendRefused(
             PeerMessage.AppendRefused.newBuilder()
                 .setRefusedIndex(rejected.rejectedIndex())
-                .setHint(position(rejected.hint())));
+                .setHint(encodePosition(rejected.hint())));
       }
       case HEARTBEAT -> {
         Message.Heartbeat heartbeat = (Message.Heartbeat) message;
@@ -61,12 +61,12 @@ public final class MessageCodec {
           out.setHeartbeatReply(
               PeerMessage.HeartbeatReply.newBuilder()
                   .setRound(((Message.HeartbeatReply) message).round()));
-      case VOTE_REQUEST -> out.setVoteRequest(request((Message.VoteRequest) message));
-      case VOTE_REPLY -> out.setVoteReply(reply((Message.VoteReply) message));
+      case VOTE_REQUEST -> out.setVoteRequest(encodeVoteRequest((Message.VoteRequest) message));
+      case VOTE_REPLY -> out.setVoteReply(encodeVoteReply((Message.VoteReply) message));
       case INSTALL_SNAPSHOT ->
-          out.setInstallSnapshot(install(((Message.InstallSnapshot) message).metadata()));
+          out.setInstallSnapshot(encodeSnapshot(((Message.InstallSnapshot) message).metadata()));
       case TIMEOUT_NOW -> out.setTimeoutNow(PeerMessage.TimeoutNow.getDefaultInstance());
-      case PROPOSE -> out.setPropose(propose((Message.Propose) message));
+      case PROPOSE -> out.setPropose(encodePropose((Message.Propose) message));
       case PROPOSALS_REFUSED -> {
         Message.ProposalsRejected rejected = (Message.ProposalsRejected) message;
         out.setProposalsRefused(
@@ -107,7 +107,7 @@ public final class MessageCodec {
     long to = in.getTo();
     long term = in.getTerm();
     return switch (in.getBodyCase()) {
-      case APPEND_ENTRIES -> append(in, in.getAppendEntries());
+      case APPEND_ENTRIES -> decodeAppend(in, in.getAppendEntries());
       case APPENDED ->
           new Message.Appended(
               from,
@@ -121,7 +121,7 @@ public final class MessageCodec {
               to,
               term,
               in.getAppendRefused().getRefusedIndex(),
-              position(in.getAppendRefused().getHint()));
+              decodePosition(in.getAppendRefused().getHint()));
       case HEARTBEAT ->
           new Message.Heartbeat(
               from,
@@ -137,7 +137,7 @@ public final class MessageCodec {
               from,
               to,
               term,
-              position(in.getVoteRequest().getLast()),
+              decodePosition(in.getVoteRequest().getLast()),
               in.getVoteRequest().getPreVote(),
               in.getVoteRequest().getInTransfer());
       case VOTE_REPLY ->
@@ -147,14 +147,14 @@ public final class MessageCodec {
               term,
               in.getVoteReply().getPreVote(),
               in.getVoteReply().getGranted(),
-              position(in.getVoteReply().getCommitted()));
+              decodePosition(in.getVoteReply().getCommitted()));
       case INSTALL_SNAPSHOT -> {
-        SnapshotMetadata metadata = metadata(in.getInstallSnapshot());
+        SnapshotMetadata metadata = decodeSnapshot(in.getInstallSnapshot());
         yield metadata == null ? null : new Message.InstallSnapshot(from, to, term, metadata);
       }
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
-      case PROPOSE -> propose(in, in.getPropose());
-      case PROPOSALS_REFUSED -> rejected(in, in.getProposalsRefused());
+      case PROPOSE -> decodePropose(in, in.getPropose());
+      case PROPOSALS_REFUSED -> decodeProposalsRejected(in, in.getProposalsRefused());
       case READ_INDEX ->
           new Message.ReadIndex(
               from,
@@ -174,10 +174,10 @@ public final class MessageCodec {
     };
   }
 
-  private static PeerMessage.AppendEntries append(Message.AppendEntries append) {
+  private static PeerMessage.AppendEntries encodeAppend(Message.AppendEntries append) {
     PeerMessage.AppendEntries.Builder out =
         PeerMessage.AppendEntries.newBuilder()
-            .setPrevious(position(append.previous()))
+            .setPrevious(encodePosition(append.previous()))
             .setCommitIndex(append.commitIndex())
             .setAnnouncedIndex(append.announcedIndex())
             .setNews(append.commitOnly());
@@ -193,14 +193,14 @@ public final class MessageCodec {
     return out.build();
   }
 
-  private static Message.@Nullable AppendEntries append(
+  private static Message.@Nullable AppendEntries decodeAppend(
       PeerMessage in, PeerMessage.AppendEntries append) {
-    EntryId previous = position(append.getPrevious());
+    EntryId previous = decodePosition(append.getPrevious());
     List<Entry> entries = new ArrayList<>(append.getEntriesCount());
     long index = previous.index();
     for (int i = 0; i < append.getEntriesCount(); i++) {
       PeerMessage.LogEntry entry = append.getEntries(i);
-      Entry.Kind kind = kind(entry.getKind());
+      Entry.Kind kind = decodeKind(entry.getKind());
       if (kind == null) {
         return null;
       }
@@ -218,23 +218,23 @@ public final class MessageCodec {
         append.getNews());
   }
 
-  private static PeerMessage.VoteRequest request(Message.VoteRequest request) {
+  private static PeerMessage.VoteRequest encodeVoteRequest(Message.VoteRequest request) {
     return PeerMessage.VoteRequest.newBuilder()
-        .setLast(position(request.last()))
+        .setLast(encodePosition(request.last()))
         .setPreVote(request.preVote())
         .setInTransfer(request.inTransfer())
         .build();
   }
 
-  private static PeerMessage.VoteReply reply(Message.VoteReply reply) {
+  private static PeerMessage.VoteReply encodeVoteReply(Message.VoteReply reply) {
     return PeerMessage.VoteReply.newBuilder()
         .setPreVote(reply.preVote())
         .setGranted(reply.granted())
-        .setCommitted(position(reply.committed()))
+        .setCommitted(encodePosition(reply.committed()))
         .build();
   }
 
-  private static PeerMessage.Propose propose(Message.Propose propose) {
+  private static PeerMessage.Propose encodePropose(Message.Propose propose) {
     PeerMessage.Propose.Builder out =
         PeerMessage.Propose.newBuilder().setFirstNumber(propose.firstNumber());
     for (ProposedEntry payload : propose.payloads()) {
@@ -251,10 +251,11 @@ public final class MessageCodec {
     return out.build();
   }
 
-  private static Message.@Nullable Propose propose(PeerMessage in, PeerMessage.Propose propose) {
+  private static Message.@Nullable Propose decodePropose(
+      PeerMessage in, PeerMessage.Propose propose) {
     List<ProposedEntry> payloads = new ArrayList<>(propose.getPayloadsCount());
     for (PeerMessage.Payload payload : propose.getPayloadsList()) {
-      Entry.Kind kind = kind(payload.getKind());
+      Entry.Kind kind = decodeKind(payload.getKind());
       if (kind == null) {
         return null;
       }
@@ -268,7 +269,7 @@ public final class MessageCodec {
         in.getFrom(), in.getTo(), in.getTerm(), propose.getFirstNumber(), payloads);
   }
 
-  private static Message.@Nullable ProposalsRejected rejected(
+  private static Message.@Nullable ProposalsRejected decodeProposalsRejected(
       PeerMessage in, PeerMessage.ProposalsRefused rejected) {
     for (Rejection rejection : Rejection.values()) {
       if (rejection.id() == rejected.getRefusal()) {
@@ -284,10 +285,10 @@ public final class MessageCodec {
     return null;
   }
 
-  private static PeerMessage.InstallSnapshot install(SnapshotMetadata metadata) {
+  private static PeerMessage.InstallSnapshot encodeSnapshot(SnapshotMetadata metadata) {
     Configuration configuration = metadata.configuration();
     return PeerMessage.InstallSnapshot.newBuilder()
-        .setLast(position(metadata.last()))
+        .setLast(encodePosition(metadata.last()))
         .addAllVoters(configuration.voters())
         .addAllOutgoing(configuration.outgoing())
         .addAllLearners(configuration.learners())
@@ -295,7 +296,7 @@ public final class MessageCodec {
   }
 
   /** Returns null when {@link Configuration} would reject the members. */
-  private static @Nullable SnapshotMetadata metadata(PeerMessage.InstallSnapshot install) {
+  private static @Nullable SnapshotMetadata decodeSnapshot(PeerMessage.InstallSnapshot install) {
     List<Long> voters = install.getVotersList();
     List<Long> outgoing = install.getOutgoingList();
     List<Long> learners = install.getLearnersList();
@@ -307,7 +308,7 @@ public final class MessageCodec {
             && learners.stream().noneMatch(voters::contains);
     return valid
         ? new SnapshotMetadata(
-            position(install.getLast()), new Configuration(voters, outgoing, learners))
+            decodePosition(install.getLast()), new Configuration(voters, outgoing, learners))
         : null;
   }
 
@@ -316,11 +317,11 @@ public final class MessageCodec {
     return distinct.size() == ids.size() && !distinct.contains(0L);
   }
 
-  private static PeerMessage.LogPosition position(EntryId id) {
+  private static PeerMessage.LogPosition encodePosition(EntryId id) {
     return PeerMessage.LogPosition.newBuilder().setIndex(id.index()).setTerm(id.term()).build();
   }
 
-  private static EntryId position(PeerMessage.LogPosition position) {
+  private static EntryId decodePosition(PeerMessage.LogPosition position) {
     return new EntryId(position.getIndex(), position.getTerm());
   }
 
@@ -328,7 +329,7 @@ public final class MessageCodec {
     return UnsafeByteOperations.unsafeWrap(data);
   }
 
-  private static Entry.@Nullable Kind kind(int id) {
+  private static Entry.@Nullable Kind decodeKind(int id) {
     for (Entry.Kind kind : Entry.Kind.values()) {
       if (kind.id() == id) {
         return kind;

@@ -132,29 +132,31 @@ public final class ProbePolicy {
         .resolve(context, target.host())
         .compose(
             resolved ->
-                memberAddresses(context, target.port())
+                memberAddressMatcher(context, target.port())
                     .map(isMemberAddress -> allowed(target, resolved, isMemberAddress)));
   }
 
   private List<InetAddress> allowed(
       Endpoint target, List<InetAddress> resolved, Predicate<InetAddress> isMember) {
     List<InetAddress> allowed = new ArrayList<>(1);
-    String rejection = null;
+    String firstReason = null;
     for (InetAddress address : resolved) {
-      String reason = rejection(address, isMember);
+      String reason = rejectionReason(address, isMember);
       if (reason == null) {
         allowed.add(address);
-      } else if (rejection == null) {
-        rejection = reason;
+      } else if (firstReason == null) {
+        firstReason = reason;
       }
     }
     if (allowed.isEmpty()) {
-      throw new NotProbedException("probing " + target.address() + " is not allowed: " + rejection);
+      throw new NotProbedException(
+          "probing " + target.address() + " is not allowed: " + firstReason);
     }
     return allowed;
   }
 
-  private @Nullable String rejection(InetAddress resolvedAddress, Predicate<InetAddress> isMember) {
+  private @Nullable String rejectionReason(
+      InetAddress resolvedAddress, Predicate<InetAddress> isMember) {
     InetAddress address = unmapped(resolvedAddress);
     if (address.isLinkLocalAddress()
         || address.isAnyLocalAddress()
@@ -187,7 +189,7 @@ public final class ProbePolicy {
    * Returns a predicate that tests whether a member may be listening on the port at a given
    * address.
    */
-  private Future<Predicate<InetAddress>> memberAddresses(Context context, int port) {
+  private Future<Predicate<InetAddress>> memberAddressMatcher(Context context, int port) {
     Members current = members();
     if (!current.ports.contains(port)) {
       return Future.succeededFuture(address -> false);
