@@ -3,7 +3,7 @@ import { post } from '../../lib/api.js';
 import { Element } from '../../lib/element.js';
 import { compact, count, size } from '../../lib/format.js';
 import { Query } from '../../lib/query.js';
-import { card, notice, segmented, table } from '../../ui/parts.js';
+import { card, segmented, table } from '../../ui/parts.js';
 import { show } from '../../ui/stale.js';
 import { quiet } from './raft.js';
 
@@ -49,16 +49,20 @@ class BusiestClients extends Element {
     const actions = segmented('Sort by', SORTS, this.#sort, (sort) => this.#sortBy(sort));
     return card(
       { title: 'Busiest clients', hint: 'All members, last 10 to 20 seconds', actions, flush: true },
-      show(this.#busiest, ({ clients, missing }) => html`${missingNotice(missing)}${clientTable(clients)}`),
+      show(this.#busiest, ({ clients, missing }) => html`${missingNote(missing)}${clientTable(clients)}`),
     );
   }
 }
 
-/** @param {Busiest['missing']} missing */
-function missingNotice(missing) {
+/**
+ * Not a banner, because the page already has one for unreachable members.
+ *
+ * @param {Busiest['missing']} missing
+ */
+function missingNote(missing) {
   if (missing.length === 0) return nothing;
   const reasons = missing.map(({ member, reason }) => `Member ${member} ${reason}.`).join(' ');
-  return html`<div class="list-end">${notice('warn', 'Some clients are not included', reasons)}</div>`;
+  return html`<p class="list-end muted">Some clients are not included. ${reasons}</p>`;
 }
 
 /** @param {Client[]} clients */
