@@ -30,8 +30,8 @@ class ThreadFaultsIT extends ProcessFaults {
     if (!Volume.isShort()) {
       throwIn(MEMORY, "machine.Machine.apply");
       throwIn(ROCKSDB, "raft.core.Raft.tick");
-      throwIn(LMDB, "api.storage.ordered.StoreWriter.transaction");
-      throwIn(MEMORY, "lease.LeaseExpiry.followLeadership");
+      throwIn(LMDB, "api.storage.ordered.StoreWriter.runTransaction");
+      throwIn(MEMORY, "lease.LeaseExpiry.updateLeadership");
       throwIn(ROCKSDB, "storage.rocksdb.Flusher.failOnBackgroundError");
     }
     judge();

@@ -98,7 +98,8 @@ class WarmUpIT {
             "--listen-client-urls=" + url,
             "--advertise-client-urls=" + url)) {
       assertThat(member.output()).containsPattern(WARMED_UP);
-      assertThat(loadedClasses("first")).contains("Production$Auth ", "sun.security.ssl.Finished ");
+      assertThat(loadedClasses("first"))
+          .contains("ProductionSettings$Auth ", "sun.security.ssl.Finished ");
     }
   }
 
