@@ -56,7 +56,7 @@ enum Mutant {
       "default reads are answered as serializable ones",
       "P1|P3",
       "service.KvService",
-      "return serializable ?",
+      "return serializable\n?",
       "return serializable || context.loop() != null ?"),
   STALE_ADMISSION(
       "a member that lags admits a delete by the keys that it has",
@@ -633,7 +633,7 @@ enum Mutant {
       "a copy of a disk starts under another name and address while its original is down",
       "R2|R3|R11",
       "membership.CopyDecision",
-      "return rejectedAsCopy ||",
+      "return rejectedAsCopy\n||",
       "return rejectedAsCopy &&"),
 
   // Damage and repair.
