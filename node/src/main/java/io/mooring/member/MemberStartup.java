@@ -14,6 +14,7 @@ import io.mooring.base.MemoryUse;
 import io.mooring.base.OpenFiles;
 import io.mooring.base.StartupException;
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.DepartureFile;
 import io.mooring.config.CatalogueSettings;
 import io.mooring.config.DialectSettings;
 import io.mooring.config.NodeConfig;
@@ -63,7 +64,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link DnsServer} listens. It responds with SERVFAIL until the catalog is loaded.
  *   <li>The metrics URLs open, and report the member as alive but not ready, as in etcd.
  *   <li>The member waits for the replay to finish, which may need a quorum.
- *   <li>The {@link Catalogue} begins to load in the background.
+ *   <li>The member reads its {@link DepartureFile}, and the {@link Catalogue} begins to load in the
+ *       background.
  *   <li>The member publishes its name and client URLs. If it joined automatically, it waits until
  *       it is a voter.
  *   <li>The {@link BackgroundTasks} start, and the member accepts requests that others forward to
@@ -107,6 +109,9 @@ final class MemberStartup {
   private final NodeConfig config;
   private final Loops loops;
   private final StartedComponents parts;
+
+  /** Null until the file has been read, so that a failed startup does not overwrite it. */
+  private volatile @Nullable DepartureFile departureFile;
 
   private MemberStartup(MemberCore core, StartedComponents parts) {
     this.opened = core.opened;
@@ -160,7 +165,7 @@ final class MemberStartup {
     parts.add("stopping the authentication threads", logins::close);
     CredentialCache passwords = new CredentialCache(core.raft(), logins.passwords());
     LoginMetrics.register(opened.metrics, logins, passwords);
-    parts.add("closing the catalog", catalogue::close);
+    parts.add("closing the catalog", () -> closeCatalogue(catalogue));
     DnsServer dns = servesDns() ? startDns(catalogue) : null;
     ClientApi api =
         new ClientApi(core, background, grpcStats, logins, passwords, catalogue, dns, auditLog);
@@ -210,7 +215,18 @@ final class MemberStartup {
 
   private void startCatalogue(Catalogue catalogue) {
     if (config.catalogue().enabled()) {
+      DataDirectory directory = opened.storage.directory();
+      DepartureFile saved = new DepartureFile(directory.departures(), directory::replace);
+      catalogue.addDepartures(saved.read(catalogue.departureLog(), core.apply().view().revision()));
+      departureFile = saved;
       catalogue.start(core.apply()::addEventSink);
+    }
+  }
+
+  private void closeCatalogue(Catalogue catalogue) {
+    catalogue.close();
+    if (departureFile != null) {
+      departureFile.write(catalogue.departureLog());
     }
   }
 

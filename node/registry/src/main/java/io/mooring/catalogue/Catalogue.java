@@ -92,7 +92,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       long revision, List<ChangeEvent> events, DeleteCause deleteCause, long bytes)
       implements Work {}
 
-  /** Departures that another member has recorded. */
+  /** Departures that another member or an earlier process has recorded. */
   private record CopiedDepartures(List<Change> departures) implements Work {}
 
   /** A caller of {@link #current}, which waits until all earlier work in the queue is done. */
@@ -211,7 +211,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   /**
-   * Queues another member's departures for the log; {@link #current} waits for them. Thread-safe.
+   * Queues copied or saved departures for the log; {@link #current} waits for them. Thread-safe.
    */
   public void addDepartures(List<Change> departures) {
     queue.add(new CopiedDepartures(departures));

@@ -13,8 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.stream.Stream;
 
 /**
- * The JSON in which members exchange the entries of their {@link DepartureLog}s. Members of
- * different releases read it, so fields may only be added.
+ * The JSON in which members exchange and save the entries of their {@link DepartureLog}s. Members
+ * of different releases read it, so fields may only be added.
  */
 public final class DepartureCodec {
 

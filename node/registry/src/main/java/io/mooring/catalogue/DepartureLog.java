@@ -95,6 +95,15 @@ public final class DepartureLog {
     return found;
   }
 
+  /** Returns the departures of the last hour, newest first. */
+  List<Change> lastHour() {
+    return upTo(Long.MAX_VALUE - 1).stream().filter(departure -> !isOld(departure)).toList();
+  }
+
+  private boolean isOld(Change departure) {
+    return unixMs.getAsLong() - departure.unixMs() > PROTECTED_MS;
+  }
+
   /**
    * Adds departures and publishes them together. If a departure is already logged, the record with
    * the earlier timestamp is kept, because a lagging member applies a delete late.
@@ -120,9 +129,7 @@ public final class DepartureLog {
 
   private byte[] nextToEvict() {
     TreeCursor<Change> oldest = departures.cursor(new byte[0], null);
-    return oldest.next() && unixMs.getAsLong() - oldest.value().unixMs() > PROTECTED_MS
-        ? oldest.key()
-        : largestFirst.first().first();
+    return oldest.next() && isOld(oldest.value()) ? oldest.key() : largestFirst.first().first();
   }
 
   private void add(byte[] position, Change departure) {
@@ -152,11 +159,15 @@ public final class DepartureLog {
     }
   }
 
-  private static int sizeBytes(Change departure) {
+  static int sizeBytes(Change departure) {
     return ENTRY_BYTES + departure.instance().key().length + departure.sizeBytes();
   }
 
   long bytes() {
     return bytes;
+  }
+
+  long maxBytes() {
+    return maxBytes;
   }
 }

@@ -6,9 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.apply.DeleteCause;
 import io.mooring.config.catalogue.Source;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class DepartureLogTest {
 
@@ -59,6 +64,65 @@ class DepartureLogTest {
 
     assertThat(logged()).startsWith("storm/999").endsWith("pay/a").doesNotContain("storm/0");
     assertThat(log.bytes()).isBetween(LOG_BYTES / 2, LOG_BYTES);
+  }
+
+  private List<String> saved(DepartureFile file, DepartureLog into, long atRevision) {
+    return file.read(into, atRevision).stream().map(left -> left.instance().id()).toList();
+  }
+
+  @Test
+  void theFileKeepsTheNewestOfTheLastHourUpToTheStoresRevision(@TempDir Path directory) {
+    DepartureFile file = new DepartureFile(directory.resolve("departures"), Files::write);
+    assertThat(saved(file, log, revision)).isEmpty();
+    registerAndDelete("pay/old", "");
+    unixMs += TimeUnit.MINUTES.toMillis(61);
+    registerAndDelete("pay/a", "");
+    registerAndDelete("pay/b", "");
+    file.write(log);
+
+    assertThat(saved(file, log, revision)).containsExactly("b", "a");
+    assertThat(saved(file, log, revision - 1)).containsExactly("a");
+    assertThat(saved(file, new DepartureLog(1, () -> unixMs), revision)).containsExactly("b");
+
+    unixMs += TimeUnit.MINUTES.toMillis(61);
+    file.write(log);
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aCorruptFileIsIgnoredEntirely(@TempDir Path directory) throws IOException {
+    Path path = directory.resolve("departures");
+    DepartureFile file = new DepartureFile(path, Files::write);
+    registerAndDelete("pay/a", "");
+    file.write(log);
+    byte[] intact = Files.readAllBytes(path);
+    int gzipHeaderBytes = 10;
+
+    for (int at = gzipHeaderBytes; at < intact.length; at++) {
+      byte[] flipped = intact.clone();
+      flipped[at] ^= 1;
+      Files.write(path, flipped);
+      assertThat(saved(file, log, revision)).as("flipped byte %d", at).isEmpty();
+      Files.write(path, Arrays.copyOf(intact, at));
+      assertThat(saved(file, log, revision)).as("cut at %d", at).isEmpty();
+    }
+  }
+
+  @Test
+  void aFullDiskKeepsThePreviousFile(@TempDir Path directory) {
+    Path path = directory.resolve("departures");
+    registerAndDelete("pay/a", "");
+    new DepartureFile(path, Files::write).write(log);
+    registerAndDelete("pay/b", "");
+    DepartureFile onFullDisk =
+        new DepartureFile(
+            path,
+            (file, content) -> {
+              throw new IOException("No space left on device");
+            });
+    onFullDisk.write(log);
+
+    assertThat(saved(onFullDisk, log, revision)).containsExactly("a");
   }
 
   @Test

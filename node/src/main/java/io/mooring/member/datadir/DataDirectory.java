@@ -195,6 +195,11 @@ public final class DataDirectory implements AutoCloseable {
     return DataFile.REVISIONS.in(root);
   }
 
+  /** Returns the file in which the catalog's recent departures are saved at shutdown. */
+  public Path departures() {
+    return DataFile.DEPARTURES.in(root);
+  }
+
   /** Returns the file in which the DNS server stores label ownership. */
   public Path dnsLabels() {
     return DataFile.DNS_LABELS.in(root);

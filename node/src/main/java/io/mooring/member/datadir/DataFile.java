@@ -89,6 +89,9 @@ public enum DataFile {
   /** The service that owns each DNS label. Only with listen-dns. */
   DNS_LABELS("member/dns-labels"),
 
+  /** The instances that left in the hour before the last clean shutdown, if there were any. */
+  DEPARTURES("member/departures"),
+
   /** Revision samples for time-based compaction. Only with a retention period. */
   REVISIONS("member/revisions");
 

@@ -59,6 +59,7 @@ public final class OfflineDirectory {
         Files.deleteIfExists(DataFile.FORMAT.in(root));
         Files.deleteIfExists(DataFile.DIRECTORIES.in(root));
         Files.deleteIfExists(DataFile.DISPUTED.in(root));
+        Files.deleteIfExists(DataFile.DEPARTURES.in(root));
         KnownClusterFile.PEERS.delete(root);
         FileOps.syncDirectory(DataFile.MEMBER.in(root));
         try (LogDirectory log = new LogDirectory(root, null)) {

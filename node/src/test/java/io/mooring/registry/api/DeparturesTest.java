@@ -73,6 +73,25 @@ class DeparturesTest {
     }
   }
 
+  @Test
+  void aSingleMemberExplainsEachCauseAfterARestart(@TempDir Path directory) {
+    try (TestCluster cluster = new TestCluster(directory)) {
+      cluster.found("a");
+      CatalogueClient api = new CatalogueClient(cluster.clientPort("a"));
+      removeInEachWay(api);
+      until(() -> api.each(DEPARTED, "cause").size() == 7);
+      JsonObject before = api.get(DEPARTED);
+      api.rpc("kv/compaction", "{'revision':" + before.getLong("revision") + "}");
+
+      for (int restart = 0; restart < 2; restart++) {
+        cluster.stop("a");
+        cluster.start("a");
+        assertThat(new CatalogueClient(cluster.clientPort("a")).get(DEPARTED).getValue("changes"))
+            .isEqualTo(before.getValue("changes"));
+      }
+    }
+  }
+
   private static void removeInEachWay(CatalogueClient api) {
     api.rpc("lease/grant", "{'ID':1,'TTL':1}");
     api.register("pay", "crashed", "east", 1);

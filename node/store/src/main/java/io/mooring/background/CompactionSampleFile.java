@@ -3,6 +3,7 @@ package io.mooring.background;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.base.FileReplacer;
 import io.mooring.eventloop.Loop;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
@@ -27,13 +28,8 @@ public final class CompactionSampleFile {
 
   private static final Logger LOG = LoggerFactory.getLogger(CompactionSampleFile.class);
 
-  /** Replaces the content of a file atomically. Blocks. */
-  public interface Writer {
-    void replace(Path file, byte[] content) throws IOException;
-  }
-
   private final Path file;
-  private final Writer writer;
+  private final FileReplacer replacer;
   private final ReaderPool threads;
   private final List<Long> numbersAtStart;
 
@@ -45,9 +41,9 @@ public final class CompactionSampleFile {
    *
    * @param threads the pool on which the file is written
    */
-  public CompactionSampleFile(Path file, Writer writer, ReaderPool threads) {
+  public CompactionSampleFile(Path file, FileReplacer replacer, ReaderPool threads) {
     this.file = file;
-    this.writer = writer;
+    this.replacer = replacer;
     this.threads = threads;
     this.numbersAtStart = read(file);
   }
@@ -90,7 +86,7 @@ public final class CompactionSampleFile {
 
   private boolean write(byte[] content) {
     try {
-      writer.replace(file, content);
+      replacer.replace(file, content);
       return true;
     } catch (IOException e) {
       LOG.debug("failed to save {}; will retry with the next sample", file, e);

@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the other members' {@link DepartureLog}s into this member's. Nothing is stored on disk.
+ * Copies the other members' {@link DepartureLog}s into this member's.
  *
  * <p>A member pulls once before it opens its client ports, so departures survive a rolling restart.
  * It also pulls before it serves each list of changes, which fills any gap that a Raft snapshot has

@@ -3,6 +3,7 @@ package io.mooring.registry.dns;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.mooring.api.util.Threads;
+import io.mooring.base.FileReplacer;
 import io.mooring.base.StartupException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,18 +44,13 @@ public final class LabelFile implements AutoCloseable {
   private static final long IDLE_SECONDS = 10;
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
-  /** Atomically replaces a file's content. Blocks. */
-  public interface Writer {
-    void replace(Path file, byte[] content) throws IOException;
-  }
-
   /** A service's claim on a label; see {@link LabelOwners}. */
   record Claim(UUID owner, boolean firm) {}
 
   private final Map<String, Claim> claims = new ConcurrentHashMap<>();
   private final AtomicBoolean unsaved = new AtomicBoolean();
   private final Path file;
-  private final Writer writer;
+  private final FileReplacer replacer;
   private final ScheduledThreadPoolExecutor thread;
 
   /**
@@ -62,9 +58,9 @@ public final class LabelFile implements AutoCloseable {
    *
    * @throws StartupException if the file cannot be read
    */
-  public LabelFile(Path file, Writer writer, String threadName) {
+  public LabelFile(Path file, FileReplacer replacer, String threadName) {
     this.file = file;
-    this.writer = writer;
+    this.replacer = replacer;
     read();
     this.thread =
         new ScheduledThreadPoolExecutor(
@@ -129,7 +125,7 @@ public final class LabelFile implements AutoCloseable {
             text.append(
                 label + " " + claim.owner() + (claim.firm() ? " firm\n" : " provisional\n")));
     try {
-      writer.replace(file, text.toString().getBytes(ISO_8859_1));
+      replacer.replace(file, text.toString().getBytes(ISO_8859_1));
     } catch (IOException e) {
       LOG.warn("cannot save the DNS label owners to {}: {}", file, e.toString());
       saveAfter(RETRY_MS);
