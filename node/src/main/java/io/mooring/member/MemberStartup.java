@@ -45,6 +45,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +104,8 @@ import org.slf4j.LoggerFactory;
 final class MemberStartup {
 
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
+
+  private static final long CATALOGUE_WAIT_SECONDS = 2;
 
   private final OpenedMember opened;
   private final MemberCore core;
@@ -217,16 +220,27 @@ final class MemberStartup {
     if (config.catalogue().enabled()) {
       DataDirectory directory = opened.storage.directory();
       DepartureFile saved = new DepartureFile(directory.departures(), directory::replace);
-      catalogue.addDepartures(saved.read(catalogue.departureLog(), core.apply().view().revision()));
+      saved.readInto(catalogue.departureLog());
       departureFile = saved;
       catalogue.start(core.apply()::addEventSink);
+      closeOnShutdown("recording the last departures", () -> pendingDeletes(catalogue));
     }
+  }
+
+  /** Completes once the catalog has processed all applied deletes, or after a short timeout. */
+  private Future<?> pendingDeletes(Catalogue catalogue) {
+    return catalogue.view().loaded()
+        ? catalogue
+            .current(loops.caller())
+            .timeout(CATALOGUE_WAIT_SECONDS, TimeUnit.SECONDS)
+            .otherwiseEmpty()
+        : Future.succeededFuture();
   }
 
   private void closeCatalogue(Catalogue catalogue) {
     catalogue.close();
     if (departureFile != null) {
-      departureFile.write(catalogue.departureLog());
+      departureFile.write(catalogue.departureLog(), core.apply().view().revision());
     }
   }
 

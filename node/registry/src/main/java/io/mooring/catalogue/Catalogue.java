@@ -92,7 +92,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       long revision, List<ChangeEvent> events, DeleteCause deleteCause, long bytes)
       implements Work {}
 
-  /** Departures that another member or an earlier process has recorded. */
+  /** Departures that another member has recorded. */
   private record CopiedDepartures(List<Change> departures) implements Work {}
 
   /** A caller of {@link #current}, which waits until all earlier work in the queue is done. */
@@ -211,7 +211,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   /**
-   * Queues copied or saved departures for the log; {@link #current} waits for them. Thread-safe.
+   * Queues another member's departures for the log; {@link #current} waits for them. Thread-safe.
    */
   public void addDepartures(List<Change> departures) {
     queue.add(new CopiedDepartures(departures));
@@ -349,7 +349,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private void update(List<Work> workItems) {
     for (Work work : workItems) {
       if (work instanceof CopiedDepartures copied) {
-        departureLog().addAll(copied.departures());
+        departureLog().addAll(copied.departures().iterator());
       }
     }
     boolean reloading = reloadRequested.getAndSet(false);

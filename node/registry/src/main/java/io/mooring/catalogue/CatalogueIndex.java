@@ -476,7 +476,7 @@ public final class CatalogueIndex {
       updateSpelling(spellings, editor.name(), service != null);
     }
     edited.clear();
-    departureLog.addAll(unloggedDepartures);
+    departureLog.addAll(unloggedDepartures.iterator());
     unloggedDepartures.clear();
     published =
         new CatalogueView(

@@ -9,12 +9,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
@@ -43,43 +43,38 @@ public final class DepartureFile {
     this.replacer = replacer;
   }
 
+  /** Adds the saved departures to a log that no other thread is writing yet. */
+  public void readInto(DepartureLog log) {
+    try {
+      try (InputStream compressed = Files.newInputStream(file);
+          InputStream text = new GZIPInputStream(compressed)) {
+        text.transferTo(OutputStream.nullOutputStream()); // verifies the checksum
+      }
+      try (InputStream compressed = Files.newInputStream(file);
+          BufferedReader text =
+              new BufferedReader(new InputStreamReader(new GZIPInputStream(compressed), UTF_8))) {
+        if (!HEADER.equals(text.readLine())) {
+          throw new IOException("unknown format");
+        }
+        // Decode lazily, because the heap may be smaller than it was when the file was written.
+        log.addAll(text.lines().map(JsonObject::new).map(DepartureCodec::decode).iterator());
+      }
+    } catch (NoSuchFileException e) {
+      LOG.debug("no departures were saved");
+    } catch (IOException | RuntimeException e) {
+      String cause = e instanceof IOException ? e.toString() : "it is corrupt";
+      LOG.warn("cannot read the recent departures from {}: {}", file, cause);
+    }
+  }
+
   /**
-   * Returns the newest saved departures that fit in a log.
+   * Replaces the file's content, or deletes the file if there is nothing to save.
    *
    * @param revision the store's revision. Later departures were copied from other members, and are
    *     omitted because a forced new cluster may reuse their revisions
    */
-  public List<Change> read(DepartureLog log, long revision) {
-    try (InputStream compressed = Files.newInputStream(file);
-        BufferedReader lines =
-            new BufferedReader(new InputStreamReader(new GZIPInputStream(compressed), UTF_8))) {
-      if (!HEADER.equals(lines.readLine())) {
-        throw new IOException("unknown format");
-      }
-      List<Change> departures = new ArrayList<>();
-      long bytes = 0;
-      for (String line; (line = lines.readLine()) != null; ) { // the checksum is at the end
-        if (bytes < log.maxBytes()) {
-          Change departure = DepartureCodec.decode(new JsonObject(line));
-          if (departure.revision() <= revision) {
-            departures.add(departure);
-            bytes += DepartureLog.sizeBytes(departure);
-          }
-        }
-      }
-      return departures;
-    } catch (NoSuchFileException nothingSaved) {
-      return List.of();
-    } catch (IOException | RuntimeException e) {
-      String cause = e instanceof IOException ? e.toString() : "it is corrupt";
-      LOG.warn("cannot read the recent departures from {}: {}", file, cause);
-      return List.of();
-    }
-  }
-
-  /** Replaces the file's content, or deletes the file if there is nothing to save. */
-  public void write(DepartureLog log) {
-    List<Change> departures = log.lastHour();
+  public void write(DepartureLog log, long revision) {
+    List<Change> departures = log.upTo(revision).stream().filter(log::isRecent).toList();
     try {
       if (departures.isEmpty()) {
         Files.deleteIfExists(file);

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -27,7 +28,7 @@ import java.util.function.LongSupplier;
  * the service that has the most. A mass expiry or a crash loop in one service therefore does not
  * displace the departures of the others.
  *
- * <p>Only the catalog's thread writes. The public methods are thread-safe.
+ * <p>Once the catalog has started, only its thread writes. The public methods are thread-safe.
  */
 public final class DepartureLog {
 
@@ -95,21 +96,21 @@ public final class DepartureLog {
     return found;
   }
 
-  /** Returns the departures of the last hour, newest first. */
-  List<Change> lastHour() {
-    return upTo(Long.MAX_VALUE - 1).stream().filter(departure -> !isOld(departure)).toList();
-  }
-
-  private boolean isOld(Change departure) {
-    return unixMs.getAsLong() - departure.unixMs() > PROTECTED_MS;
+  /** Returns whether a departure happened in the last hour. */
+  boolean isRecent(Change departure) {
+    return unixMs.getAsLong() - departure.unixMs() <= PROTECTED_MS;
   }
 
   /**
    * Adds departures and publishes them together. If a departure is already logged, the record with
    * the earlier timestamp is kept, because a lagging member applies a delete late.
    */
-  void addAll(List<Change> added) {
-    for (Change departure : added) {
+  void addAll(Iterator<Change> added) {
+    if (!added.hasNext()) {
+      return;
+    }
+    while (added.hasNext()) {
+      Change departure = added.next();
       byte[] position = positionOf(departure);
       Change existing = departures.get(position);
       if (existing == null || departure.unixMs() < existing.unixMs()) {
@@ -122,14 +123,12 @@ public final class DepartureLog {
         remove(nextToEvict());
       }
     }
-    if (!added.isEmpty()) {
-      published = departures.freeze();
-    }
+    published = departures.freeze();
   }
 
   private byte[] nextToEvict() {
     TreeCursor<Change> oldest = departures.cursor(new byte[0], null);
-    return oldest.next() && isOld(oldest.value()) ? oldest.key() : largestFirst.first().first();
+    return oldest.next() && !isRecent(oldest.value()) ? oldest.key() : largestFirst.first().first();
   }
 
   private void add(byte[] position, Change departure) {
@@ -159,15 +158,11 @@ public final class DepartureLog {
     }
   }
 
-  static int sizeBytes(Change departure) {
+  private static int sizeBytes(Change departure) {
     return ENTRY_BYTES + departure.instance().key().length + departure.sizeBytes();
   }
 
   long bytes() {
     return bytes;
-  }
-
-  long maxBytes() {
-    return maxBytes;
   }
 }

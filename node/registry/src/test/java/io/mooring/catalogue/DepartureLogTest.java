@@ -66,27 +66,45 @@ class DepartureLogTest {
     assertThat(log.bytes()).isBetween(LOG_BYTES / 2, LOG_BYTES);
   }
 
-  private List<String> saved(DepartureFile file, DepartureLog into, long atRevision) {
-    return file.read(into, atRevision).stream().map(left -> left.instance().id()).toList();
+  /** Returns the IDs in a log of the given size after it has read the file. */
+  private List<String> saved(DepartureFile file, long maxBytes) {
+    DepartureLog restarted = new DepartureLog(maxBytes, () -> unixMs);
+    file.readInto(restarted);
+    return restarted.upTo(revision).stream().map(left -> left.instance().id()).toList();
   }
 
   @Test
-  void theFileKeepsTheNewestOfTheLastHourUpToTheStoresRevision(@TempDir Path directory) {
+  void theFileKeepsTheLastHourUpToTheStoresRevision(@TempDir Path directory) {
     DepartureFile file = new DepartureFile(directory.resolve("departures"), Files::write);
-    assertThat(saved(file, log, revision)).isEmpty();
+    assertThat(saved(file, LOG_BYTES)).isEmpty();
     registerAndDelete("pay/old", "");
     unixMs += TimeUnit.MINUTES.toMillis(61);
     registerAndDelete("pay/a", "");
     registerAndDelete("pay/b", "");
-    file.write(log);
 
-    assertThat(saved(file, log, revision)).containsExactly("b", "a");
-    assertThat(saved(file, log, revision - 1)).containsExactly("a");
-    assertThat(saved(file, new DepartureLog(1, () -> unixMs), revision)).containsExactly("b");
+    file.write(log, revision);
+    assertThat(saved(file, LOG_BYTES)).containsExactly("b", "a");
+    file.write(log, revision - 1);
+    assertThat(saved(file, LOG_BYTES)).containsExactly("a");
 
     unixMs += TimeUnit.MINUTES.toMillis(61);
-    file.write(log);
+    file.write(log, revision);
     assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aSmallerLogEvictsSavedDeparturesFromTheLargestService(@TempDir Path directory) {
+    DepartureFile file = new DepartureFile(directory.resolve("departures"), Files::write);
+    registerAndDelete("pay/quiet", "");
+    for (int i = 0; i < 1_000; i++) {
+      registerAndDelete("storm/" + i, "");
+    }
+    file.write(log, revision);
+
+    assertThat(saved(file, LOG_BYTES / 4))
+        .startsWith("999")
+        .endsWith("quiet")
+        .hasSizeLessThan(logged().size() / 2);
   }
 
   @Test
@@ -94,7 +112,7 @@ class DepartureLogTest {
     Path path = directory.resolve("departures");
     DepartureFile file = new DepartureFile(path, Files::write);
     registerAndDelete("pay/a", "");
-    file.write(log);
+    file.write(log, revision);
     byte[] intact = Files.readAllBytes(path);
     int gzipHeaderBytes = 10;
 
@@ -102,9 +120,9 @@ class DepartureLogTest {
       byte[] flipped = intact.clone();
       flipped[at] ^= 1;
       Files.write(path, flipped);
-      assertThat(saved(file, log, revision)).as("flipped byte %d", at).isEmpty();
+      assertThat(saved(file, LOG_BYTES)).as("flipped byte %d", at).isEmpty();
       Files.write(path, Arrays.copyOf(intact, at));
-      assertThat(saved(file, log, revision)).as("cut at %d", at).isEmpty();
+      assertThat(saved(file, LOG_BYTES)).as("cut at %d", at).isEmpty();
     }
   }
 
@@ -112,7 +130,7 @@ class DepartureLogTest {
   void aFullDiskKeepsThePreviousFile(@TempDir Path directory) {
     Path path = directory.resolve("departures");
     registerAndDelete("pay/a", "");
-    new DepartureFile(path, Files::write).write(log);
+    new DepartureFile(path, Files::write).write(log, revision);
     registerAndDelete("pay/b", "");
     DepartureFile onFullDisk =
         new DepartureFile(
@@ -120,9 +138,9 @@ class DepartureLogTest {
             (file, content) -> {
               throw new IOException("No space left on device");
             });
-    onFullDisk.write(log);
+    onFullDisk.write(log, revision);
 
-    assertThat(saved(onFullDisk, log, revision)).containsExactly("a");
+    assertThat(saved(onFullDisk, LOG_BYTES)).containsExactly("a");
   }
 
   @Test
@@ -152,8 +170,8 @@ class DepartureLogTest {
     assertThat(copy.instance().sameAs(own.instance())).isTrue();
     assertThat(copy.cause()).isEqualTo(CAUSE);
 
-    log.addAll(List.of(DepartureCodec.decode(sent.put("unixMs", 1_000))));
-    log.addAll(List.of(DepartureCodec.decode(sent.put("unixMs", 3_000))));
+    log.addAll(List.of(DepartureCodec.decode(sent.put("unixMs", 1_000))).iterator());
+    log.addAll(List.of(DepartureCodec.decode(sent.put("unixMs", 3_000))).iterator());
     assertThat(log.upTo(revision)).extracting(Change::unixMs).containsExactly(1_000L);
   }
 }

@@ -9,6 +9,7 @@ import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestCluster;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
 import java.util.List;
@@ -89,6 +90,37 @@ class DeparturesTest {
         assertThat(new CatalogueClient(cluster.clientPort("a")).get(DEPARTED).getValue("changes"))
             .isEqualTo(before.getValue("changes"));
       }
+    }
+  }
+
+  @Test
+  void aShutdownRightAfterAMassRevokeKeepsItsDepartures(@TempDir Path directory) {
+    try (TestCluster cluster = new TestCluster(directory)) {
+      cluster.found("a");
+      CatalogueClient api = new CatalogueClient(cluster.clientPort("a"));
+      api.rpc("lease/grant", "{'ID':1,'TTL':600}");
+      api.register("pay", "first", "east", 1);
+      JsonObject stored =
+          api.rpc("kv/range", JsonClient.key("/microservices/pay/first").encode())
+              .getJsonArray("kvs")
+              .getJsonObject(0);
+      for (int batch = 0; batch < 200; batch++) {
+        JsonArray puts = new JsonArray();
+        for (int i = 0; i < 100; i++) {
+          JsonObject put = JsonClient.key("/microservices/pay/" + batch + "-" + i);
+          put.put("value", stored.getString("value")).put("lease", 1);
+          puts.add(JsonObject.of("request_put", put));
+        }
+        api.rpc("kv/txn", JsonObject.of("success", puts).encode());
+      }
+      assertThat(api.each(DEPARTED, "cause")).isEmpty();
+
+      api.rpc("lease/revoke", "{'ID':1}");
+      cluster.stop("a");
+      cluster.start("a");
+
+      assertThat(new CatalogueClient(cluster.clientPort("a")).each(DEPARTED, "cause"))
+          .containsOnly("lease-revoked");
     }
   }
 
