@@ -81,6 +81,26 @@ class TopCommandTest {
             "mooring: member c did not respond, so its clients are not included");
   }
 
+  @Test
+  void anAuditedCallIsCountedForItsUser() {
+    cluster.stop("a");
+    cluster.flags().put("audit-log", directory.resolve("audit.log").toString());
+    cluster.start("a");
+    terminal().output("user add root:pw");
+    terminal().output("user add operator:pw");
+    terminal().output("user grant-role root root");
+    terminal().output("user grant-role operator root");
+    terminal().output("auth enable --user root:pw");
+
+    terminal().output("snapshot save --user operator:pw", directory.resolve("backup").toString());
+
+    assertThat(terminal().output("top -w json --user root:pw").lines().map(JsonObject::new))
+        .filteredOn(client -> "operator".equals(client.getString("user")))
+        .singleElement()
+        .satisfies(
+            client -> assertThat(client.getDouble("sent_bytes_per_second")).isGreaterThan(500));
+  }
+
   private static void watch(RawClient client) {
     WatchCreateRequest.Builder create =
         WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("other"));

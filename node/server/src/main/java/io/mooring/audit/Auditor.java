@@ -6,6 +6,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -285,6 +286,21 @@ public final class Auditor {
     @Override
     public Credentials credentials() {
       return call.credentials();
+    }
+
+    @Override
+    public ClientIdentity clientIdentity() {
+      return call.clientIdentity();
+    }
+
+    @Override
+    public boolean isGoClient() {
+      return call.isGoClient();
+    }
+
+    @Override
+    public void authenticated(String user) {
+      call.authenticated(user);
     }
   }
 }
