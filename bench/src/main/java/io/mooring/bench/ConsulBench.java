@@ -136,8 +136,10 @@ final class ConsulBench extends CompatibilityApiBench {
   @Override
   Section report() {
     return report(
-        Text.format(
-            "Each list returns one service. The final phase has %,d blocking queries.", queries),
+        isSelected(Job.LISTS)
+            ? Text.format(
+                "Each list returns one service. A change wakes %,d blocking queries.", queries)
+            : "",
         List.of(toQueries, puts, writeCpu, lastLock));
   }
 }

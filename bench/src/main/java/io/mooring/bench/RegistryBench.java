@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     description =
         "Instances of one watched service register and are updated, a deploy changes a fifth of"
             + " them at once, and then a tenth stop renewing. With --members 3, the leader is"
-            + " killed halfway through. Counts missed events and late expirations. Clients always"
+            + " killed after the deploy. Counts missed events and late expirations. Clients always"
             + " use all members.")
 final class RegistryBench extends RegistryPreset {
 
@@ -83,7 +83,7 @@ final class RegistryBench extends RegistryPreset {
         watchers,
         CHANGES_PER_SECOND,
         deployedCount(),
-        members.count() > 2 ? ". The leader is killed halfway through" : "",
+        members.count() > 2 ? ". The leader is killed after the deploy" : "",
         expiringCount(),
         store.data().describe(),
         Recipients.ALL.describe(cluster.size()));
