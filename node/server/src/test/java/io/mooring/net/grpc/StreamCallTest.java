@@ -68,7 +68,7 @@ class StreamCallTest {
             new LeaderGate(loop, () -> 0, 1));
     InvocationHandler clientHasLeft =
         (proxy, method, arguments) -> {
-          if (method.getName().equals("holder")) {
+          if (method.getName().equals("clientIdentity")) {
             return ClientIdentity.MEMBER;
           }
           if (method.getName().equals("closed")) {

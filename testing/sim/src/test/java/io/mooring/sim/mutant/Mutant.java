@@ -109,7 +109,7 @@ enum Mutant {
       "raft.core.Leader",
       """
       if (index > log.committedIndex() && log.term(index) == raft.term()) {
-            Check.that(index >= termStartIndex, "commits by counting below its own term (R10)", index);
+      Check.that(index >= termStartIndex, "commits by counting below its own term (R10)", index);
       """,
       "if (index > log.committedIndex()) {"),
   ACKNOWLEDGED_BEFORE_SYNC(
@@ -583,7 +583,10 @@ enum Mutant {
       "R32",
       "membership.LeaderDecision",
       "Member downVoter = disconnectedVoter(facts);",
-      "Member downVoter = disconnectedVoter(facts); if (downVoter != null) return remove(downVoter, \"\");"),
+      """
+      Member downVoter = disconnectedVoter(facts);
+      if (downVoter != null) return remove(downVoter, "");
+      """),
   PROMOTION_WHILE_LAGGING(
       "the time in which a newcomer lags counts as keeping up",
       "R33",
@@ -609,7 +612,8 @@ enum Mutant {
       "KnownCluster announced = request.getKnown();",
       """
       KnownCluster knownCluster = KnownCluster.getDefaultInstance();
-      KnownCluster announced = request.getFoundingDigest().isEmpty() ? request.getKnown() : knownCluster;
+      KnownCluster announced =
+          request.getFoundingDigest().isEmpty() ? request.getKnown() : knownCluster;
       """),
   FOUNDING_WITHOUT_INIT(
       "members with join found a cluster by themselves",
