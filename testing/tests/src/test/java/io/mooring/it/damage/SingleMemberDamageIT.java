@@ -81,8 +81,12 @@ class SingleMemberDamageIT {
   void aStoppedMemberAnswersRightlyOrDoesNotStart(String engine, String folder) throws IOException {
     Template template = template(engine);
     Path part = Path.of("member", folder);
+    // The memory engine can fall back on its previous checkpoint and the Raft log.
+    boolean recovers = engine.equals("memory");
     int refused = 0;
-    for (int seed = 0; seed < SEEDS; seed++) {
+    int seed = 0;
+    // Which pages are free depends on timing, so the first seeds may all miss the data.
+    for (; seed < SEEDS || (!recovers && refused == 0 && seed < 10 * SEEDS); seed++) {
       Path data = copy(template.sound);
       String damage =
           new FileDamage(data.resolve(part), template.older.resolve(part), seed).inflict();
@@ -98,9 +102,8 @@ class SingleMemberDamageIT {
       }
     }
     System.out.printf(
-        "%s, %s: %s refused, %s harmless%n", engine, folder, refused, SEEDS - refused);
-    // The engine memory has its older file and the log to fall back on.
-    assertThat(refused == 0).isEqualTo(engine.equals("memory"));
+        "%s, %s: %s refused, %s harmless%n", engine, folder, refused, seed - refused);
+    assertThat(refused == 0).isEqualTo(recovers);
   }
 
   /** Any other failure would leave a member of a cluster down, without a repair. */

@@ -32,6 +32,14 @@ class EveryRouteIT {
   /** Members finish some work after the answer, such as applying a drain. */
   private static final Duration SETTLING = Duration.ofSeconds(15);
 
+  /**
+   * Delete marks are collected in the background, possibly after a throttled scan of all sessions.
+   * That scan takes 40 s for a namespace at its session limit.
+   */
+  private static final Duration COLLECTING = Duration.ofSeconds(90);
+
+  private static final String DELETE_MARKS = "/mooring/consul/deleted/";
+
   /** Consul's indexes are the revisions of these keys, so they stay. */
   private static final Pattern MARK =
       Pattern.compile("/mooring/consul/(last-write|last-session|anchor)$");
@@ -136,7 +144,8 @@ class EveryRouteIT {
             site.contents().stream()
                 .filter(name -> !before.contains(name) && !MARK.matcher(name).find())
                 .toList();
-    if (!settles(left, List::isEmpty)) {
+    if (!settles(left, names -> names.stream().allMatch(name -> name.startsWith(DELETE_MARKS)))
+        || !settles(left, List::isEmpty, COLLECTING)) {
       List<String> names = left.get();
       faults.add(names.size() + " are left: " + names.subList(0, Math.min(20, names.size())));
       return;
@@ -151,12 +160,16 @@ class EveryRouteIT {
   }
 
   private static <T> boolean settles(Supplier<T> state, Predicate<T> wanted) {
+    return settles(state, wanted, SETTLING);
+  }
+
+  private static <T> boolean settles(Supplier<T> state, Predicate<T> wanted, Duration timeout) {
     try {
       await()
           .pollInSameThread()
           .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofMillis(20))
-          .atMost(SETTLING)
+          .atMost(timeout)
           .until(state::get, wanted);
       return true;
     } catch (ConditionTimeoutException e) {
