@@ -201,7 +201,7 @@ final class ConnectedTarget implements AutoCloseable {
     return load.run(mix, perSecond, seconds, withPeriodicCompaction(seconds, listener));
   }
 
-  /** Wraps a phase's progress listener so that it also compacts the target periodically. */
+  /** Wraps a phase's listener so that it also compacts the target periodically. */
   ClientPool.PhaseListener withPeriodicCompaction(
       double seconds, ClientPool.PhaseListener listener) {
     return compaction.during(seconds, recipients, listener);

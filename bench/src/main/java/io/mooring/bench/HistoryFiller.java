@@ -16,8 +16,7 @@ import java.util.stream.IntStream;
 final class HistoryFiller {
 
   /**
-   * Fraction of the quota at which filling stops. Compacting a twelfth of the fill then leaves the
-   * history at the margin of size-based compaction.
+   * Fraction of the quota at which filling stops. After {@link #timeCompaction} has removed 1/12 of the fill, usage is near the threshold for size-based compaction.
    */
   private static final double FULL_FRACTION = 0.95;
 
@@ -45,7 +44,7 @@ final class HistoryFiller {
 
   private static final int ROUNDS = 3;
 
-  /** A round writes at most the quota divided by this, because nothing is compacted during it. */
+  /** A round writes at most 1/64 of the quota, because nothing is compacted during the round. */
   private static final int ROUND_QUOTA_DIVISOR = 64;
 
   private final MaintenanceOperations maintenance;
@@ -79,8 +78,7 @@ final class HistoryFiller {
           use.fraction() < FULL_FRACTION;
           use = highestQuotaUsage()) {
         progress.showStatus(Text.format("filling, %.0f %%", 100 * use.fraction()));
-        // Write at most a quarter of the remaining space, because a record uses more than its size,
-        // especially on the heap.
+        // Write at most a quarter of the remaining space, because storing a record adds overhead, especially on the heap.
         long bytes = (long) (use.limitBytes * Math.min(0.1, (1 - use.fraction()) / 4));
         await(writer.write(bytes));
         filledBytes += bytes;

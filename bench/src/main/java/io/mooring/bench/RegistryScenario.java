@@ -32,7 +32,7 @@ final class RegistryScenario implements AutoCloseable {
   /** How long a response or an event may take before it counts as lost. */
   static final int LOSS_TIMEOUT_SECONDS = 30;
 
-  /** For a step without a fixed duration, such as registering 100,000 instances. */
+  /** The timeout for a step that has no fixed duration, such as registering 100,000 instances. */
   static final int TIMEOUT_SECONDS = 1_800;
 
   final ConnectedTarget cluster;
@@ -93,7 +93,7 @@ final class RegistryScenario implements AutoCloseable {
     return scenario;
   }
 
-  /** Describes the members and clients of {@link #production}, for the report. */
+  /** Describes the members and clients that {@link #production} starts, for the report. */
   static String describeProduction(RegistryShape shape) {
     return Text.format(
         "Three members use the production guide's settings and a %,d MiB heap each. %,d clients"
@@ -152,8 +152,7 @@ final class RegistryScenario implements AutoCloseable {
   }
 
   /**
-   * Scrapes a {@link #production} member's metrics and returns a lookup by name, which yields NaN
-   * for a missing metric.
+   * Scrapes the metrics of a member that {@link #production} started. Returns a lookup by name, which yields NaN for a missing metric.
    */
   ToDoubleFunction<String> metrics(int member) throws IOException {
     Endpoint endpoint = cluster.target.endpoints().get(member);

@@ -166,7 +166,7 @@ final class ResourceMeter {
     }
   }
 
-  /** Discards a warm-up round's state, except for the {@link #metrics}, which the caller clears. */
+  /** Discards the state of a warm-up round. The caller must clear the {@link #metrics} separately. */
   void clear() {
     compilerMsPerSecond.clear();
     interference.clear();

@@ -107,8 +107,7 @@ final class SoakBench extends RegistryPreset {
   @Override
   void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
       throws IOException {
-    // Disable size-based compaction. At the fill's write rate, its margin would keep half of the
-    // quota free.
+    // Disable size-based compaction. Its safety margin grows with the write rate, so it would keep half of the quota free during the fill.
     List<String> flags =
         List.of("--quota-backend-bytes=" + quota(), "--auto-compaction-by-space=false");
     try (RegistryScenario scenario =
@@ -219,7 +218,7 @@ final class SoakBench extends RegistryPreset {
   }
 
   /**
-   * Runs the maintenance phase. The first member keeps its aged files until the defragmentation.
+   * Runs the maintenance phase. The first member is neither replaced nor switched to another engine, so the defragmentation runs on its aged files.
    */
   private void runMaintenancePhase(MaintenanceOperations work, HistoryFiller history)
       throws IOException {

@@ -48,8 +48,7 @@ final class TargetWarmUp {
   private static final long BUSY_COMPILER_MS_PER_SECOND = 200;
 
   /**
-   * If every target's first round is its slowest, that is treated as noise unless each of those
-   * rounds is also below this fraction of the target's median.
+   * A first round counts as slow if it is the target's slowest and is below 85% of its median. If all targets have a slow first round, the warm-up was too short.
    */
   private static final double SLOW_FIRST_ROUND_RATIO = 0.85;
 
@@ -144,8 +143,7 @@ final class TargetWarmUp {
   }
 
   /**
-   * Records that warm-up rounds followed the curves, so that a curve that was still rising no
-   * longer matters.
+   * Called after each warm-up round. The round has warmed up the targets further, so it no longer matters whether their curves were still rising.
    */
   void onWarmUpRound() {
     risingCurves.clear();

@@ -30,7 +30,7 @@ final class Targets implements AutoCloseable {
   /** The name of the {@code --against} target. */
   static final String ETCD = "etcd";
 
-  /** Message prefix of the only failure that is known to be the engine's own. */
+  /** Message prefix of the only failure that can be attributed to the engine with certainty. */
   static final String TOO_LARGE = "the store is too large for this engine";
 
   private static final String SERVER = "server";
@@ -38,7 +38,7 @@ final class Targets implements AutoCloseable {
   /** Mooring has no quota by default, whereas etcd would reject writes at 2 GiB. */
   private static final long ETCD_QUOTA_BYTES = 64L << 30;
 
-  /** The default {@code --max-request-bytes}, followed by an allowance for a request's overhead. */
+  /** The default value of {@code --max-request-bytes}. */
   private static final int DEFAULT_MAX_REQUEST_BYTES = 1_572_864;
 
   private static final int REQUEST_OVERHEAD_BYTES = 64 << 10;

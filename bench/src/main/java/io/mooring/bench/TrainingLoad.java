@@ -35,8 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>{@link #loadClasses} loads the classes that the main requests use, for the JVM's class data
  *       sharing (CDS) archive.
- *   <li>{@link #main} trains the JVM once after each build, by running a workload from which it
- *       records the hot methods.
+ *   <li>{@link #main} trains the JVM once after each build, by running a workload while the JVM records its hot methods.
  *   <li>{@link #warmUp} makes a trained JVM compile those methods when a member starts.
  * </ul>
  */
@@ -64,7 +63,7 @@ public final class TrainingLoad {
   /** Fraction of the training time spent delivering events to watchers. */
   private static final double WATCH_FRACTION = 0.15;
 
-  // Workload sizes for each member, multiplied by the training's duration in seconds.
+  // Workload sizes per member and per second of training.
   private static final int EUREKA_INSTANCES = 450;
   private static final int CONSUL_INSTANCES = 50;
   private static final int CONSUL_PUTS = 600;

@@ -53,8 +53,7 @@ abstract class Workload {
   final ProgressDisplay progress;
   final Set<String> warnings = new LinkedHashSet<>();
 
-  // Option groups. The last two belong to this workload; the others are shared through the {@link
-  // WorkloadContext}.
+  // Option groups. The last two belong to this workload; the others are shared through the WorkloadContext.
   final StoreOptions store;
   final ClientOptions clients;
   final TopologyOptions cluster;
@@ -78,12 +77,12 @@ abstract class Workload {
   boolean loadsKeys;
 
   /**
-   * Whether it supports {@code --production}: its clients use TLS, and log in again after a member
+   * Whether the workload supports {@code --production}: its clients use TLS, and log in again after a member
    * restarts.
    */
   boolean supportsProduction;
 
-  /** Whether the options that {@code --quick} sets are enough to make it short. */
+  /** Whether the options that {@code --quick} sets are enough to make the workload short. */
   boolean supportsQuick;
 
   final Scope scope;

@@ -37,8 +37,7 @@ final class BenchCommand implements Command {
   private CommandSpec spec = CommandSpec.create();
 
   /**
-   * Only the credential options, without ETCDCTL_ENDPOINTS, so that the environment cannot point a
-   * benchmark at a live cluster.
+   * The command accepts only the credential options and ignores ETCDCTL_ENDPOINTS, so that the environment cannot point a benchmark at a live cluster.
    */
   @Mixin private final CredentialOptions credentialOptions = new CredentialOptions();
 

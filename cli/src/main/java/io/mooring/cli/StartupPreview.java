@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Predicts how a member would start with the given settings and their data directory. */
+/** Predicts how a member would start, given its settings and the contents of its data directory. */
 final class StartupPreview {
 
   private static final String UNKNOWN = "unknown";

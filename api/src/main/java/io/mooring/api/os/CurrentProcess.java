@@ -9,11 +9,11 @@ import java.nio.file.Path;
 
 /**
  * Provides the user, file descriptors and terminal of this process. {@link ProcFs} is tried first,
- * because loading the JVM's management classes takes a tenth of the startup time.
+ * because loading the JVM's management classes would take a tenth of the startup time.
  */
 public final class CurrentProcess {
 
-  /** The file type mask of a file mode, followed by the type value for a character device. */
+  // From sys/stat.h: the mask for a mode's file type, and the file type of a character device.
   private static final int S_IFMT = 0xf000;
 
   private static final int S_IFCHR = 0x2000;

@@ -26,7 +26,7 @@ public final class TemporaryDirectory implements AutoCloseable {
   private static final String LOCK = "LOCK";
 
   /**
-   * A directory without LOCK that is younger than this is still being created by another process.
+   * How long another process may take to create LOCK in its new directory. Until then, a directory without LOCK is not considered abandoned.
    */
   private static final Duration CREATION_GRACE_PERIOD = Duration.ofMinutes(1);
 
@@ -131,8 +131,7 @@ public final class TemporaryDirectory implements AutoCloseable {
   }
 
   /**
-   * Bypasses the retries in {@link FileOps}, which would delay startup in vain for every loaded
-   * library.
+   * Bypasses the retries in {@link FileOps}, which would needlessly delay startup for each library that is still loaded and therefore cannot be deleted.
    */
   private static void delete(Path directory, Closeable lock) throws IOException {
     try (lock) {

@@ -45,7 +45,7 @@ public record EngineConfig(
   /** 100,000 entries; see {@link #DEFAULT_MAX_BACKLOG_BYTES}. */
   public static final long DEFAULT_MAX_BACKLOG_ENTRIES = 100_000;
 
-  /** The backlog is on the heap, and is limited to the heap size divided by this number. */
+  /** The backlog is on the heap, and may use at most 1/8 of it. */
   private static final int BACKLOG_HEAP_DIVISOR = 8;
 
   /** The cache size for a store of up to 4 GiB, unless the heap is small. */

@@ -29,8 +29,7 @@ public interface WriteBatch extends VersionReader {
 
   /**
    * Writes a tombstone. The key must exist, except while a transfer is being loaded (that is,
-   * before anything has been applied to the store). At the compact revision, a transfer contains
-   * tombstones for keys that it could not seed.
+   * before anything has been applied to the store). A transfer contains the tombstones at the compact revision, but no seeds for the keys that they deleted.
    */
   void delete(Revision at, byte[] key);
 

@@ -105,8 +105,7 @@ public final class GrpcConnector implements AutoCloseable {
   }
 
   /**
-   * Returns a connector with other credentials. It shares this one's event loops, and so closes
-   * with it.
+   * Returns a connector with other credentials. The two connectors share their event loops, so closing either closes both.
    */
   public GrpcConnector with(Credentials otherCredentials) throws SSLException {
     return new GrpcConnector(loops, otherCredentials, tlsContext(otherCredentials));

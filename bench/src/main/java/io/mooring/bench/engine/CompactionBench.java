@@ -15,9 +15,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures how fast an engine removes compacted history, from the commit that raises the compact
- * revision to the latest revision until the engine reports that it has reclaimed everything below
- * it.
+ * Measures how fast an engine removes compacted history. Timing starts with a commit that compacts to the latest revision, and ends when the engine reports that it has reclaimed all earlier history.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)

@@ -35,7 +35,7 @@ import java.util.stream.LongStream;
 public final class BackupData implements Dataset {
 
   /**
-   * Sorts after the numbered keys that some operations put, so that range reads never include them.
+   * This prefix sorts after the numbered keys that some operations put, so range reads of the backup's keys never include those keys.
    */
   private static final String PREFIX = KeySpace.PREFIX + "b/";
 

@@ -76,7 +76,7 @@ public final class ChangeProbe implements AutoCloseable {
     }
   }
 
-  /** Makes {@link #PER_SECOND} changes for each of {@code seconds}, and returns their latencies. */
+  /** Makes {@code seconds} × {@link #PER_SECOND} changes, and returns their latencies. */
   public Latencies run(double seconds) throws IOException {
     Latencies latencies = new Latencies(new Histogram(3), new Histogram(3));
     for (int i = 0; i < seconds * PER_SECOND; i++) {

@@ -21,8 +21,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Instances with one HTTP health check each, and the in-process servers that respond to those
- * checks. Healthy instances share one server. An instance that is to fail has its own server and
- * service, so that it can fail independently.
+ * checks. Healthy instances share one server. Each failing instance has its own server and service, so that it can fail independently.
  */
 public final class CheckedInstances implements AutoCloseable {
 

@@ -20,8 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's connections to a cluster. This is either a single connection that fails over to the
- * next server when it is lost or, as in etcd's Go client, one connection per server. Confined to
+ * One client's connections to a cluster. A channel that imitates etcd's Go client has one connection per server. Any other channel has a single connection, and fails over to the next server if that connection is lost. Confined to
  * one event loop.
  */
 final class ClientChannel {
@@ -139,8 +138,7 @@ final class ClientChannel {
   }
 
   /**
-   * Returns the connection for the next call, or null if none is open. Starts reopening any lost
-   * connection that it passes.
+   * Returns the connection for the next call, or null if none is open. Starts reopening each lost connection that it finds along the way.
    */
   @Nullable GrpcConnection nextConnection() {
     for (int i = 0; i < slots.size() && !closed; i++) {

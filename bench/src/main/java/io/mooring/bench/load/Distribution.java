@@ -30,7 +30,7 @@ public enum Distribution {
 
   /**
    * Samples by inverting the integral of the continuous density, in which rank r covers r − ½ to r
-   * + ½. This needs no table, but gives the first rank a tenth more than its exact share.
+   * + ½. This needs no table, but gives rank 1 about 10% more than its exact share.
    */
   private static LongToIntFunction zipfian(int bound) {
     double exponent = 1 - SKEW;

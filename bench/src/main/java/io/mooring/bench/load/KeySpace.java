@@ -52,8 +52,7 @@ public record KeySpace(Dataset data, int leases, Distribution distribution, bool
   }
 
   /**
-   * Returns the request that deletes a prefix. The prefix must end with a slash and contain no
-   * other.
+   * Returns the request that deletes a prefix. The prefix must contain exactly one slash, at its end.
    */
   static DeleteRangeRequest delete(String prefix) {
     return DeleteRangeRequest.newBuilder()

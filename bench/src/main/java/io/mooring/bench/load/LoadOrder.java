@@ -26,8 +26,7 @@ public enum LoadOrder {
   }
 
   /**
-   * Permutes the numbers of {@code bits} bits. It is a permutation because every step is
-   * invertible.
+   * Maps a {@code bits}-bit number to another one. The mapping is a permutation, because every step is invertible.
    */
   private static int shuffle(int number, int bits) {
     int mask = (1 << bits) - 1;

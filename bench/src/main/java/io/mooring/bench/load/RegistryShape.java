@@ -137,7 +137,7 @@ public record RegistryShape(
         256);
   }
 
-  /** Returns a quota of which the instances use about a third, and which history fills quickly. */
+  /** Returns a quota that history fills quickly. The instances themselves use about a third of it. */
   public long smallQuotaBytes() {
     return Math.max(2 << 20, 7L * instances * valueBytes / 2);
   }

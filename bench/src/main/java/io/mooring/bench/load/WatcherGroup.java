@@ -16,8 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class WatcherGroup implements ResumingWatcher.Observer {
 
   /**
-   * Is notified, on the group's event loop, when all of the group's watchers have received a
-   * change.
+   * Receives a callback on the group's event loop when all of the group's watchers have received a change.
    */
   @FunctionalInterface
   interface Observer {

@@ -124,7 +124,7 @@ final class Converters {
 
   /**
    * Parses a duration or a number of seconds. A workload that samples once per second declares its
-   * option as an {@code int}, and gets the next whole second.
+   * option as an {@code int}, and gets the value rounded up to whole seconds.
    */
   private double seconds(String text) {
     @Nullable Duration time = program.duration(text.matches("[0-9.]+") ? text + "s" : text);

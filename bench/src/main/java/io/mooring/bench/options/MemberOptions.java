@@ -27,7 +27,7 @@ public final class MemberOptions {
     return count == null ? defaultCount : count;
   }
 
-  /** Rejects a workload that stops a member, unless a quorum would remain. */
+  /** Throws unless the cluster keeps its quorum when one member stops. Called by workloads that stop a member. */
   public void requireCluster(String workload) {
     if (count() < 3) {
       throw new IllegalArgumentException(workload + " requires a cluster; use --members 3");

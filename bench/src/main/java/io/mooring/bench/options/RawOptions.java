@@ -20,7 +20,7 @@ import picocli.CommandLine.ParameterException;
 public final class RawOptions {
 
   /**
-   * Options that accept a list of values, to produce a growth curve. Only one may do so in a run.
+   * Options that accept a list of values, to produce a growth curve. Only one option per run may have several values.
    */
   public static final List<String> MULTI_VALUE_OPTIONS =
       List.of(
@@ -120,7 +120,7 @@ public final class RawOptions {
   }
 
   /**
-   * Returns one set of options per value of the {@link #multiValueOption} option, or just this set
+   * Returns one set of options per value of the {@link #multiValueOption}, or just this set
    * if there is no such option.
    */
   public List<RawOptions> steps() {
@@ -142,7 +142,7 @@ public final class RawOptions {
   }
 
   /**
-   * Returns the value of one of the {@link #MULTI_VALUE_OPTIONS} options, once it has been applied.
+   * Returns the value of one of the {@link #MULTI_VALUE_OPTIONS}. {@link #applyTo} must have parsed that option.
    */
   public int number(String name) {
     return (Integer) Objects.requireNonNull(converted.get(name), name);

@@ -61,7 +61,7 @@ public final class RunOptions {
       description = "Benchmark a running cluster. The keys written are deleted at the end")
   private List<Endpoint> endpoints = new ArrayList<>();
 
-  /** On a two-core machine, which the members share, one thread works best. */
+  /** The load generator shares the machine with the members, so one thread works best on two cores. */
   @Option(
       names = "--threads",
       description = "Number of load generator threads [a quarter of the cores]")

@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The ratio of two medians, with its confidence interval.
  *
  * <p>The 95% interval comes from Student's t on the logarithms of the per-round ratios, which
- * cancels out anything that slows the machine for a whole round. It is widened by the {@link
- * Criterion}'s margin, and always extends at least that margin to both sides of the value. Only two
- * of the four criteria are noisy, so all four intervals hold in nine runs out of ten.
+ * cancels out anything that slows the machine for a whole round. The interval is widened by the {@link Criterion}'s margin, and always extends at least that far on both sides of the value. Only two
+ * of the four criteria are noisy, so all four intervals contain their true values in about 90% of runs.
  */
 public record Ratio(double value, double low, double high) {
 
@@ -40,7 +39,7 @@ public record Ratio(double value, double low, double high) {
     return withInterval(value, dividends, divisors, criterion);
   }
 
-  /** Two zeros are a tie. */
+  /** Divides two values, treating 0 / 0 as a tie (1). */
   private static double quotient(double dividend, double divisor) {
     return dividend == 0 && divisor == 0 ? 1 : dividend / divisor;
   }

@@ -29,14 +29,14 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
   public record Candidate(
       String name, String engine, Map<String, String> settings, boolean isCurrent) {}
 
-  /** Returns advice without a recommendation, for a run with no reliable result. */
+  /** Returns an undecided recommendation, for a run with no reliable result. */
   static Recommendation none(Candidate baseline, List<ReliabilityIssue> issues) {
     return new Recommendation(
         baseline, false, "No recommendation from this run: " + causes(issues));
   }
 
   /**
-   * Appends a note on the criteria that the advice leaves out because their results are unreliable.
+   * Appends a note on the criteria that the recommendation leaves out because their results are unreliable.
    */
   Recommendation withCaveats(List<CriterionResult> results, ReliabilityIssues issues) {
     List<String> subjects =
@@ -143,8 +143,7 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
   }
 
   /**
-   * Returns the text that introduces the {@link #configYaml}. It includes instructions only if the
-   * advice is to switch engines.
+   * Returns the text that introduces the {@link #configYaml}. It includes instructions only if the recommendation is to switch engines.
    */
   String instructions() {
     return decided && !choice.isCurrent

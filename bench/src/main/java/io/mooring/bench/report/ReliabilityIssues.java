@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The problems found in a run. Each makes only those results unreliable that it could overturn.
+ * The issues found in a run. An issue makes a result unreliable only if it could change that result.
  *
  * @param warmingUp the targets that caused {@link ReliabilityIssue#WARMING_UP}
  */
@@ -20,7 +20,7 @@ public record ReliabilityIssues(Set<ReliabilityIssue> all, Set<String> warmingUp
     return affecting(List.of(result)).isEmpty();
   }
 
-  /** Returns the problems that make any of these results unreliable. */
+  /** Returns the issues that make any of these results unreliable. */
   List<ReliabilityIssue> affecting(List<CriterionResult> results) {
     return all.stream()
         .filter(issue -> results.stream().anyMatch(result -> invalidates(issue, result)))

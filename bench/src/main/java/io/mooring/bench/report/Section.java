@@ -69,10 +69,9 @@ public record Section(
   }
 
   /**
-   * Returns a copy that later rounds do not modify. It omits metrics without values, and adds a
-   * warning that lists those that cannot be measured on this system.
+   * Returns a copy that later rounds do not modify. It omits metrics without values, and adds a warning that lists the metrics that cannot be measured on this system.
    *
-   * @param redact redacts from a warning anything that the report must not show
+   * @param redact removes anything that the report must not show from a warning
    */
   public Section snapshot(UnaryOperator<String> redact) {
     List<String> allWarnings = new ArrayList<>(warnings.stream().map(redact).toList());

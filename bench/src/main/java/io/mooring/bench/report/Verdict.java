@@ -18,8 +18,7 @@ public record Verdict(
           + " its 95% confidence interval.";
 
   /**
-   * Compares the candidates. Returns null if there are fewer than two, if all have failed, or if no
-   * criterion was measured for all that remain.
+   * Compares the candidates. Returns null if there are fewer than two, if all have failed, or if no criterion was measured for every remaining candidate.
    *
    * @param failedTargets the names of the targets that have failed
    * @param heapMib the heap that the {@code memory} engine needs for the data
@@ -48,7 +47,7 @@ public record Verdict(
     return new Verdict(results, issues, recommendation);
   }
 
-  /** Whether this problem makes any result unreliable. */
+  /** Whether this issue makes any result unreliable. */
   public boolean isAffectedBy(ReliabilityIssue issue) {
     return issues.affecting(results).contains(issue);
   }

@@ -124,8 +124,7 @@ public final class LocalServers implements Target {
   }
 
   /**
-   * Restarts members if one exited because its port was taken, and returns whether it did. Until a
-   * member listens on its port, any connection on this machine can take it.
+   * If a member exited because its port was taken, restarts the affected members and returns true. Any connection on this machine can take a port before the member starts listening on it.
    *
    * @param isEmpty whether the cluster has no data yet, and so can move to other ports
    */
@@ -148,15 +147,14 @@ public final class LocalServers implements Target {
   }
 
   /**
-   * Strips any engine settings from the target's name, because a member name cannot contain them.
+   * Returns a member's name, which is the target's name plus a number. Engine settings are stripped, because a member name cannot contain them.
    */
   private String memberName(int index) {
     return name.replaceFirst(":.*", "") + (index + 1);
   }
 
   /**
-   * Returns another cluster with the same command, without starting it. Closing these servers
-   * closes it too.
+   * Returns another cluster with the same command, without starting it. Closing this cluster also closes the variant.
    *
    * @param suffix used in its name and as its directory
    */
@@ -295,7 +293,7 @@ public final class LocalServers implements Target {
   }
 
   /**
-   * Kills all members for a workload that doesn't need them. {@link #exitLog} does not report their
+   * Kills all members, when a workload doesn't need them. {@link #exitLog} does not report their
    * exit.
    */
   public void killAndForget() {

@@ -57,14 +57,14 @@ public final class DefragCommand extends ClientCommand {
     return failed ? 1 : 0;
   }
 
-  /** Returns one client URL per member. A member that has never started has none, and no data. */
+  /** Returns one client URL per member. A member that has never started has no client URL and no data, so it is skipped. */
   private static List<String> memberUrls(RemoteCluster cluster) {
     return MemberList.readLocal(cluster).members().stream()
         .flatMap(member -> member.getClientURLsList().stream().limit(1))
         .toList();
   }
 
-  /** Defragments one member, prints the outcome, and returns whether it succeeded. */
+  /** Defragments one member, prints the outcome, and returns true on success. */
   private boolean defragment(
       RemoteCluster cluster, String url, Duration probeTimeout, Invocation invocation) {
     long startedNs = System.nanoTime();

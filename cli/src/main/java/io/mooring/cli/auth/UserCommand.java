@@ -76,7 +76,7 @@ public final class UserCommand {
   /** A picocli mixin that reads a new password from a prompt or from standard input. */
   static final class NewPassword {
 
-    /** Keeps endless input from filling the heap. Servers accept far less. */
+    /** Keeps endless input from filling the heap. Servers accept only much shorter passwords. */
     private static final int MAX_BYTES = 4_096;
 
     @Option(

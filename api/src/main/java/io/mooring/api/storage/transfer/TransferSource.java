@@ -24,8 +24,7 @@ public interface TransferSource extends AutoCloseable {
    */
   interface Provider {
     /**
-     * Returns the verified file of a store that exceeds the heap limit, or null for any other
-     * store.
+     * If the store exceeds the heap limit, returns a source that reads its verified file. Otherwise returns null.
      */
     @Nullable TransferSource oversizedStore(EngineConfig config);
   }
