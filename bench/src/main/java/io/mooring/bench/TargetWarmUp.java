@@ -48,7 +48,7 @@ final class TargetWarmUp {
   private static final long BUSY_COMPILER_MS_PER_SECOND = 200;
 
   /**
-   * A first round counts as slow if it is the target's slowest and is below 85% of its median. If all targets have a slow first round, the warm-up was too short.
+   * A first round counts as slow if it is the target's slowest and is below 85% of its median. If there are several targets and all have a slow first round, the warm-up was too short. Anything less is treated as noise.
    */
   private static final double SLOW_FIRST_ROUND_RATIO = 0.85;
 
