@@ -19,7 +19,7 @@ public final class BoundedCache {
   /** Accounts for the map node and the objects that wrap the key and value. */
   private static final int ENTRY_OVERHEAD_BYTES = 256;
 
-  /** Each eviction frees the cache's capacity divided by this number. */
+  /** Each eviction frees 1/8 of the cache's capacity. */
   private static final int EVICTION_DIVISOR = 8;
 
   private static final class Entry {

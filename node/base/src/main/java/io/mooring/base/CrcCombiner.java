@@ -22,7 +22,7 @@ public enum CrcCombiner {
   }
 
   /**
-   * Returns the shift for a sequence of this length, which is never 0. The computation is slow
+   * Returns the shift for a sequence of this length. The shift is never 0. The computation is slow
    * enough that the result is worth caching.
    */
   public int shiftOf(int byteCount) {

@@ -142,8 +142,7 @@ public final class MemoryAccount {
   // Queries.
 
   /**
-   * Returns whether the bytes would fit, without acquiring them. For callers that wait if they
-   * don't.
+   * Returns whether the bytes would fit, shrinking caches if necessary, but does not acquire them. For callers that wait when memory is short.
    */
   public boolean requestCapacity(long bytes) {
     long heldBytes = usedBytes.get();
@@ -247,8 +246,7 @@ public final class MemoryAccount {
   }
 
   /**
-   * Makes a cache give back half of its borrowed memory, or all of it if that is no more than its
-   * guaranteed minimum. Returns whether anything was freed.
+   * Makes a cache release half of its borrowed memory, or all of it if {@code borrowedBytes <= guaranteedBytes}. Returns whether anything was freed.
    */
   boolean shrink() {
     LongConsumer cache = evictTo;

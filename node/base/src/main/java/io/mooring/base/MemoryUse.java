@@ -66,8 +66,7 @@ public enum MemoryUse {
   NODE_INDEX(Kind.LASTING, 1024, 8, 0),
 
   /**
-   * Request messages over 16 KiB, in both raw and parsed form. The limit admits less than {@link
-   * Limits#UNCOMMITTED_BYTES}, so large writes wait instead of being rejected.
+   * Request messages over 16 KiB, in both raw and parsed form. The requests that fit in this account total less than {@link Limits#UNCOMMITTED_BYTES}, so large writes wait instead of being rejected.
    */
   LARGE_REQUESTS(Kind.TRANSIENT, 1024, 12, 96),
 
@@ -139,7 +138,7 @@ public enum MemoryUse {
 
   /** How an account gets its memory. */
   public enum Kind {
-    /** Can always use its full limit, because the member cannot reject what it holds. */
+    /** Can always use its full limit, because the member cannot reject the data charged to it. */
     SET_ASIDE,
 
     /**
@@ -160,7 +159,7 @@ public enum MemoryUse {
   private final int limitMebibytes;
 
   /**
-   * Defines an account. Each heap part is a divisor of the heap size.
+   * Defines an account. A heap divisor of n means 1/n of the heap.
    *
    * @param guaranteedHeapDivisor the minimum available without borrowing; 0 if the whole limit is
    *     set aside

@@ -22,7 +22,7 @@ public final class ClientTraffic {
   static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * Maximum counters per period, which take about 4 MiB. This is more than the connection limit.
+   * Maximum counters per period. This many take about 4 MiB, and exceed the connection limit.
    */
   static final int MAX_COUNTERS = 32_768;
 

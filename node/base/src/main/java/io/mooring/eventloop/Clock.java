@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The clock that ages a member's leases, expiry deferrals, health checks, tokens and history. The
+ * The time source for a member's leases, expiry deferrals, health checks, tokens and history. The
  * test kit can advance it, so it may jump forward.
  *
  * <p>Timers, elections, request timeouts and pause detection use {@link Loop#nowNs} instead, so a

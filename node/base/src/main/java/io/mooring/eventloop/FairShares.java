@@ -8,8 +8,7 @@ import java.util.function.LongPredicate;
 /**
  * Divides one resource among clients using dynamic thresholds, as network switches do with their
  * buffers. Each client that holds some of the resource (a <i>holder</i>) may grow while its usage
- * is less than a multiple of the free capacity. The amount that it must leave free, its usage
- * divided by that multiple, is its <i>headroom</i>. A large holder is thus rejected before the
+ * is less than a multiple of the free capacity. Its <i>headroom</i> is the amount that it must leave free: {@code usage / multiple}. A large holder is thus rejected before the
  * resource runs out, small holders still find room, and nothing is ever revoked.
  *
  * <p>A request counts against each of its {@link Scope scopes}. Wider scopes have larger multiples,
@@ -29,12 +28,11 @@ import java.util.function.LongPredicate;
  */
 final class FairShares {
 
-  /** A host's usage counts as low while the free capacity exceeds this multiple of it. */
+  /** A host's usage counts as low while the free capacity is more than 16 times that usage. */
   private static final int SMALL_HOST_MULTIPLE = 16;
 
   /**
-   * Even a host that holds nothing must leave this fraction (1/n) of its user's and namespace's
-   * headroom free, for other users and namespaces.
+   * Even a host that holds nothing must leave 1/4 of its team's headroom free for other teams. A <i>team</i> is a user or a namespace.
    */
   private static final int OTHER_TEAMS_DIVISOR = 4;
 
@@ -93,7 +91,7 @@ final class FairShares {
   /**
    * Adds an amount to a client's usage, or returns false if it is rejected.
    *
-   * @param tryTake given the client's headroom, acquires the amount if more than that is free
+   * @param tryTake receives the client's headroom, and acquires the amount if the free capacity exceeds that headroom
    */
   synchronized boolean tryAdd(ClientIdentity holder, long amount, LongPredicate tryTake) {
     if (!tryTake.test(headroomOf(holder))) {

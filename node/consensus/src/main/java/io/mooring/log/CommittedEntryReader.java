@@ -197,7 +197,7 @@ final class CommittedEntryReader {
       return newScanner;
     }
 
-    /** Closes this cursor and returns true if its segment has been removed from the log. */
+    /** If this cursor's segment has been removed from the log, closes the cursor and returns true. */
     boolean closeIfDeleted(List<Segment> segments) {
       boolean deleted = !segments.contains(segment);
       if (deleted) {

@@ -144,7 +144,7 @@ final class LogOpener {
   }
 
   /**
-   * Deletes segments that precede the log's latest restart, in case {@link SegmentLog#restart} was
+   * Deletes the segments from before the log was last reset to a snapshot, in case {@link SegmentLog#restart} was
    * interrupted before it could delete them.
    */
   private void deleteSegmentsBeforeRestart(List<Segment> segments) throws IOException {
@@ -394,7 +394,7 @@ final class LogOpener {
     return LogException.corrupt(segment.name(), offset, tail.last().index() + 1, description);
   }
 
-  /** Deletes the file and returns true if it is one of the log's temporary files. */
+  /** If the file is one of the log's temporary files, deletes it and returns true. */
   private static boolean removeTemporary(FileStore store, String name) throws IOException {
     if (!SegmentLog.isTemporary(name)) {
       return false;

@@ -35,8 +35,8 @@ public final class RealFileStore implements FileStore {
   public RealFileStore(Path directory, boolean syncs) throws IOException {
     this.directory = directory;
     this.syncs = syncs;
-    if (!Files.isDirectory(
-        directory)) { // createDirectories can fail on a symbolic link to a directory.
+    // createDirectories can fail on a symbolic link to a directory.
+    if (!Files.isDirectory(directory)) {
       Files.createDirectories(directory, FileModes.privateDirectory());
     }
   }

@@ -117,8 +117,7 @@ public final class SegmentLog {
   }
 
   /**
-   * Rejects a log that belongs to another member. {@link #open} does the same, but it needs the
-   * engine's applied index, and opening an engine already writes to the directory.
+   * Rejects a log that belongs to another member. {@link #open} does the same check, but too late: it needs the engine's applied index, and opening the engine already writes to the directory.
    *
    * @throws LogException with the IDs of both members
    */
@@ -127,10 +126,9 @@ public final class SegmentLog {
   }
 
   /**
-   * Returns the entry after which {@link #restart} last restarted the log. Reads only the segment
-   * headers, and makes that restart durable so that the caller can rely on it.
+   * Returns the snapshot's last entry from the most recent {@link #restart}. Reads only the segment headers, and makes that reset durable so that the caller can rely on it.
    *
-   * @return {@link EntryId#ZERO} if the log was never restarted, or that segment has since been
+   * @return {@link EntryId#ZERO} if the log was never reset, or that segment has since been
    *     deleted
    */
   public static EntryId lastRestartPoint(FileStore store, LogConfig config) throws IOException {
@@ -142,7 +140,7 @@ public final class SegmentLog {
     return tail.hardState();
   }
 
-  /** Returns the write metrics. Any thread. */
+  /** Returns the write metrics. Thread-safe. */
   public LogMeter meter() {
     return meter;
   }

@@ -27,7 +27,7 @@ final class Backoff {
     return base / 2 + (long) (random.nextDouble() * (base - base / 2));
   }
 
-  /** Returns to the minimum delay, after a successful attempt. */
+  /** Resets the delay to the minimum. Called after a successful attempt. */
   void reset() {
     nextNs = minNs;
   }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The peer transport of a member that has not yet joined a cluster and therefore has no {@link
- * PeerNetwork}. It calls other peer URLs and serves requests on its own. Running members and {@code
+ * PeerNetwork}. It calls other members' peer URLs, and serves requests on this member's. Running members and {@code
  * mooring init} also use it to call such a member. Confined to one event loop.
  */
 public final class JoiningMemberNetwork {
@@ -164,7 +164,7 @@ public final class JoiningMemberNetwork {
     return response.future().andThen(done -> timeout.cancel());
   }
 
-  /** A listener requests a client certificate only if it has a CA to verify it with. */
+  /** Any certificate here is verified, because only a listener with a trusted CA requests one. */
   private static boolean hasCertificate(@Nullable SSLSession session) {
     try {
       return session != null && session.getPeerCertificates().length > 0;

@@ -44,8 +44,7 @@ final class PeerDialer {
     WAITING,
     CONNECTING,
     /**
-     * The DNS lookup has exceeded the connect timeout. It continues, because a slow name would
-     * otherwise never resolve.
+     * The DNS lookup has exceeded the connect timeout. The lookup is not canceled, because a name that is slow to resolve would otherwise never resolve.
      */
     SLOW_LOOKUP
   }
@@ -253,8 +252,8 @@ final class PeerDialer {
       rejectedAsDuplicate();
     }
     if (!urls.contains(url)) {
-      return; // an announced URL is often a stale setting, since that setting only matters on first
-              // startup
+      // An announced URL is often stale, because its setting matters only on first startup.
+      return;
     }
     connectionRefusedCount =
         ConnectFailure.isConnectionRefused(cause) ? connectionRefusedCount + 1 : 0;
@@ -270,8 +269,7 @@ final class PeerDialer {
 
   /**
    * Tracks how long this process has been rejected as a duplicate. A restarted member is rejected
-   * too, until its previous process's stream has been inactive for a link timeout, so only a much
-   * longer rejection shows that two processes are running. A gap between rejections counts for at
+   * too, until its previous process's stream has been inactive for a link timeout, so only a much longer run of rejections shows that two processes are running. A gap between rejections counts for at
    * most one link timeout, because either end may have been paused.
    */
   private void rejectedAsDuplicate() {

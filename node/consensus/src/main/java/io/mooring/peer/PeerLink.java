@@ -54,7 +54,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   private volatile long openSinceNs;
 
   /**
-   * The dialed stream's URL if it is not in the member table, otherwise null. Read by any thread.
+   * The dialed stream's URL, if the member table does not list that URL; otherwise null. Read by any thread.
    */
   private volatile @Nullable List<URI> movedTo;
 
@@ -92,7 +92,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   }
 
   /**
-   * Returns the URL at which the member responds if it is not in the member table, otherwise null.
+   * Returns the URL at which the member responds, or null unless that URL is missing from the member table.
    * Thread-safe.
    */
   @Nullable List<URI> movedTo() {

@@ -38,8 +38,7 @@ import org.jspecify.annotations.Nullable;
  * based on the replicated member table passed to {@link #update}: links are created for new members
  * and closed for removed ones.
  *
- * <p>A joining member is a special case. The leader contacts it before its member table lists the
- * leader, and it cannot respond without a link. Any member that sends a valid greeting therefore
+ * <p>A joining member is a special case. Its member table does not yet list the leader when the leader first contacts it, and it cannot respond without a link. Any member that sends a valid greeting therefore
  * gets a link too, and is a <em>guest</em> until the table lists it as removed. Guests are kept
  * even when the table is not empty, because a joining member's table starts with the cluster's
  * initial members, which may not include the current leader.
@@ -53,7 +52,7 @@ public final class PeerNetwork {
     Future<ByteString> handle(Loop loop, long memberId, ByteString request);
   }
 
-  /** The term of a repair snapshot. Raft never accepts it, so the sender need not be the leader. */
+  /** The term of a repair snapshot. Raft never accepts this term, so the sender need not be the leader. */
   static final long REPAIR_TERM = 0;
 
   /**
@@ -182,15 +181,14 @@ public final class PeerNetwork {
   }
 
   /**
-   * Switches to repair mode, for a member with corrupt data. It can make calls and receive
-   * snapshots, but has no links, so no peer counts it as connected. Must be called before any
+   * Switches to repair mode, for a member with corrupt data. The member can make calls and receive snapshots, but has no links, so no peer counts it as connected. Must be called before any
    * listener is bound.
    */
   public void restrictToRepair() {
     repairing = true;
   }
 
-  /** Cancels all outgoing snapshots without running their {@code ended} callbacks. Thread-safe. */
+  /** Cancels all outgoing snapshots without running their completion callbacks. Thread-safe. */
   public void cancelSnapshots(String reason) {
     peerLoop.execute(() -> snapshots.cancelAll(reason));
   }
@@ -478,7 +476,7 @@ public final class PeerNetwork {
     return random;
   }
 
-  /** Creates a link to a member that sent a valid greeting, even if the member table lacks it. */
+  /** Creates a link to a member that sent a valid greeting, even if it is not in the member table. */
   void addGuest(PeerGreeting greeting) {
     long memberId = greeting.getFrom();
     List<URI> urls = PeerAddresses.reachable(greeting.getPeerUrlsList());

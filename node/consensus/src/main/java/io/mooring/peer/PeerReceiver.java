@@ -215,7 +215,7 @@ final class PeerReceiver implements FrameChannel.Listener {
   }
 
   /**
-   * Returns whether the sender has sent its greeting and is not removed. If not, closes the stream.
+   * Returns true if the sender has sent its greeting and has not been removed. Otherwise, closes the stream and returns false.
    */
   private boolean admitSender() {
     if (!greeted) {

@@ -28,15 +28,14 @@ import org.slf4j.LoggerFactory;
  * Sends Raft snapshots to other members: at most one per member and {@link #MAX_RUNNING}
  * concurrently, with the rest queued. Confined to the peer event loop.
  *
- * <p>When a transfer ends, Raft requests a new snapshot on the next heartbeat. A failure is
- * therefore reported after a delay that doubles each time. Otherwise a member with a full disk
+ * <p>When a transfer ends, Raft requests a new snapshot on the next heartbeat. A failure is therefore reported to Raft only after a delay, which doubles each time. Otherwise a member with a full disk
  * would be sent snapshots continuously.
  */
 final class SnapshotSender {
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
 
-  /** Each transfer keeps an engine snapshot open and consumes disk and network bandwidth. */
+  /** Each transfer keeps a read view of the engine open and consumes disk and network bandwidth. */
   static final int MAX_RUNNING = 2;
 
   /** The maximum backoff, as a multiple of the link timeout: 32 s with the default settings. */
@@ -52,7 +51,7 @@ final class SnapshotSender {
   private final ArrayDeque<Request> waiting = new ArrayDeque<>();
   private final Map<Long, Transfer> running = new HashMap<>();
 
-  /** Failed requests whose {@code ended} callback has not run yet. */
+  /** Failed requests whose completion callback has not run yet. */
   private final Map<Long, Request> failed = new HashMap<>();
 
   /** The backoff for each member whose last transfer failed. */
@@ -208,7 +207,7 @@ final class SnapshotSender {
       tick();
     }
 
-    /** Stops the transfer without running its {@code ended} callback. */
+    /** Stops the transfer without running its completion callback. */
     void cancel(String reason) {
       if (!ended) {
         LOG.warn("stopped sending a Raft snapshot to member {}: {}", name, reason);

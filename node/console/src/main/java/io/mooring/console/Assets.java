@@ -163,7 +163,7 @@ public final class Assets {
   }
 
   /**
-   * Extracts the import map with line endings normalized to LF, as browsers do before they hash it.
+   * Extracts the import map with line endings normalized to LF, as browsers do before hashing it.
    */
   private static byte[] importMap(byte[] page) {
     String html = new String(page, UTF_8).replace("\r\n", "\n");

@@ -70,7 +70,7 @@ final class ConsoleSessionRoutes {
   }
 
   /**
-   * Changes when the user's permissions do. Lists silently omit unreadable keys, so a page has no
+   * Returns a hash that changes when the user's permissions change. Lists silently omit unreadable keys, so a page has no
    * other way to notice.
    */
   private static String permissionsHash(AuthTable auth, String name) {

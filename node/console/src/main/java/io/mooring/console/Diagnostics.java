@@ -15,7 +15,7 @@ import io.vertx.ext.web.Router;
 import java.util.function.Supplier;
 
 /**
- * The routes that the console shares with the command line. The command line calls them under
+ * The routes that the console shares with the CLI. The CLI calls them under
  * {@code /diagnostics/}, which is served even if the console is disabled. That path also accepts a
  * password, because a member without a leader cannot issue tokens. One instance per client loop.
  */
@@ -38,7 +38,7 @@ public final class Diagnostics {
     this.cluster = cluster;
   }
 
-  /** Adds the routes for the command line. */
+  /** Adds the routes for the CLI. */
   public void addTo(Router router, HttpPipeline.Parts pipeline) {
     ApiRoutes api =
         new ApiRoutes("diagnostics API", PREFIX, pipeline) {

@@ -22,8 +22,7 @@ final class KeyHistory {
   private static final int MAX_REVISIONS = 5_000;
 
   /**
-   * The number of changes between time budget checks. A short scan therefore completes even on a
-   * busy machine.
+   * The number of changes between time budget checks. A shorter scan is never interrupted, so it completes even on a busy machine.
    */
   private static final int CHANGES_PER_CHECK = 512;
 
@@ -93,7 +92,7 @@ final class KeyHistory {
     for (long to = newest, step = 16; to >= from && complete; to -= step, step *= 2) {
       complete = collect(keys, range, Math.max(from, to - step + 1), to, latestChanges);
     }
-    // If the page is ahead of the store, the history that it saw has been lost.
+    // If the page's revision is ahead of the store's, the history that the page saw has been lost.
     boolean gap = !complete || (after > 0 && from > after + 1) || after > newest;
     KeyRows rows = new KeyRows(MAX_CHANGES);
     for (Change change : latestChanges) {

@@ -10,7 +10,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.function.Function;
 
 /**
- * Serves the reads of the Keys page for which the etcd API has no bounded call. Values and all
+ * Serves the Keys page's reads that the etcd API cannot perform at a bounded cost. Values and all
  * writes go through the JSON gateway. The routes use POST because a key can be too long for a URL.
  *
  * <p>Every response contains the current {@code revision} and the {@code oldest} readable one. If a

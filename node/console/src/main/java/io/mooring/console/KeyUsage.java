@@ -41,7 +41,7 @@ final class KeyUsage {
   /** How many children an eviction retains. */
   private static final int KEPT_CHILDREN = 2_048;
 
-  /** Children whose names are longer are grouped by this many leading bytes. */
+  /** Longer child names are truncated to this length, and children that then match are merged. */
   private static final int MAX_NAME_BYTES = 256;
 
   /** The maximum heap usage of a scan. */
@@ -272,7 +272,7 @@ final class KeyUsage {
         "progress", JsonObject.of("scanning", scanning, "percent", percent, "bytes", bytes));
   }
 
-  /** Names omit the prefix, which may be very long. */
+  /** Builds the result. Child names omit the prefix, which may be very long. */
   private JsonObject result() {
     JsonArray rows = new JsonArray();
     children.values().stream()

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Serves the reads of the page that shows leases, locks and elections. A user who may not list all
- * leases sees only the leases of readable keys, which a Range would also reveal.
+ * Serves the data for the page that shows leases, locks and elections. A user who may not list all
+ * leases sees only the leases of readable keys, which a Range request would also reveal.
  *
  * <p>Only the leader knows when leases expire. While no leader responds, rows have no {@code
  * remainingMs}.

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class LeasedKeys {
 
   /**
-   * About 0.2 s on a reader thread. A row limit, unlike a time limit, keeps the page's content
+   * Scanning this many rows takes about 0.2 s on a reader thread. A row limit, unlike a time limit, keeps the page's content
    * stable.
    */
   private static final int MAX_SCANNED = 500_000;

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadableKeys {
 
-  /** How long one request may occupy a reader thread, which it shares with client reads. */
+  /** How long one request may occupy a reader thread. These threads also serve client reads. */
   private static final long SLICE_NS = TimeUnit.MILLISECONDS.toNanos(150);
 
   /** Creates a {@link ReadableKeys} for each request. One instance per client event loop. */
@@ -118,8 +118,7 @@ final class ReadableKeys {
   }
 
   /**
-   * Returns the newest readable revision. It is later than the view's if a compaction has overtaken
-   * the view.
+   * Returns the newest readable revision. This is the view's revision, or the compact revision if that is higher.
    */
   long newestRevision() {
     return Math.max(view.revision(), oldestRevision());

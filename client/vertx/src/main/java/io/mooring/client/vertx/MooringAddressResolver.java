@@ -82,8 +82,7 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
   }
 
   /**
-   * Keeps a service that has instances, in case Mooring is unavailable at the next request. Drops
-   * one that has none, so that unused names cannot accumulate.
+   * Stops watching a service that has no instances, so that unused names cannot accumulate. A service with instances is kept, in case Mooring is unavailable at the next request.
    */
   private void forgetIfEmpty(String service, Discovery discovery) {
     if (discovery.instances().isEmpty() && discoveries.remove(service, discovery)) {

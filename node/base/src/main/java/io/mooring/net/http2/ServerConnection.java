@@ -64,7 +64,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   /** Maximum time between the two GOAWAY frames of a shutdown, as in gRPC. */
   private static final long ANNOUNCEMENT_SECONDS = 5;
 
-  /** Time for the client to read the error before its connection is closed. */
+  /** Time allowed for the client to read the error before its connection is closed. */
   private static final long ERROR_LINGER_SECONDS = 1;
 
   /** Frames are flushed to the socket once this many bytes have accumulated. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServerStream {
   /**
-   * The minimum that counts as progress. Otherwise a client could pin a large response by reading
+   * The amount that a client must read to count as making progress. Otherwise a client could pin a large response by reading
    * one byte at a time.
    */
   private static final int PROGRESS_BYTES = 1 << 20;
@@ -31,7 +31,7 @@ public final class ServerStream {
    */
   private static final int FULL_BYTES = 256 << 10;
 
-  /** Time for a client to finish its request after the response has ended. */
+  /** Time allowed for a client to finish its request after the response has ended. */
   static final long LINGER_SECONDS = 2;
 
   private final ServerConnection connection;
@@ -405,7 +405,7 @@ public final class ServerStream {
     }
   }
 
-  /** Closes the stream and notifies the listener, for closes that the listener did not initiate. */
+  /** Closes the stream and calls {@link Listener#onReset}. Used when the listener did not initiate the close. */
   void abort() {
     if (!closed) {
       close();

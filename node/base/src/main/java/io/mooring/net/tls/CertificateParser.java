@@ -14,8 +14,7 @@ public final class CertificateParser {
   private CertificateParser() {}
 
   /**
-   * Sets a hook that runs before each file is parsed. Changing the security providers is slow, so
-   * this avoids it when a member starts without TLS.
+   * Sets a hook that runs before each file is parsed. Changing the security providers is slow, so the hook defers that work, and a member that starts without TLS never does it.
    */
   public static void setBeforeParseHook(Runnable step) {
     beforeParseHook = step;

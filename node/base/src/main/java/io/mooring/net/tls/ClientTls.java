@@ -46,7 +46,7 @@ public final class ClientTls {
    *
    * @param options only {@code cacert}, {@code cert}, {@code key} and {@link #SKIP_VERIFY} are used
    * @param clock the clock for checking certificate validity
-   * @throws TlsException if a file is unusable; it names the option
+   * @throws TlsException if a file is unusable; the message names the option
    */
   public static ClientTls read(Map<String, String> options, Supplier<Instant> clock) {
     CertifiedKey key = key(file(options, "cert"), file(options, "key"));

@@ -148,7 +148,7 @@ final class NameConstraints {
 
   private boolean allows(byte[] address) {
     if (isMapped(address)) {
-      // A mapped address is valid for the IPv4 address, so it could bypass the IPv4 constraints.
+      // An IPv4-mapped address also matches the plain IPv4 host, so it could bypass the IPv4 constraints.
       return permitted.networks.isEmpty() && excluded.networks.isEmpty();
     }
     return (permitted.networks.isEmpty() || any(permitted.networks, this::permits, address))

@@ -62,8 +62,7 @@ final class ReloadableKeyManager extends X509ExtendedKeyManager {
   }
 
   /**
-   * Ignores the server's accepted issuers, so that the error says that the certificate was
-   * rejected.
+   * Ignores the server's accepted issuers and always presents the certificate, so that a failure is reported as a rejected certificate rather than a missing one.
    */
   @Override
   public @Nullable String chooseEngineClientAlias(

@@ -25,7 +25,7 @@ public final class TlsDiagnosis {
   private static final int TIMEOUT_MS = 5_000;
 
   /**
-   * If the server has not rejected the certificate within this time, we assume that it accepted it.
+   * The certificate counts as accepted if the server has not rejected it within this time.
    */
   private static final int REJECTION_MS = 2_000;
 

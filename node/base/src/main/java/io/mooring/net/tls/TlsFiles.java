@@ -189,7 +189,7 @@ final class TlsFiles implements AutoCloseable {
   }
 
   /**
-   * Rejects a replacement certificate that is not currently valid, as long as the one in use is.
+   * Rejects a replacement certificate that is not currently valid, unless the one in use is also invalid.
    */
   private void checkReplacementValid(
       @Nullable KeyFiles files, @Nullable ReloadableKeyManager used, @Nullable CertifiedKey next) {

@@ -54,7 +54,7 @@ public final class TlsSupport implements AutoCloseable {
    * Reads the files. Blocks.
    *
    * @param clock the clock for checking certificate validity
-   * @throws TlsException if a file is unusable; it names the setting
+   * @throws TlsException if a file is unusable; the message names the setting
    */
   public TlsSupport(TlsConfig config, Supplier<Instant> clock) {
     this.config = config;

@@ -24,8 +24,7 @@ public final class TcpKeepalive {
   private static final int IDLE_SECONDS = 30;
 
   /**
-   * With {@link #PROBES}, tolerates an outage of over two minutes. A client that sends no probes of
-   * its own would never learn that the member closed its connection during the outage.
+   * Together with {@link #PROBES}, this tolerates an outage of over two minutes. If the member closed a connection during an outage, a client that sends no probes of its own would never find out.
    */
   private static final int INTERVAL_SECONDS = 15;
 

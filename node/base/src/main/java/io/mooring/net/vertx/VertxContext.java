@@ -69,7 +69,7 @@ public final class VertxContext {
   }
 
   /**
-   * Runs a handler as a task of this context, so that Vert.x detects if it blocks. Must be called
+   * Runs a handler as a task of this context, so that Vert.x can detect a handler that blocks. Must be called
    * on this context's thread.
    */
   public <T> void dispatch(T event, Handler<T> handler) {

@@ -41,7 +41,7 @@ public final class WebSocketFragmenter extends ByteToMessageDecoder {
   private boolean inFrame;
 
   /**
-   * Whether an invalid header was seen. It is passed unchanged to Netty, which closes the
+   * Whether an invalid header was seen. Such a header is passed unchanged to Netty, which closes the
    * WebSocket.
    */
   private boolean invalid;

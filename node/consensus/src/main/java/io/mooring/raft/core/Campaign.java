@@ -105,7 +105,7 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
   }
 
   /**
-   * Requests votes in a new term. Its requests are sent, and its own vote counts, only once the
+   * Requests votes in a new term. The candidate's requests are sent, and its own vote counts, only once the
    * term and vote are durable (R3).
    */
   static final class Candidate extends Campaign {

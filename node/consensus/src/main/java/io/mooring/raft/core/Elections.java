@@ -51,8 +51,7 @@ final class Elections {
     if (request.preVote()
         && !isUpToDate(raft, request.last())
         && raft.role().kind() == Role.Kind.PRE_CANDIDATE) {
-      // This member has the more up-to-date log and asked first, but the sender ignored that
-      // request if it still had a live leader. It no longer has one, so ask again. The sender will
+      // This member has the more up-to-date log and has already requested a pre-vote, which the sender may have ignored while it still had a live leader. The sender no longer has one, so ask again. The sender will
       // grant this request, so the two members cannot keep asking each other forever.
       requestVote(raft, request.from(), raft.term() + 1, true, false);
     }
@@ -61,7 +60,7 @@ final class Elections {
   /**
    * Whether this pre-candidate abandons its campaign in favor of the sender's. If two members
    * campaigned at the same time, both would win the pre-vote and then vote for themselves, which
-   * costs an election timeout. The one that yields loses nothing, because the responses to its own
+   * costs an election timeout. The one with the older log, or else the lower ID, yields. It loses nothing, because the responses to its own
    * requests can only arrive after this request.
    */
   private static boolean yieldsTo(Raft raft, Message.VoteRequest request) {
@@ -79,7 +78,7 @@ final class Elections {
     } else if (message instanceof Message.Propose propose) {
       raft.rejectAll(propose); // only the leader of the message's term may append it
     } else if (message instanceof Message.VoteReply reply && raft.role() instanceof Campaign) {
-      learnCommitted(raft, reply); // a rejected pre-vote carries the voter's term, however old
+      learnCommitted(raft, reply); // a rejected pre-vote may carry an old term
     } else if (message.isFromLeader()) {
       // This response makes the old leader step down. Otherwise a member that rejoined with a
       // higher term would keep ignoring that leader, and no other member could win an election

@@ -20,7 +20,7 @@ final class Follower implements Role {
   private int elapsedTicks;
   private long leaderId;
 
-  /** Whether the leader's process appears to have exited, and it has sent no message since. */
+  /** Whether the leader's process appears to have exited. Cleared by its next message. */
   private boolean leaderSeemsDown;
 
   /** Ticks until the leader's TimeoutNow request expires, or 0 if there is none. */
@@ -131,9 +131,7 @@ final class Follower implements Role {
   }
 
   /**
-   * Campaigns if the leader has recently sent TimeoutNow. A removed leader sends it only once, as
-   * soon as it has applied its own removal. At that point this member often knows that the removal
-   * is committed but has not applied it, and may not campaign until it has. The request expires
+   * Campaigns if the leader has recently sent TimeoutNow. The request is remembered because a removed leader sends it only once, right after applying its own removal. At that point this member has often committed the removal but not applied it, and must not campaign yet. The request expires
    * after an election timeout, because that is when a leader abandons a transfer.
    */
   void campaignIfRequested() {

@@ -2,7 +2,7 @@ package io.mooring.raft.core;
 
 /**
  * A condition on a proposal that was checked against a possibly stale state. The leader appends the
- * proposal only if that state is missing no more than {@code maxBytes} of the log, and otherwise
+ * proposal only if that state lags the log by at most {@code maxBytes}, and otherwise
  * rejects it as {@link Rejection#STALE}. This bounds the staleness without a clock or an extra
  * round trip (M16).
  *

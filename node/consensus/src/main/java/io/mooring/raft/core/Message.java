@@ -189,7 +189,7 @@ public sealed interface Message {
   }
 
   /**
-   * Shows that the leader is alive, and asks the receiver to confirm that it is still in this term.
+   * Shows that the leader is alive, and asks whether the receiver is still in this term.
    *
    * @param commitIndex an index that is committed and known to be in the receiver's log
    * @param round increases with each round of heartbeats in a term, and is never reused (R13)
@@ -364,7 +364,7 @@ public sealed interface Message {
       long from, long to, long term, long firstNumber, int count, Rejection rejection)
       implements Message {
 
-    /** More proposals than any {@link Propose} carries. */
+    /** No {@link Propose} carries this many proposals. */
     private static final int MAX_COUNT = 1 << 20;
 
     @Override

@@ -37,8 +37,7 @@ final class Output {
   private boolean installHandedOut;
 
   /**
-   * Whether appends are paused, because the snapshot is loaded and the log is about to be restarted
-   * after it.
+   * Whether appends are paused, because the snapshot is loaded and the log is about to be reset to it.
    */
   private boolean appendsPaused;
 
@@ -114,7 +113,7 @@ final class Output {
     appendsPaused = false;
   }
 
-  /** Whether the log may be restarted: no append is in flight, and none will be handed out. */
+  /** Whether the log may be reset: no append is in flight, and none will be handed out. */
   boolean canRestartLog() {
     return appendsPaused && inFlight == null;
   }
@@ -151,7 +150,7 @@ final class Output {
     boolean install = installing != null && !installHandedOut;
     installHandedOut |= install;
     // Keep writing the log while a snapshot loads, which may take minutes: without a durable term
-    // and vote, this member could not help elect a leader. Appends pause only for the log restart.
+    // and vote, this member could not help elect a leader. Appends pause only for the log reset.
     // The state machine, however, gets no entries until the snapshot is installed.
     Append append = inFlight == null && !appendsPaused ? nextAppend(hardState) : null;
     List<Entry> committed = installing == null ? log.takeCommitted() : List.of();
@@ -188,9 +187,7 @@ final class Output {
     List<Entry> entries = log.takeUnwritten();
     inFlight = new Persisted(hardState, log.lastAppending());
     // The recorded commit index never exceeds the entries on disk, because a group is written
-    // atomically. It must not be any lower than this either (R18). A member with two configuration
-    // changes on disk must also have recorded that the first is committed, which the leader knew
-    // when it proposed the second. If it restarted without that knowledge, it would campaign with
+    // atomically. Recording a lower index would be unsafe too (R18). A member with two configuration changes on disk must also have recorded that the first is committed, which the leader knew when it proposed the second. If the member restarted without that knowledge, it would campaign with
     // the configuration from before both changes, whose quorums might not overlap with those after
     // them.
     long commitIndex = Math.min(log.committedIndex(), log.lastAppending().index());
@@ -199,8 +196,7 @@ final class Output {
   }
 
   /**
-   * Outgoing messages. A message that depends on a term or vote waits until that is durable.
-   * Otherwise a crash could make this member forget it, and vote again in the same term (R2, R3).
+   * Outgoing messages. A message that depends on a term or vote waits until that hard state is durable. Otherwise this member could forget its vote in a crash, and vote again in the same term (R2, R3).
    *
    * <p>Pre-votes never wait, because they enter no term. Acknowledgements need no further check
    * here, because {@link Follower} sends them only for durable entries.

@@ -47,7 +47,7 @@ final class Progress {
    */
   private long commitSent;
 
-  /** False only if the member's last acknowledgement or read request said so. */
+  /** Taken from the member's last acknowledgement or read request; true until one arrives. */
   private boolean acceptsAnnouncements = true;
 
   /**

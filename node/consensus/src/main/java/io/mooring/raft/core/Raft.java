@@ -306,7 +306,7 @@ public final class Raft {
 
   /**
    * Reports that the snapshot is loaded and about to replace the live state. No append is handed
-   * out until {@link #snapshotInstalled}, so that the log can be restarted once the in-flight
+   * out until {@link #snapshotInstalled}, so that the log can be reset once the in-flight
    * append has completed.
    */
   public void snapshotLoaded(SnapshotMetadata snapshot) {
@@ -378,9 +378,7 @@ public final class Raft {
   }
 
   /**
-   * Tells the sender which of its proposals this member did not append, so that it can propose them
-   * again. That is safe only if nothing can append them later, or they would be written twice. Two
-   * facts guarantee it:
+   * Tells the sender which of its proposals this member did not append, so that the sender can propose them again. That is safe only if nothing can append the originals later; otherwise they would be written twice. Two facts guarantee this:
    *
    * <ul>
    *   <li>A proposal is sent once, to one member, which accepts or rejects it immediately.
@@ -496,7 +494,7 @@ public final class Raft {
 
   /**
    * Whether this member is the leader in {@code followerTerm} and forms a quorum with the follower.
-   * If so, a message that the follower sent in that term replaces a round of heartbeats, but only
+   * If so, a message that the follower sent in that term stands in for a round of heartbeats, but only
    * for the requests that it carries (R13).
    */
   public boolean isConfirmedBy(long followerId, long followerTerm) {
@@ -514,9 +512,7 @@ public final class Raft {
   }
 
   /**
-   * Whether the core is blocked until more entries are applied. Committed entries may be waiting
-   * for space in the apply queue or for a configuration change to take effect, and so may the next
-   * configuration change.
+   * Whether the core is blocked until more entries are applied. That is the case if committed entries are waiting for space in the apply queue or for a configuration change to take effect, or if a leader's next configuration change has to wait.
    */
   public boolean waitsForApply() {
     return log.isBlockedOnApply()
@@ -531,7 +527,7 @@ public final class Raft {
   // Role transitions.
 
   /**
-   * Whether this member may start an election. A voter may not in three situations:
+   * Whether this member may start an election. A voter must not campaign in three situations:
    *
    * <ul>
    *   <li>A committed configuration change has not been applied. This member would count votes

@@ -16,8 +16,7 @@ import java.util.List;
  * is the last one handed over to be applied.
  *
  * <p>A follower may have to replace entries while an append that contains them is still being
- * written. {@code lastValidAppendingIndex} is the last index of that append that is still valid,
- * which keeps its completion from marking the replacements as durable (R11).
+ * written. {@code lastValidAppendingIndex} is the last index of that append that is still valid. It keeps the append's completion from marking the replacements as durable (R11).
  */
 final class RaftLog {
 
@@ -370,7 +369,7 @@ final class RaftLog {
     return false;
   }
 
-  /** Restarts the log after an installed snapshot, discarding all entries. */
+  /** Resets the log to start after an installed snapshot, discarding all entries. */
   void restart(EntryId installed) {
     Check.that(installed.index() > committedIndex, "old snapshot (R24)", installed.index());
     window = new EntryWindow(installed);

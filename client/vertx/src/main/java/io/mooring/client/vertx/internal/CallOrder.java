@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * calls with an overlapping scope have completed, so calls on different keys run concurrently.
  */
 final class CallOrder {
-  /** A call makes no more attempts after this long, which also clears any backlog. */
+  /** How long after being queued a call may still start or retry. This also bounds any backlog. */
   private static final Duration DEADLINE = Duration.ofSeconds(30);
 
-  /** A call, which must run {@code checkDeadline} before each further attempt. */
+  /** A call, which must run {@code checkDeadline} before each retry. */
   interface Call<R extends @Nullable Object> {
     CompletableFuture<R> begin(Runnable checkDeadline);
   }

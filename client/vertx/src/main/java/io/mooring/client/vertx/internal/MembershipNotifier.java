@@ -6,9 +6,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies Vert.x when nodes join and leave. Vert.x's listener blocks while it takes over a node's
- * verticles, which in turn register consumers, so it runs on a dedicated thread. The node list is
- * also updated on that thread, so during an event it is the same on all nodes, as Vert.x requires.
+ * Notifies Vert.x when nodes join and leave. Vert.x's listener runs on a dedicated thread, because it blocks while taking over a node's verticles, which in turn register consumers. The node list is also updated on that thread, so all nodes see the same list during an event, as Vert.x requires.
  */
 public final class MembershipNotifier {
   private final SerialExecutor events = new SerialExecutor("mooring-vertx-membership");

@@ -89,7 +89,7 @@ public final class NodeKeyWriter {
   }
 
   /**
-   * Repairs one of this node's keys if its stored value, or its absence, is not what it should be.
+   * Repairs one of this node's keys if the stored value (null if absent) is not the desired one.
    */
   void onStored(String key, @Nullable Bytes value) {
     if (!Objects.equals(desired.get(key), value)) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Calls are ordered by {@link CallOrder}, so only other nodes can cause a conflict and a retry.
  * Thread-safe.
  *
- * <p>The {@code object} parameter is a map's prefix or a counter's key.
+ * <p>The {@code objectScope} parameter is a map's prefix or a counter's key.
  */
 public final class SharedDataUpdater {
   /** The write to perform, if any, and the result to return to the caller. */
