@@ -242,7 +242,7 @@ public final class Limits {
   public static final int PROBES = 1_000;
 
   /**
-   * Maximum leases in the leader's list of those held by the expiry guard. The rest are omitted.
+   * Maximum length of the leader's list of leases whose expiry is deferred by the expiry guard. The rest are omitted.
    */
   public static final int LISTED_HELD_LEASES = 50_000;
 

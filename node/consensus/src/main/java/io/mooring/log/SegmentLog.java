@@ -128,8 +128,7 @@ public final class SegmentLog {
   /**
    * Returns the snapshot's last entry from the most recent {@link #restart}. Reads only the segment headers, and makes that reset durable so that the caller can rely on it.
    *
-   * @return {@link EntryId#ZERO} if the log was never reset, or that segment has since been
-   *     deleted
+   * @return {@link EntryId#ZERO} if the log was never reset, or the segment that the reset created has since been deleted
    */
   public static EntryId lastRestartPoint(FileStore store, LogConfig config) throws IOException {
     return new LogOpener(store, config, 0).lastRestartPoint();

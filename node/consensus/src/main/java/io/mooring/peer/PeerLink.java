@@ -92,7 +92,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   }
 
   /**
-   * Returns the URL at which the member responds, or null unless that URL is missing from the member table.
+   * If the member responds at a URL that the member table does not list, returns that URL. Otherwise returns null.
    * Thread-safe.
    */
   @Nullable List<URI> movedTo() {

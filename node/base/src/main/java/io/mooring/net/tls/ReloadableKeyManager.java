@@ -62,7 +62,7 @@ final class ReloadableKeyManager extends X509ExtendedKeyManager {
   }
 
   /**
-   * Ignores the server's accepted issuers and always presents the certificate, so that a failure is reported as a rejected certificate rather than a missing one.
+   * Presents the certificate even if the server does not list its issuer, so that a failure is reported as a rejected certificate rather than a missing one.
    */
   @Override
   public @Nullable String chooseEngineClientAlias(

@@ -78,7 +78,7 @@ final class Elections {
     } else if (message instanceof Message.Propose propose) {
       raft.rejectAll(propose); // only the leader of the message's term may append it
     } else if (message instanceof Message.VoteReply reply && raft.role() instanceof Campaign) {
-      learnCommitted(raft, reply); // a rejected pre-vote may carry an old term
+      learnCommitted(raft, reply); // a pre-vote rejection has the voter's old term
     } else if (message.isFromLeader()) {
       // This response makes the old leader step down. Otherwise a member that rejoined with a
       // higher term would keep ignoring that leader, and no other member could win an election

@@ -7,7 +7,7 @@ import io.mooring.base.Check;
  * They form one value, so that a new term clears the old vote in the same write (R3).
  *
  * @param term the latest term that this member has seen
- * @param vote the member that this member voted for in that term, or 0 for none
+ * @param vote the candidate that this member voted for in that term, or 0 for none
  */
 public record HardState(long term, long vote) {
 
