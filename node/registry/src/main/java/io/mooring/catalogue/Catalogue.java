@@ -71,7 +71,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private static final int REFILL_PAUSE_FACTOR = 20;
 
   /**
-   * A reload may temporarily use 1/16 of the memory limit, in addition to the limit, to sort keys.
+   * To sort keys, a reload may temporarily exceed the memory limit by 1/16.
    */
   private static final int SORT_MEMORY_DIVISOR = 16;
 
@@ -469,7 +469,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   /**
-   * Stops the catalog thread, and blocks until it no longer reads the engine or the wait times out.
+   * Stops the catalog thread. Blocks until that thread has stopped reading the engine, or until the wait times out.
    */
   @Override
   public void close() {

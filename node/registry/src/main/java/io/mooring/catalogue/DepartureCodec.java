@@ -13,7 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.stream.Stream;
 
 /**
- * The JSON in which members exchange and save the entries of their {@link DepartureLog}s. Members
+ * The JSON format that members use to exchange and save {@link DepartureLog} entries. Members
  * of different releases read it, so fields may only be added.
  */
 public final class DepartureCodec {

@@ -22,12 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the last hour of a {@link DepartureLog} from a clean shutdown until the next startup, when
- * there may be no other member to copy it from. Departures are only diagnostics, so a failure is
+ * Persists the last hour of a {@link DepartureLog} across a clean shutdown, because at the next startup there may be no other member to copy it from. Departures are only diagnostics, so a failure is
  * logged and never prevents a startup or shutdown. All methods block.
  *
  * <p>The file is gzip-compressed text, which gives it a checksum. The first line names the format,
- * and each further line is a departure as {@link DepartureCodec} encodes it, newest first.
+ * and each subsequent line is a departure encoded by {@link DepartureCodec}, newest first.
  */
 public final class DepartureFile {
 

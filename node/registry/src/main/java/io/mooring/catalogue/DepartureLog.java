@@ -20,12 +20,9 @@ import java.util.function.LongSupplier;
 
 /**
  * The deletions of instances that this member has applied or copied from other members, with their
- * causes. It is separate from the {@link ChangeHistory}, which other changes soon fill, and to
- * which earlier revisions cannot be added. Each entry includes the instance, so compaction does not
- * affect it.
+ * causes. The departure log is separate from the {@link ChangeHistory}, because the history fills up quickly with other changes and cannot accept earlier revisions. Each entry includes the instance, so entries survive compaction.
  *
- * <p>When it is full, it evicts departures that are more than an hour old, and then the oldest of
- * the service that has the most. A mass expiry or a crash loop in one service therefore does not
+ * <p>When full, the departure log first evicts departures that are more than an hour old, and then the oldest departures of the service that has the most. A mass expiry or a crash loop in one service therefore does not
  * displace the departures of the others.
  *
  * <p>Once the catalog has started, only its thread writes. The public methods are thread-safe.
@@ -34,7 +31,7 @@ public final class DepartureLog {
 
   private static final long PROTECTED_MS = TimeUnit.HOURS.toMillis(1);
 
-  /** The heap for an entry's cause and its nodes in the indexes. */
+  /** The heap overhead of an entry: its cause and its index entries. */
   private static final int ENTRY_BYTES = 128;
 
   private final long maxBytes;
@@ -73,7 +70,7 @@ public final class DepartureLog {
     return ByteBuffer.allocate(Long.BYTES + key.length).putLong(revision).put(key).array();
   }
 
-  /** Returns the departures from a position on, oldest first, until their size reaches a limit. */
+  /** Returns a page of departures starting at a position, oldest first. The page ends once its size reaches {@code pageBytes}. */
   public List<Change> from(byte[] position, long pageBytes) {
     List<Change> page = new ArrayList<>();
     long usedBytes = 0;

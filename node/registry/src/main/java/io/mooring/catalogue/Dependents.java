@@ -62,7 +62,7 @@ public final class Dependents {
   public record NodeCheck(InstanceName node, String id) {}
 
   /**
-   * The checks that sessions depend on, as of a mod revision of {@link Format#sessionsMarkerKey}.
+   * The checks that sessions depend on, valid while {@link Format#sessionsMarkerKey} has the given mod revision.
    */
   private record SessionChecks(long revision, Set<NodeCheck> checks) {}
 

@@ -13,8 +13,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable filter that selects the instances that match a query and whose keys the user may
- * read.
+ * Selects the instances that match a query and whose keys the user may read. Immutable.
  */
 public final class InstanceFilter {
 

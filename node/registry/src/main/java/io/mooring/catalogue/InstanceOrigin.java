@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The API through which a member registered an instance, and the details that this API keeps with
- * it. They are stored in the value as {@link InstanceRecord#via} and its details.
+ * it. Both are stored in the instance's value; see {@link InstanceRecord#via}.
  */
 public final class InstanceOrigin {
 

@@ -31,8 +31,7 @@ import org.jspecify.annotations.Nullable;
  * scan is corrected by its event, which the catalog applies afterward.
  *
  * <p>If not all instances fit, the insertion order determines which are omitted. The namespace that
- * needs the least memory goes first, and within a namespace, the oldest key goes first. Only the
- * newest instances of the largest namespaces are therefore omitted.
+ * needs the least memory goes first, and within a namespace, the oldest key goes first. As a result, only the newest instances of the largest namespaces are omitted.
  */
 final class Reloader {
 
@@ -63,7 +62,7 @@ final class Reloader {
    *
    * @param revision a revision that the store has reached; all later events will be applied
    *     afterward
-   * @param maxSortedBytes the heap budget for sorting keys; a smaller budget takes more scans
+   * @param maxSortedBytes the heap budget for sorting keys; a smaller budget requires more scans
    */
   Reloader(
       CatalogueIndex index,

@@ -12,13 +12,13 @@
  * <ul>
  *   <li>The stored value, and the precedence of reported status, checks and overrides: {@code
  *       client/internal/InstanceRecord}
- *   <li>Which API may replace, remove or change an instance: {@code catalogue/control/Ownership}
+ *   <li>Which API may replace, remove or change an instance: {@code catalogue/control/InstanceOwnership}
  *   <li>How much of the catalog a namespace may use: {@code catalogue/NamespaceShares}
  *   <li>How nodes are stored, and how they take their instances out of service: {@code
  *       catalogue/Nodes}; {@code agent/NodeEffects} in {@code node/dialect-consul}
  *   <li>Unconditional writes never fail because of contention: {@code
  *       catalogue/store/Transactions}, {@code PerKeyQueue}
- *   <li>Removals and releases work when the store is full: {@code catalogue/store/Transaction}. For
+ *   <li>Removals and releases work when the store is full: {@code catalogue/store/TxnBuilder}. For
  *       status changes, {@code catalogue/control/InstanceKeys}, or {@code
  *       service/InstanceTransactions} if the client writes the change.
  *   <li>A write is never skipped based on a member's local view: {@code

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules the catalog's checks that need a timer: probes, and critical checks that will remove
- * their instance. Every member tracks them, so that it can take over.
+ * their instance. Every member tracks these checks, so that any member can take over running them.
  *
  * <p>Each probe gets a random offset within its interval, so that thousands of probes don't start
  * together after a restart or an election. Only a check without a result is due immediately,

@@ -51,8 +51,7 @@ import org.jspecify.annotations.Nullable;
 final class HealthChecker implements LeaderTask.Duty {
 
   /**
-   * Once a check is critical, only every Nth failure that would otherwise have no effect is
-   * confirmed by another member.
+   * Once a check is critical, additional failures usually have no effect, so another member confirms only every third one.
    */
   private static final int CONFIRM_EVERY = 3;
 
@@ -244,7 +243,7 @@ final class HealthChecker implements LeaderTask.Duty {
   /** Decides whether another member must confirm a probe that failed on this member. */
   private boolean needsConfirmation(CheckTask task, Probe probe) {
     if (task.overruled) {
-      return true; // local results are unreliable, so count the other members' results
+      return true; // local results are unreliable, so use the other members' results
     }
     if (!task.nextFailureReachesThreshold(probe)) {
       return false;
@@ -337,7 +336,7 @@ final class HealthChecker implements LeaderTask.Duty {
   // Test support.
 
   /**
-   * Returns the number of probe rounds needed to change any status, plus one for the change to take
+   * Returns the largest number of probe rounds that any status change needs, plus one for the change to take
    * effect.
    */
   int roundsToChangeStatus() {

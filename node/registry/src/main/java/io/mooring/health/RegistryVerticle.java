@@ -33,8 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the registry's background tasks: the {@link Reconciler}, {@link OrphanedOverrideSweeper},
- * the {@link HealthChecker} and the {@link MemberSurvey}. It has a dedicated event loop if probes
+ * Runs the registry's background tasks: {@link Reconciler}, {@link OrphanedOverrideSweeper}, {@link HealthChecker} and {@link MemberSurvey}. It has a dedicated event loop if probes
  * are enabled.
  */
 public final class RegistryVerticle extends VerticleBase {
@@ -130,7 +129,7 @@ public final class RegistryVerticle extends VerticleBase {
   /**
    * Registers the peer query handlers that respond to the member survey and run probes for other
    * members, subject to this member's own policy. Both fail until the verticle has started, by
-   * which time the compatibility APIs have offered their duties.
+   * which time the compatibility APIs have offered their leader tasks.
    */
   public void addTo(PeerQueries peerQueries) {
     peerQueries.register(
@@ -182,7 +181,7 @@ public final class RegistryVerticle extends VerticleBase {
     return onLoop(caller, tasks -> tasks.checker.whenIdle());
   }
 
-  /** Completes when everything that this member has applied has taken effect on the instances. */
+  /** Completes when the instances reflect every write that this member has applied. */
   public Future<Void> whenSettled(Loop caller) {
     return onLoop(
         caller,

@@ -50,8 +50,7 @@ final class UnresponsiveChecks {
     boolean deferred;
 
     /**
-     * Whether the failure has been deferred before. That happens only once per period of
-     * unresponsiveness.
+     * Whether the failure has been deferred before. A failure is deferred only once per period of unresponsiveness.
      */
     boolean wasDeferred;
 
@@ -289,8 +288,7 @@ final class UnresponsiveChecks {
   }
 
   /**
-   * Returns whether a check is unresponsive and belongs to a service in which some failure is being
-   * deferred.
+   * Returns whether the check must not remove its instance, because the check is unresponsive and some failure in the same service is being deferred.
    */
   boolean protectsFromRemoval(CheckTask task) {
     Group group = groups.get(task.instance.service());

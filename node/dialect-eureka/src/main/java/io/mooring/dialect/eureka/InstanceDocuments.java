@@ -128,7 +128,7 @@ final class InstanceDocuments {
     }
   }
 
-  /** Builds the document's fields from those that instances have in every API. */
+  /** Derives the document's fields from the instance properties that all APIs share. */
   private static JsonObject derivedFields(NamedInstance named) {
     Instance instance = named.instance();
     Endpoint web = instance.webEndpoint();

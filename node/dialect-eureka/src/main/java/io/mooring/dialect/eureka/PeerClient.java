@@ -74,7 +74,7 @@ final class PeerClient implements PeerReplicator.Server {
   private final Address address;
   private final HttpClient http;
 
-  /** Counts failures, so that each one rotates to the host's next IP address. */
+  /** The failure count selects the host's IP address, so each failure rotates to the next one. */
   private int failures;
 
   PeerClient(DialectLoop loop, Address address) {

@@ -88,8 +88,7 @@ final class PeerSyncer implements LeaderTask.Duty {
   }
 
   /**
-   * Returns the delay before the next attempt. Polling an unreachable server is cheap, so it is
-   * retried quickly. Repeated write failures cause a backoff, because each retry fetches the full
+   * Returns the delay before the next attempt. An unreachable server is retried quickly, because polling it is cheap. Repeated write failures cause a backoff, because each retry fetches the full
    * lists again.
    */
   private long retryPauseNs() {

@@ -18,8 +18,7 @@ import java.util.function.Consumer;
 record ResponseFormat(Syntax syntax, Coding coding) {
 
   /**
-   * Much larger than deflate's 32 KiB window, so that starting a new segment costs little
-   * compression.
+   * Much larger than deflate's 32 KiB window, so that starting a new segment barely affects the compression ratio.
    */
   private static final int SEGMENT_CHARS = 256 << 10;
 
@@ -52,7 +51,7 @@ record ResponseFormat(Syntax syntax, Coding coding) {
   }
 
   /**
-   * Returns the uncompressed format for a request. As in Eureka, it is XML unless the request
+   * Returns the uncompressed format for a request. As in Eureka, the syntax is XML unless the request
    * accepts JSON.
    */
   static ResponseFormat of(Exchange request) {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *   owned by a peer, in a different state      copy it, if the servers agree on that state
  *   owned by a peer, in the same state         renew its lease
  *   registered here, through any API           none
- *   registered here, but since removed         none, until the server must have evicted it
+ *   registered here, but since removed         none, until the server has had time to evict it
  * </pre>
  *
  * <p>A server caches its lists for 30 s, so a list may contain an instance that has since been

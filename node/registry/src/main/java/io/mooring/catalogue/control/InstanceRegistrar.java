@@ -50,11 +50,11 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>Check that the requester may write both the serving key and the standby key.
  *   <li>Read the instance's keys.
- *   <li>Enforce the {@link InstanceOwnership} rule, and apply the edit to a {@link InstanceDraft}.
+ *   <li>Enforce the {@link InstanceOwnership} rule, and apply the edit to an {@link InstanceDraft}.
  *   <li>Check any growth against the namespace's share; see {@link RegistrationAdmission}.
  *   <li>Restart the timers of the checks being registered, and renew or grant the instance's
  *       leases.
- *   <li>Write the differences if the keys are unchanged, and otherwise read them again.
+ *   <li>Write the differences if the keys are unchanged. Otherwise, retry from the read.
  *   <li>Revoke the leases that the instance no longer needs, and those granted by failed attempts.
  * </ol>
  *
@@ -65,7 +65,7 @@ import org.jspecify.annotations.Nullable;
  * read. An edit is therefore never rejected or skipped because of a stale read.
  *
  * <p>Revocation takes a second round trip. The response waits for it, because nothing else would
- * revoke the lease if the member crashed, and its TTL can be very long (G8).
+ * revoke the lease if the member crashed, and the lease's TTL can be very long (G8).
  *
  * <p>An edit callback may be invoked several times, and must have no side effects. An exception
  * from it fails the request, and an {@link IllegalArgumentException} is reported to the client as
@@ -285,10 +285,7 @@ public final class InstanceRegistrar {
     }
 
     /**
-     * Returns whether the edit may start with an optimistic attempt. The member's own edits of
-     * existing instances may not, because they react to the catalog, which can be ahead of a local
-     * read. Nor may edits on a lagging member, which could commit a removal and then time out
-     * before revoking the leases.
+     * Returns whether the edit may start with an optimistic attempt. It may not if the member is editing an existing instance on its own behalf, because such edits react to the catalog, which can be ahead of a local read. It also may not on a lagging member, which could commit a removal and then time out before revoking the leases, or if the keys are contended.
      */
     private boolean mayBeOptimistic(boolean seemsNew) {
       return (seemsNew || !requester.isMember())
@@ -356,8 +353,7 @@ public final class InstanceRegistrar {
     }
 
     /**
-     * Returns false on a conflict, and also on a rejection that the fallback may avoid or must
-     * clean up after.
+     * Commits the write. Returns false on a conflict, and also on a rejection that the fallback may be able to avoid or that leaves leases for it to revoke.
      */
     private Future<Boolean> tryCommit(TxnBuilder write) {
       return transactions
@@ -380,7 +376,7 @@ public final class InstanceRegistrar {
     private Future<Boolean> fallBack() {
       Future<?> released = revokeUnused(requester, written ? leasesToRevoke : grantedLeases);
       grantedLeases.clear();
-      // Once a write has been applied, the error must not imply that nothing was (P7).
+      // Once a write has been applied, the error must not imply that nothing was written (P7).
       return editSequentially()
           .recover(cause -> Future.failedFuture(written ? EtcdError.TIMEOUT.exception() : cause))
           .eventually(() -> released);
@@ -545,8 +541,8 @@ public final class InstanceRegistrar {
    * Like {@link #renewLease}, but completes only when this member has applied every write that was
    * acknowledged before the call. The renewal and the catch-up share one round trip.
    *
-   * <p>A leader that has applied its whole log skips the linearizable read, which could otherwise
-   * make the renewal wait for a second round of heartbeats. This is safe because it renews a lease
+   * <p>A leader that has applied its entire Raft log skips the linearizable read, which could otherwise
+   * make the renewal wait for a second round of Raft heartbeats. This is safe because the leader renews a lease
    * only after a quorum has confirmed its term, so no other leader can have acknowledged a write
    * before the call.
    */
@@ -582,7 +578,7 @@ public final class InstanceRegistrar {
   }
 
   /**
-   * Serves a heartbeat without a write. This member may be lagging, so its catalog only suggests
+   * Serves an instance's heartbeat without a write. This member may be lagging, so its catalog only suggests
    * which lease to try. The member catches up concurrently with that renewal, and the up-to-date
    * instance determines the outcome.
    *
@@ -670,7 +666,7 @@ public final class InstanceRegistrar {
   }
 
   /**
-   * Applies the instance's override, and marks TTL checks whose keys have expired as critical. This
+   * Applies the instance's override, and marks a TTL check as critical if its key has expired. This
    * runs as root, so permission for the override key is enough to change the instance.
    *
    * <p>The caller has seen the instance, so this also clears the override's {@linkplain

@@ -17,9 +17,7 @@ import java.util.function.Supplier;
  * one would succeed per Raft round, and some could starve. A key has a queue from its first
  * conflict until the last queued update finishes.
  *
- * <p>The heads of the queues on different event loops and members still contend, and the leader's
- * would always win. A queue therefore pauses after each update, whereas an update that lost retries
- * immediately.
+ * <p>The heads of the queues on different event loops and members still contend, and the queue on the leader would always win. A queue therefore pauses after each update, whereas an update that loses a conflict retries immediately.
  *
  * <p>Confined to its event loop.
  */
@@ -32,8 +30,7 @@ final class PerKeyQueue {
   private static final long MAX_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
-   * For each queue, keyed by a read's first key, the future that completes when its last update has
-   * left.
+   * The tail of each queue: a future that completes when the last queued update leaves the queue. Keyed by the first key of a read.
    */
   private final Map<ByteString, Future<Void>> tails = new HashMap<>();
 

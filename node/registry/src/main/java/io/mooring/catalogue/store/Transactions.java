@@ -33,8 +33,7 @@ public final class Transactions {
    * The outcome of a transaction.
    *
    * @param succeeded whether its conditions held
-   * @param nestedSucceeded whether the executed branch contains a nested transaction, and the
-   *     conditions of the first one held
+   * @param nestedSucceeded whether the conditions of the first nested transaction in the executed branch held; false if there is none
    * @param deletedCount the number of keys that the branch deleted, excluding nested transactions
    * @param revision the store's revision afterward
    */
@@ -199,8 +198,7 @@ public final class Transactions {
   }
 
   /**
-   * Proposes a lease grant, and returns the lease ID immediately. A transaction that is committed
-   * next can use the lease in the same Raft round. If the grant is rejected, lost or overtaken,
+   * Proposes a lease grant, and returns the lease ID immediately. A transaction that is submitted immediately afterward can use the lease in the same Raft round. If the grant is rejected, lost or overtaken,
    * that transaction fails with {@code LEASE_NOT_FOUND} and has no effect.
    */
   public long beginGrant(Requester requester, long ttlSeconds, Claim claim) {

@@ -88,7 +88,7 @@ public final class TxnBuilder {
     return this;
   }
 
-  /** Puts an empty marker key, of which only the mod revision matters. */
+  /** Puts an empty marker key. Only its mod revision matters. */
   public TxnBuilder touch(String key) {
     return addPut(key, ByteString.EMPTY, 0);
   }
@@ -130,8 +130,7 @@ public final class TxnBuilder {
   }
 
   /**
-   * Sets how much of a full store's reserve the puts may use, because they take something out of
-   * service or return it to service.
+   * Sets how much of a full store's reserve the puts may use. Use this for puts that take something out of service or return it to service.
    */
   public TxnBuilder claiming(Claim claim) {
     explicitClaim = claim;

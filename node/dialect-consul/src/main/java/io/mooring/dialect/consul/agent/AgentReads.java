@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The read routes under {@code nodeKey}, which cover only what is registered on the caller's node.
+ * The read routes under {@code agent}, which cover only what is registered on the caller's node.
  */
 public final class AgentReads {
 
@@ -94,7 +94,7 @@ public final class AgentReads {
       ConsulRequest call,
       Function<NodeKey, List<InstanceName>> select,
       Function<Entries, HttpReply> encode) {
-    // A Consul agent serves these reads without a leader, so fall back to a local read.
+    // A Consul agent can serve these reads without a leader, so read locally if there is none.
     Consistency consistency =
         registry.leaderId() == 0 ? Consistency.LOCAL : Consistency.LINEARIZABLE;
     return index

@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write routes under {@code nodeKey}: registration, checks and maintenance mode. Requests
+ * The write routes under {@code agent}: registration, checks and maintenance mode. Requests
  * identify services and checks by their IDs on the caller's node. Confined to its event loop.
  *
  * <p>Several instances on a node may use the same check ID. In Consul, the last one takes over the
@@ -322,8 +322,7 @@ public final class AgentWrites {
   }
 
   /**
-   * Removes the check from a previous run. If it was the only check and had a TTL or probe, returns
-   * null to deregister the instance, which would otherwise pass indefinitely.
+   * Removes the check from a previous run. If that was the instance's only check and had a TTL or probe, returns null to deregister the instance, which would otherwise pass indefinitely.
    */
   private static @Nullable InstanceDraft surrenderCheck(InstanceDraft draft, String checkId) {
     HealthCheck removedCheck = draft.check(checkId);
@@ -362,7 +361,7 @@ public final class AgentWrites {
   }
 
   /**
-   * Renews a TTL check. This rarely needs a write unless the status changes; see {@link
+   * Renews a TTL check. If the status is unchanged, this rarely needs a write; see {@link
    * CheckOutputCache}.
    */
   private Future<HttpReply> heartbeat(ConsulRequest call, State state, String output) {
@@ -439,8 +438,7 @@ public final class AgentWrites {
   }
 
   /**
-   * Applies the write to the instances that the caller may write. If there are none, tries all of
-   * them, so that the caller gets the permission error.
+   * Applies the write to the instances that the caller may write. If there are none, tries all of {@code names}, so that the caller gets the permission error.
    */
   private Future<Boolean> applyToAll(
       ConsulRequest call, List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {

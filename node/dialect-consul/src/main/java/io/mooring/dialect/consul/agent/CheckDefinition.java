@@ -57,7 +57,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
    * Parses a check sent to an {@code agent} route: either a probe that members run, or a TTL check
    * that the client renews.
    *
-   * @param caller the client's address, which replaces that of the agent's host
+   * @param caller the client's address, which stands in for the address of the agent's host
    */
   static CheckDefinition ofAgent(Fields fields, String id, String caller) {
     for (String field : UNSUPPORTED_FIELDS) {
@@ -85,8 +85,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   }
 
   /**
-   * Parses a check sent to {@code catalog/register}. Only another registration can change its
-   * status.
+   * Parses a check sent to {@code catalog/register}. Only another registration can change the check's status.
    */
   public static CheckDefinition ofCatalog(Fields fields) {
     State state = parseState(fields.text("Status", State.CRITICAL.text()));
@@ -224,8 +223,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   }
 
   /**
-   * Adds the check to a draft. As in Consul, a check that continues an earlier one keeps its
-   * status.
+   * Adds the check to a draft. As in Consul, a TTL or probe check that is re-registered with the same target keeps its status.
    *
    * @param earlier the stored check with the same ID, or null
    */

@@ -32,8 +32,7 @@ import org.jspecify.annotations.Nullable;
  *     APIs
  * @param labels check labels by check ID
  * @param maintenance the reason for maintenance mode, or empty if it is off
- * @param nodeFailure why the node takes the instance out of service, if the instance has too many
- *     checks to add the {@link NodeEffects} mirror check; otherwise empty
+ * @param nodeFailure why the node takes the instance out of service. Empty unless the instance is at its check limit, which leaves no room for the {@link NodeEffects} mirror check
  */
 public record ConsulDetails(
     Node node,

@@ -75,8 +75,7 @@ public record NodeEffects(String failure, String address) {
   }
 
   /**
-   * Returns a message that says that the instance's node is in maintenance mode and how to end it,
-   * or an empty string if it is not.
+   * If the instance's node is in maintenance mode, returns a message that explains how to disable it. Otherwise, returns an empty string.
    */
   public static String maintenanceMessage(InstanceDraft instance) {
     if (!storedIn(instance).failure.equals(IN_MAINTENANCE)) {

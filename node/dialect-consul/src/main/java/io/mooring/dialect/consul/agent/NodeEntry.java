@@ -37,8 +37,7 @@ public record NodeEntry(
     long index) {
 
   /**
-   * The check that fails in Consul when the agent does. There are no agents here, so it always
-   * passes.
+   * In Consul, this check fails when the node's agent is down. Mooring has no agents, so it always passes.
    */
   public static final String AGENT_CHECK = "serfHealth";
 

@@ -103,7 +103,7 @@ public final class NodeWrites {
   }
 
   /**
-   * Updates the record of the caller's node to the caller's address, as an agent does for its own
+   * Stores the caller's current address in the record of the caller's node, as an agent does for its own
    * node. Does nothing if the caller may not write the record.
    *
    * @param view from a linearizable read

@@ -91,8 +91,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
   // Conversion from the catalog.
 
   /**
-   * Converts an instance, using its registered weights unless an operator has overridden the
-   * weight.
+   * Converts an instance. An operator's weight override takes precedence over the registered weight.
    */
   public static ServiceEntry of(NamedInstance named, CatalogReading reading, String datacenter) {
     Instance instance = named.instance();

@@ -71,7 +71,7 @@ public final class CatalogRoutes {
     private final FoldedNames names = new FoldedNames();
     final SharedNodeIndex nodes;
 
-    /** Encoded per-service response fragments, in the format that {@link JsonParts} joins. */
+    /** Encoded per-service response parts, in the format that {@link JsonParts} joins. */
     private final EncodingCache<byte[]> parts;
 
     public Caches(HttpMemory budget) {
@@ -80,12 +80,11 @@ public final class CatalogRoutes {
     }
   }
 
-  /** The cache key of a response fragment. */
+  /** The cache key of a response part. */
   private record PartKey(String selector, String service) {}
 
   /**
-   * The version of a cached fragment. It covers the instances' nodes too, because the fragment
-   * includes them.
+   * The version of a cached part. It covers the instances' nodes too, because the part includes them.
    *
    * @param nodePermissions the caller's permissions, or null if the caller may read all nodes
    */
@@ -94,7 +93,7 @@ public final class CatalogRoutes {
       long nodesRevision,
       RegistryAccess.@Nullable Permissions nodePermissions) {}
 
-  /** A catalog reading, with the revisions at which the parts of its view last changed. */
+  /** A catalog reading, with the revisions at which its namespaces and nodes last changed. */
   private record ReadingWithRevisions(CatalogReading reading, Revisions revisions) {
 
     PartVersion versionOf(List<Service> services) {
@@ -200,7 +199,7 @@ public final class CatalogRoutes {
 
   /**
    * Adds last-change revisions to a reading. If the node index is not ready, this does not wait for
-   * it, and conservatively treats any change as affecting every part of the view.
+   * it, and conservatively treats any change as affecting the whole view.
    */
   private ReadingWithRevisions withRevisions(CatalogReading reading) {
     NodeIndex.Snapshot index = caches.nodes.poll(reading.view(), loop);
@@ -237,7 +236,7 @@ public final class CatalogRoutes {
 
   /**
    * Serves {@code catalog/services}. Gateways rely on this blocking query to detect every change,
-   * so it returns even if the service names are unchanged.
+   * so it returns after any change, even if the service names are the same.
    */
   private Future<HttpReply> serviceNames(ConsulRequest call) {
     EntryRenderer renderer = applySelection(call, CATALOG);
@@ -387,12 +386,12 @@ public final class CatalogRoutes {
     BlockingQueries.Source of(Feed feed, Supplier<Future<IndexedResult>> read);
   }
 
-  /** Encodes one service's fragment of a response. */
+  /** Encodes one service's part of a response. */
   private interface PartEncoder {
     byte[] encode(String serviceName, Stream<ServiceEntry> entries);
   }
 
-  /** Returns one fragment per service, re-encoding only the services that have changed. */
+  /** Returns one part per service, re-encoding only the services that have changed. */
   private List<byte[]> parts(
       ConsulRequest call, ReadingWithRevisions revisionedReading, PartEncoder encoder) {
     CatalogReading reading = revisionedReading.reading;

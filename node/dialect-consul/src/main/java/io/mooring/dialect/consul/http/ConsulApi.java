@@ -175,7 +175,7 @@ public final class ConsulApi implements WebApi {
   }
 
   /**
-   * Normalizes the paths that Consul redirects. A 404 would make the client conclude that there are
+   * Normalizes the paths that Consul redirects. Responding to them with 404 would make the client conclude that there are
    * no keys.
    */
   @Override

@@ -17,8 +17,8 @@ import io.mooring.catalogue.Namespace;
  *   last-direct-write   the revision after which {@link DirectWriteMarker} resumes marking
  *   sessions/SESSION    the {@code Session} record
  *   alive/SESSION       on the session's lease, if it has one: the session is still valid
- *   lease/LEASE         on the same lease: marks it as a lock, whose expiry is never deferred
- *   depends/SESSION     on the same lease: checks that invalidate it; see {@code SessionChecks}
+ *   lease/LEASE         on the same lease: a lock's lease, whose expiry is never deferred
+ *   depends/SESSION     on the same lease: the checks it depends on; see {@code SessionChecks}
  *   last-session        a mark: its revision is the index of all sessions
  * </pre>
  *
@@ -34,7 +34,7 @@ public final class ConsulKeys {
   private static final String INTERNAL_PREFIX = "/mooring/consul/";
   private static final String VALUES = "/consul/kv/";
 
-  // A full key starts with a slash, so the prefixes that precede one have no trailing slash.
+  // These prefixes have no trailing slash, because the full key that follows starts with one.
   public static final String META = INTERNAL_PREFIX + "meta";
   public static final String DELETED = INTERNAL_PREFIX + "deleted";
   private static final String DELAY = INTERNAL_PREFIX + "delay";

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * One page of a list. All pages of a list are read at the same revision. Immutable.
  *
  * @param items may be empty even if more pages follow
- * @param next reads the next page again on every call; null for the last page
+ * @param next reads the next page, without caching it; null for the last page
  */
 public record KvPage<T>(List<T> items, @Nullable Supplier<Future<KvPage<T>>> next) {
 

@@ -25,8 +25,7 @@ import java.util.function.Function;
 public final class KvWriter {
 
   /**
-   * Up to this size, a second copy of the value in the Raft log, for comparison, is cheaper than
-   * reading the key first.
+   * Comparing a value in the transaction puts a second copy of it in the Raft log. Up to this size, that is cheaper than reading the key first.
    */
   private static final int SMALL_VALUE_BYTES = 4 << 10;
 

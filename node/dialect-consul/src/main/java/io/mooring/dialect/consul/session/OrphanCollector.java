@@ -37,7 +37,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWriteMarker
 
   private static final int KEYS_PER_STEP = 32;
 
-  /** A tick stops after this many steps that find nothing. Steps that find orphans do not count. */
+  /** A tick stops after this many pages without orphans. Pages that contain orphans do not count. */
   private static final int IDLE_STEPS_PER_TICK = 8;
 
   private static final Future<Boolean> NOT_ORPHANED = Future.succeededFuture(false);
@@ -101,7 +101,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWriteMarker
     return done.future();
   }
 
-  /** Examines the next page of keys. A failed step is retried on the next tick. */
+  /** Examines the next page of keys. If that fails, the page is retried on the next tick. */
   private void step(int idleStepsLeft, Promise<Void> done) {
     Scan current = idleStepsLeft == 0 ? null : currentScan();
     if (current == null) {

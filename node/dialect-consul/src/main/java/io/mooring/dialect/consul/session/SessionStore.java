@@ -121,7 +121,7 @@ public final class SessionStore {
     return creation;
   }
 
-  /** Returns a listing with the session that has the ID, or an empty one. */
+  /** Returns a listing with the session that has the ID, or an empty listing if there is none. */
   Future<Listing<ConsulSession>> find(Requester root, String id, Consistency consistency) {
     return list(root, Keys.key(ConsulKeys.session(id)), consistency);
   }
