@@ -220,7 +220,7 @@ public final class RegistryAccess {
     return Availability.leaderIdForReads(member.consensus);
   }
 
-  /** Returns how long this member has been without a leader or, if it is lagging, the length of its lag. */
+  /** Returns how long this member has been without a leader or how far it lags, whichever is greater. */
   public long leaderlessNs() {
     return Availability.leaderlessForReadsNs(member.consensus);
   }

@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 final class HealthChecker implements LeaderTask.Duty {
 
   /**
-   * Once a check is critical, additional failures usually have no effect, so another member confirms only every third one.
+   * Once a check is critical, additional failures have no effect until the instance is due for removal. Until then, another member confirms only every third failure.
    */
   private static final int CONFIRM_EVERY = 3;
 

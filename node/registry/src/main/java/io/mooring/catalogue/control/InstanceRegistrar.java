@@ -285,7 +285,7 @@ public final class InstanceRegistrar {
     }
 
     /**
-     * Returns whether the edit may start with an optimistic attempt. It may not if the member is editing an existing instance on its own behalf, because such edits react to the catalog, which can be ahead of a local read. It also may not on a lagging member, which could commit a removal and then time out before revoking the leases, or if the keys are contended.
+     * Returns whether the edit may start with an optimistic attempt. The member's own edits of existing instances are never optimistic, because they react to the catalog, which can be ahead of a local read. Neither are edits of contended keys, or edits on a leaderless or lagging member. A lagging member could commit a removal and then time out before revoking the leases.
      */
     private boolean mayBeOptimistic(boolean seemsNew) {
       return (seemsNew || !requester.isMember())

@@ -17,8 +17,8 @@ import io.mooring.catalogue.Namespace;
  *   last-direct-write   the revision after which {@link DirectWriteMarker} resumes marking
  *   sessions/SESSION    the {@code Session} record
  *   alive/SESSION       on the session's lease, if it has one: the session is still valid
- *   lease/LEASE         on the same lease: a lock's lease, whose expiry is never deferred
- *   depends/SESSION     on the same lease: the checks it depends on; see {@code SessionChecks}
+ *   lease/LEASE         on the same lease: marks a lock's lease, whose expiry is never deferred
+ *   depends/SESSION     on the same lease: the session's checks; see {@code SessionChecks}
  *   last-session        a mark: its revision is the index of all sessions
  * </pre>
  *
