@@ -27,7 +27,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes what a command changes as the fields of an audit line: {@code action}, and either
+ * Builds the fields of an audit line that describe a command's changes: {@code action}, and either
  * {@code keys} or {@code target}. Every field is listed explicitly, so no value or password can
  * leak into the log.
  */
@@ -150,8 +150,7 @@ public final class AuditChanges {
   }
 
   /**
-   * Selects the keys for which a put with a lease is recorded: those that previously had no lease,
-   * as far as is known. Such a put overwrites a permanent key, which is then deleted with the
+   * Selects the keys for which a put with a lease is recorded: those that previously had no lease, or may have had none. Such a put overwrites a permanent key, which is then deleted with the
    * lease.
    */
   private Predicate<ByteString> recordedLeasedPuts(@Nullable Outcome applied, boolean rejected) {

@@ -32,8 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends lines to the audit log on a dedicated thread. Any thread may add a line, and never
- * blocks: a line that does not fit in the queue, or cannot be written, is dropped and counted. The
+ * Appends lines to the audit log on a dedicated thread. Any thread may add a line without blocking: a line that does not fit in the queue, or cannot be written, is dropped and counted. The
  * next successful write includes a line that reports how many were dropped.
  *
  * <p>The file is reopened for each batch, so logrotate may rename, delete or truncate it at any
@@ -120,8 +119,8 @@ public final class AuditFile implements AutoCloseable {
   /** Queues a line, or drops it if the queue is full. */
   void add(JsonObject line) {
     byte[] bytes = encode(line);
-    if (!memory.requestCapacity(
-        1)) { // Only one free byte is required, so the last line accepted may exceed the limit.
+    // Only one free byte is required, so the last line accepted may exceed the limit.
+    if (!memory.requestCapacity(1)) {
       dropped.incrementAndGet();
       return;
     }

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * hash.
  *
  * <p>A token is outdated once its user's password changes. Permissions may also have changed since
- * the token was issued; {@code Authorizer} decides for which requests that matters.
+ * the token was issued; {@code Authorizer} decides which requests such a change affects.
  */
 public final class JwtTokens implements Tokens {
 
@@ -65,7 +65,7 @@ public final class JwtTokens implements Tokens {
    * @param signers the pool that signs new tokens
    * @param verifiers the pool that verifies a token's signature on first use
    * @param epochMs the wall clock in Unix time, which all members and clients share
-   * @param memory accounts for the cache of verified tokens
+   * @param memory the account for the cache of verified tokens
    */
   public JwtTokens(
       JwtKeys keys,

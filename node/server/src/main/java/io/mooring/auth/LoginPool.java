@@ -33,8 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>There are fewer threads than cores (one thread on a single core), which leaves a core free
  *       for the event loops.
- *   <li>Equal pending tasks for the same user run only once. 10,000 clients that share an account
- *       and password cost one or two hashes.
+ *   <li>Equal pending tasks for the same user run only once. 10,000 clients that share a user name and password cost one or two hashes.
  *   <li>Users are served round-robin, one task per user at a time. Guessing one user's password
  *       therefore delays other users by only a single hash.
  *   <li>Callers whose deadline has passed are dropped before their task runs.
@@ -66,7 +65,7 @@ public final class LoginPool implements AutoCloseable {
 
   private final Map<String, Account> accounts = new HashMap<>();
 
-  /** Accounts that have a waiting task and no running task, in round-robin order. */
+  /** The queues that have a waiting task and no running task, in round-robin order. */
   private final Deque<Account> readyAccounts = new ArrayDeque<>();
 
   private int running;
@@ -120,7 +119,7 @@ public final class LoginPool implements AutoCloseable {
    * Creates a pool.
    *
    * @param threadCount the number of tasks that run concurrently, at least 1
-   * @param memory accounts for waiting callers; those that do not fit are rejected
+   * @param memory the account that waiting callers are charged to; callers that do not fit are rejected
    */
   LoginPool(int threadCount, MemoryAccount memory, FatalHandler fatal) {
     this.threadCount = threadCount;

@@ -90,7 +90,7 @@ final class ConfigFile {
   private static final String EXPERIMENTAL = "experimental-";
 
   /**
-   * Longer key paths are not searched for settings, because every nested key would repeat the path.
+   * The search for misplaced settings stops at key paths of this length, because every nested key repeats the path.
    */
   private static final int MAX_NESTED_KEY_LENGTH = 200;
 
@@ -253,8 +253,7 @@ final class ConfigFile {
   }
 
   /**
-   * Returns all keys nested under an unknown key if any of them resembles a setting, or else an
-   * empty list.
+   * If any key nested under an unknown key resembles a setting, returns all of the nested keys. Otherwise returns an empty list.
    */
   private List<UnknownSetting> misplacedSettings(String key, Node value) {
     List<UnknownSetting> found = new ArrayList<>();

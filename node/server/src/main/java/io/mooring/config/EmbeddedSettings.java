@@ -17,9 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a member embedded in an application. The flags and validation are the same as for
- * the server, but environment variables are ignored and the defaults differ: an embedded member
- * uses no well-known port and no directory that it was not given, and it advertises its listen
- * URLs. Immutable.
+ * the server, but environment variables are ignored and the defaults differ: an embedded member uses well-known ports and a permanent data directory only if they are configured, and it advertises its listen URLs. Immutable.
  */
 public final class EmbeddedSettings {
 
@@ -73,9 +71,8 @@ public final class EmbeddedSettings {
       flags.put("unsafe-no-fsync", "true");
     }
     if (!isGiven(configured, TlsProvider.FLAG)) {
-      flags.put(
-          TlsProvider.FLAG,
-          "jdk"); // The application may use any release of Netty's native TLS library.
+      // The application may use any release of Netty's native TLS library.
+      flags.put(TlsProvider.FLAG, "jdk");
     }
     if (engines.isEmpty()) {
       throw ConfigException.of(

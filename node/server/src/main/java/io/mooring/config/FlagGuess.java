@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 record FlagGuess(String name, int distance) {
 
-  /** Only a key's own name and its innermost enclosing blocks can form a flag name. */
+  /** A flag name is formed from at most this many path parts: the key and its innermost blocks. */
   private static final int MAX_PARTS = 4;
 
   /** Returns the flags worth suggesting, which excludes those that etcd itself ignores. */

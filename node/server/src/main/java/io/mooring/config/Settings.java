@@ -247,7 +247,7 @@ public final class Settings {
     }
   }
 
-  /** Reports settings that have no effect, or probably not the intended one. */
+  /** Reports settings that have no effect, or whose effect is probably unintended. */
   private void reportIneffectiveSettings() {
     for (Setting setting : byName.values()) {
       Flag flag = setting.flag();

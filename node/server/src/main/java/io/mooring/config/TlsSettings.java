@@ -249,7 +249,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     }
 
     /**
-     * Returns the key pair for outgoing connections. The client side makes none, but its files are
+     * Returns the key pair for outgoing connections. The client side makes no such connections, but its files are
      * still validated, as in etcd.
      */
     private @Nullable KeyFiles outgoingKeyFiles(boolean hasCertificate) {

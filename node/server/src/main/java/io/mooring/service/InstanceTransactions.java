@@ -12,7 +12,7 @@ import io.mooring.client.internal.NamespaceKeys;
 
 /**
  * Recognizes the transactions that change an instance's status or deregister it. The Java client
- * writes its own keys, so a member can identify them only by their form.
+ * writes its own keys, so a member can identify these transactions only by their structure.
  */
 final class InstanceTransactions {
 
@@ -35,9 +35,7 @@ final class InstanceTransactions {
   }
 
   /**
-   * Returns how much of the store's space reserve a transaction may use if it moves an instance
-   * between its serving and standby keys, which must succeed even when the store is full. Returns
-   * {@code NONE} for any other transaction.
+   * Returns how much of the store's space reserve a transaction may use. Moving an instance between its serving and standby keys must succeed even when the store is full. Any other transaction gets {@code NONE}.
    */
   static Claim claimOf(TxnRequest txn) {
     if (txn.getSuccessCount() != 2
@@ -64,7 +62,7 @@ final class InstanceTransactions {
   }
 
   /**
-   * Returns whether the transaction requires the key to exist. Otherwise it could add an instance.
+   * Returns whether the transaction requires the key to exist. Without that condition, the transaction could add an instance.
    */
   private static boolean requiresKey(TxnRequest txn, ByteString key) {
     return txn.getCompareList().stream()

@@ -262,10 +262,8 @@ public final class MaintenanceService {
     long nowNs = context.loop().nowNs();
     long waitNs = BACKUP_READ_INDEX_TIMEOUT_NS;
     if (context.deadlineNs() != CallContext.NO_DEADLINE) {
-      waitNs =
-          Math.min(
-              waitNs,
-              (context.deadlineNs() - nowNs) / 4); // Leave most of the time for the download.
+      // Leave most of the time for the download.
+      waitNs = Math.min(waitNs, (context.deadlineNs() - nowNs) / 4);
     }
     return consensus.linearizable(context.loop(), nowNs + waitNs).map(true).otherwise(false);
   }
@@ -315,8 +313,8 @@ public final class MaintenanceService {
         .onSuccess(
             batch -> {
               if (!batch.last()) {
-                sendNext(
-                    outgoingBackup, replies, onSent); // Read ahead while this batch is being sent.
+                // Read ahead while this batch is being sent.
+                sendNext(outgoingBackup, replies, onSent);
               }
               batch.messages().forEach(message -> replies.send(ReplyBuffer.of(message)));
               if (batch.last()) {

@@ -89,8 +89,8 @@ final class WatchQueues {
       Queue queue = waitingForMemory.remove();
       if (!queue.replies.isClosed()) {
         if (!fits(queue.awaitedBytes, pendingBytes)) {
-          waitingForMemory.add(
-              queue); // The next poll starts with another stream, whose response may be smaller.
+          // The next poll starts with another stream, whose response may be smaller.
+          waitingForMemory.add(queue);
           break;
         }
         pendingBytes += queue.awaitedBytes;
@@ -105,7 +105,7 @@ final class WatchQueues {
   }
 
   /**
-   * Returns whether a response fits now. One of ordinary size always fits if nothing else is
+   * Returns whether a response fits now. A response of ordinary size always fits if nothing else is
    * queued. Each event loop may exceed the capacity by the one response that it has just checked.
    *
    * @param pendingBytes the size of other responses that are about to be written
@@ -310,8 +310,8 @@ final class WatchQueues {
         joinedBytes += part.size();
         parts.tryWrite(part);
         if (joinedBytes == responseBytes) {
-          loopMemory.release(
-              responseBytes); // From here on, the queued response is counted instead.
+          // From here on, the queued response is counted instead.
+          loopMemory.release(responseBytes);
         }
         return true;
       }

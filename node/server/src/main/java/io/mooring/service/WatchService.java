@@ -114,8 +114,8 @@ public final class WatchService {
     boolean authChanged = auth != checkedAuth;
     checkedAuth = auth;
     if (authChanged) {
-      List.copyOf(streams)
-          .forEach(Stream::cancelDenied); // Copied, because a stream may close meanwhile.
+      // Iterate over a copy, because a stream may close meanwhile.
+      List.copyOf(streams).forEach(Stream::cancelDenied);
     }
     scheduleCheck();
   }
@@ -229,8 +229,7 @@ public final class WatchService {
     }
 
     /**
-     * Fails the stream so that the client retries, if that can help. Rejects only the new watcher
-     * if it cannot, or if a retry would lose an existing watcher to compaction.
+     * If a retry can succeed, fails the stream so that the client reopens it. Otherwise, or if reopening would lose an existing watcher to compaction, rejects only the new watcher.
      */
     private void rejectOrRetry(Throwable cause) {
       WireError retry = retryError(cause);

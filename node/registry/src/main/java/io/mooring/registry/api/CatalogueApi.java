@@ -40,7 +40,7 @@ public final class CatalogueApi {
   /**
    * The state that all client event loops share.
    *
-   * @param heldLeases asks the leader for the IDs of the leases whose expiry the guard is deferring
+   * @param heldLeases asks the leader for the IDs of the leases whose expiry the expiry guard is deferring
    * @param streams the number of open change streams
    */
   public record Shared(
@@ -84,7 +84,7 @@ public final class CatalogueApi {
   }
 
   Future<Buffer> changes(CallContext context, Arguments arguments) {
-    // Authenticate first, so that only users can cause queries to other members.
+    // Authenticate first, so that only authenticated users can cause queries to other members.
     return service
         .authenticateReader(context)
         .compose(

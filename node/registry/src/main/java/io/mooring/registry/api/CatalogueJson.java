@@ -229,8 +229,7 @@ public final class CatalogueJson {
   }
 
   /**
-   * Returns the response to a request that modified an instance's override, which may no longer
-   * exist.
+   * Returns the response to a request that modified an instance's override. The override may no longer exist.
    */
   public static JsonObject overrideResponse(
       CatalogueView view, InstanceName name, boolean orphaned) {
@@ -240,8 +239,7 @@ public final class CatalogueJson {
   }
 
   /**
-   * Adds a field to an {@link #overrideResponse} that says whether the override will affect the
-   * instances' callers, with a warning if it may not.
+   * Extends an {@link #overrideResponse} with whether the override will affect the instances' callers. Adds a warning if some callers may ignore the override.
    */
   public static JsonObject withEffect(JsonObject response, List<Instance> instances) {
     List<String> otherFrameworks =
@@ -261,7 +259,7 @@ public final class CatalogueJson {
                 + " clients, still send it traffic.");
   }
 
-  /** Returns whether the user can see no instance that the override applies to. */
+  /** Returns true if the override applies to no instance that the user may read. */
   boolean isOrphaned(CatalogueView view, InstanceOverride instanceOverride) {
     Service service = view.service(instanceOverride.service());
     return service == null

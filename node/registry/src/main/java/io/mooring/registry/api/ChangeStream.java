@@ -58,7 +58,7 @@ final class ChangeStream {
 
   /**
    * The client's starting revision if that is ahead of the catalog's last change, and otherwise 0.
-   * Changes up to it are not sent.
+   * Changes up to this revision are not sent.
    */
   private long skipUpToRevision;
 

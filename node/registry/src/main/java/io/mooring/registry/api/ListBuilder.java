@@ -127,7 +127,7 @@ final class ListBuilder {
   }
 
   /**
-   * Takes the total from the service's instance counts, so that instances on other pages are not
+   * Adds a service's instances to the page. Takes the total from the service's instance counts, so that instances on other pages are not
    * visited.
    */
   private static void addToPage(

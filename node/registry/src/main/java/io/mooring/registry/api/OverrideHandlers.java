@@ -91,7 +91,7 @@ public final class OverrideHandlers {
   }
 
   /**
-   * Fails if the caller can see no such instance. Otherwise, draining a mistyped ID would appear to
+   * Returns the requested instances, or fails if the caller can see none. Without this check, draining a mistyped ID would appear to
    * succeed while the instance kept receiving traffic.
    */
   private static List<Instance> requireInstances(

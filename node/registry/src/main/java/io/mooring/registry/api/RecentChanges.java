@@ -53,8 +53,7 @@ final class RecentChanges {
   }
 
   /**
-   * Returns whether the departure log already contains a departure from the history. Their
-   * revisions may differ, because a departure detected by a reload carries the reload's revision. A
+   * Returns whether a change from the history is a departure that the departure log already contains. The two revisions may differ, because a departure detected by a reload carries the reload's revision. A
    * logged departure therefore matches if it removed the last version that this member saw, or if
    * it happened between that version and the reload.
    */

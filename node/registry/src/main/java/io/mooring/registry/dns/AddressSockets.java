@@ -92,7 +92,7 @@ final class AddressSockets {
   }
 
   /**
-   * Omits an interface's IPv6 link-local address if it is the only one. It is already the source
+   * If an interface has exactly one IPv6 link-local address, omits that address. It is already the source
    * address for link-local clients, and a container host has one for every container.
    */
   private static List<InetAddress> withoutSoleLinkLocal(List<InetAddress> ofInterface) {
@@ -109,7 +109,7 @@ final class AddressSockets {
     wildcard.eventLoop().schedule(this::start, pauseNs, TimeUnit.NANOSECONDS);
   }
 
-  /** Closes the sockets of addresses that have disappeared, and binds those that have none. */
+  /** Closes the sockets of addresses that have disappeared, and binds addresses without a socket. */
   void scan() {
     List<ScopedAddress> current;
     try {
@@ -153,8 +153,7 @@ final class AddressSockets {
   }
 
   /**
-   * Sharing a port requires {@code SO_REUSEADDR} on both sockets. It is set only during the bind,
-   * because it would let any other process bind the port too, and take the queries.
+   * Sharing a port requires {@code SO_REUSEADDR} on both sockets. The option is set only during the bind, because leaving it on would let any other process bind the port too, and take the queries.
    */
   private DatagramChannel bind(InetAddress address) throws IOException {
     int port = ((InetSocketAddress) wildcard.localAddress()).getPort();

@@ -151,7 +151,7 @@ final class EndpointRecords {
   }
 
   /**
-   * Writes the address records if the query type asks for them. An ANY query gets only one type
+   * Writes the address records if the query's type is A, AAAA or ANY. An ANY query gets only one type
    * (RFC 8482).
    */
   void writeAddresses(int type, ResponseWriter out, RandomGenerator random) {

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Decides which service owns a DNS label, because several service names can map to the same one.
  * Confined to the DNS thread.
  *
- * <p>A service claims its labels when it first appears, and keeps them while it has no instances.
+ * <p>A service claims its labels when it first appears, and keeps them even while it has no instances.
  * Members see services appear in the same order, so they agree without coordinating.
  *
  * <pre>
@@ -82,8 +82,7 @@ final class LabelOwners {
   }
 
   /**
-   * Returns a fixed-size ID, because names may be long. Unlike a CRC, this hash cannot be matched
-   * by another name.
+   * Returns a fixed-size ID, because names may be long. Unlike with a CRC, nobody can craft another name that has the same hash.
    */
   private static UUID idOf(ServiceName name) {
     return UUID.nameUUIDFromBytes(name.key());

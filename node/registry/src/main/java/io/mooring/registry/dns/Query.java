@@ -21,7 +21,7 @@ final class Query {
   int flags;
 
   /**
-   * Whether the query has exactly one question and at most one OPT record, which is well-formed.
+   * Whether the query has exactly one question, and either no OPT record or one valid OPT record.
    */
   boolean wellFormed;
 

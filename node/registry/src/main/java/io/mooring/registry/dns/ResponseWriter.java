@@ -116,7 +116,7 @@ final class ResponseWriter {
    * field by field.
    *
    * @param addresses concatenated addresses of {@code length} bytes each
-   * @param order its first {@code count} elements are the indexes of the addresses to write
+   * @param order the indexes of the addresses to write; only the first {@code count} are used
    */
   void addAddresses(int type, byte[] addresses, int length, int[] order, int count) {
     long nameTypeClass =

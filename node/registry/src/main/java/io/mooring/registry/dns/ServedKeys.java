@@ -10,8 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the instances that DNS may expose: those whose keys are under the configured prefixes, or
- * all of them if none are configured.
+ * Selects the instances that DNS may expose: those whose keys are under the configured prefixes, or all instances if no prefix is configured.
  */
 final class ServedKeys {
 

@@ -28,7 +28,7 @@ public class Fields {
   public enum NameMatching {
     EXACT,
     /**
-     * Ignores case, like Go's JSON decoder, and underscores: {@code check_id} matches {@code
+     * Ignores case (as Go's JSON decoder does) and underscores: {@code check_id} matches {@code
      * CheckID}.
      */
     ANY_CASE_OR_UNDERSCORES
@@ -36,7 +36,7 @@ public class Fields {
 
   /** How a value of the wrong type is treated. */
   public enum TypeHandling {
-    /** It is an error. */
+    /** The value is an error. */
     STRICT,
     /**
      * Numbers and booleans are converted to and from strings, as in XML and query parameters. An
@@ -45,7 +45,7 @@ public class Fields {
      */
     CONVERTED,
     /**
-     * It is treated as absent, except that a string is accepted as a number. Only a missing
+     * The value is treated as absent, except that a string is accepted as a number. Only a missing
      * required field is an error.
      */
     TOLERANT

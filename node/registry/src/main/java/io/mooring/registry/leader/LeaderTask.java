@@ -12,38 +12,35 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *                becomes responsible: start()
- *  standing by ─────────────────────────► on duty ──► tick(), once per period
+ *  standing by ─────────────────────────► running ──► tick(), once per period
  *              ◄─────────────────────────
  *                no longer responsible, new term, or closed: stop()
  * </pre>
  *
- * <p>Responsibility is checked once per period, so a change can go unnoticed for that long, and two
- * members may be on duty in the meantime. A duty must tolerate that, for example by using
+ * <p>Responsibility is checked once per period, so a change can go unnoticed for that long, and two members may run the job in the meantime. A job must tolerate that, for example by using
  * conditional writes. Confined to its event loop.
  */
 public final class LeaderTask {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTask.class);
 
-  /** The term value that indicates that this member is not responsible. */
+  /** Stands for the Raft term while this member is not responsible. */
   public static final long STANDING_BY = 0;
 
   /** Work that one member does for the cluster. All methods run on the task's event loop. */
   public interface Duty {
 
     /**
-     * Called when a term of duty starts. Another member may have been on duty since the previous
-     * one.
+     * Called when this member becomes responsible, and again in each new Raft term. Another member may have run the job since the last {@link #stop}.
      */
     default void start() {}
 
     /**
-     * Performs the work that is due. The next tick does not start until the future completes, even
-     * in a new term. A failure is only logged, because the next tick retries.
+     * Performs the work that is due. The next tick does not start until the future completes, even in a new Raft term. A failure is only logged, because the next tick retries.
      */
     Future<?> tick();
 
-    /** Called when a term of duty ends. The last tick may still be in progress. */
+    /** Called when this member is no longer responsible, the Raft term changes, or the task is closed. The last tick may still be in progress. */
     default void stop() {}
 
     /** Returns true if there is no work, in which case no timer runs until the task is woken. */
@@ -92,12 +89,12 @@ public final class LeaderTask {
     }
   }
 
-  /** Returns whether the duty has been started and not yet stopped. */
+  /** Returns whether the job has been started and not yet stopped. */
   public boolean isOnDuty() {
     return servedTerm != STANDING_BY;
   }
 
-  /** Stops the duty permanently. */
+  /** Stops the job permanently. */
   public void close() {
     closed = true;
     cancelTimer();

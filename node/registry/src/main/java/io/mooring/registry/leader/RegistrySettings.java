@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  *
  * @param digests the digest of each value, by flag name. Digests are used because some values
  *     contain passwords.
- * @param inUse whether any setting enables more than a member does by default
+ * @param inUse whether any setting enables a feature that is off by default
  */
 public record RegistrySettings(Map<String, String> digests, boolean inUse) {
 

@@ -7,17 +7,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Decides whether this member is responsible for a cluster-wide task, called a <em>duty</em>.
+ * Decides whether this member is responsible for a cluster-wide job.
  *
- * <p>Normally the leader is responsible. During a rollout, however, the leader may be missing a
- * flag. Each member therefore <em>offers</em> the duties that it can perform, and the {@link
- * MemberSurvey} learns what the others offer. If the leader does not offer a duty, or cannot report
- * its offers, the connected member with the lowest ID that offers it stands in. If members briefly
+ * <p>Normally the leader is responsible. During a rollout, however, the leader may not yet have the flag that enables the job. Each member therefore <em>offers</em> the jobs that it can perform, and the {@link
+ * MemberSurvey} learns what the others offer. If the leader does not offer a job, or cannot report its offers, the job goes to the lowest-ID connected member that offers it. If members briefly
  * disagree, both do the work, which is safe; see {@link LeaderTask}. Thread-safe.
  */
 public final class TaskAssignment {
 
-  /** The duty of probing instances. A compatibility API's duty is named after that API. */
+  /** The job of probing instances. A compatibility API's job is named after that API. */
   public static final String PROBES = "probes";
 
   private final long memberId;
@@ -30,7 +28,7 @@ public final class TaskAssignment {
     this.status = status;
   }
 
-  /** Declares that this member can perform a duty. Call this during startup. */
+  /** Declares that this member can perform a job. Call this during startup. */
   public void offer(String duty) {
     offered.add(duty);
   }
@@ -50,7 +48,7 @@ public final class TaskAssignment {
   }
 
   /**
-   * Returns the Raft term if this member is responsible for the duty, and otherwise {@link
+   * Returns the Raft term if this member is responsible for the job, and otherwise {@link
    * LeaderTask#STANDING_BY}.
    */
   public long termIfResponsible(String duty) {

@@ -240,7 +240,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
     }
 
-    /** Counts the request for its client once, as late as possible so that the user is known. */
+    /** Adds the request to its client's statistics, at most once. Called as late as possible, so that the user is known. */
     private void countRequest() {
       if (!requestCounted) {
         requestCounted = true;

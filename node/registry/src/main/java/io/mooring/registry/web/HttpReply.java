@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP response. It is immutable unless it has {@code pages}, so many requests can share it.
+ * An HTTP response. Without {@code pages}, it is immutable and can be shared between requests.
  *
  * @param body the parts of the body, which are never concatenated
  * @param pages the rest of a body that is too large to keep in memory, or null

@@ -18,7 +18,7 @@ record JsonParseCost(long heapBytes, int depth) {
   private static final int VALUE_BYTES = 80;
 
   /**
-   * Scans a text, which need not be well-formed, because the parser stops at the first error
+   * Scans a text. It need not be well-formed, because the parser stops at the first error
    * anyway.
    */
   static JsonParseCost of(Buffer text) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RouteTable {
 
-  /** Matches any method that has no route of its own with the same pattern. */
+  /** Matches any method for which the pattern has no specific route. */
   public static final String ANY_METHOD = "*";
 
   private static final String WILDCARD_SUFFIX = "...}";

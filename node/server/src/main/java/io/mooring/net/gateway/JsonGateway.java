@@ -59,7 +59,7 @@ public final class JsonGateway {
   /**
    * Creates the gateway for one event loop.
    *
-   * @param memory accounts for requests on all event loops
+   * @param memory the account for requests on all event loops
    * @param authEnabled whether authentication is currently enabled; must not block
    */
   public JsonGateway(CallDispatcher calls, MemoryAccount memory, BooleanSupplier authEnabled) {

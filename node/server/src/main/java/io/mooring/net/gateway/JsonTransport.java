@@ -170,8 +170,7 @@ final class JsonTransport implements CallTransport {
   }
 
   /**
-   * Resizes this call's memory reservation to match the input buffer. Returns false if it does not
-   * fit; it always fits if no other request uses the account.
+   * Resizes this call's memory reservation to match the input buffer. Returns false if the buffer does not fit. It always fits if no other request uses the account.
    */
   private boolean reserveInputMemory() {
     long bytes = input.capacity() <= UNCOUNTED_TEXT_BYTES ? 0 : (long) COPIES * input.capacity();
@@ -374,8 +373,8 @@ final class JsonTransport implements CallTransport {
 
   private int httpStatus(WireError reason) {
     if (reason.equals(WatchService.TOO_MANY_WATCHERS)) {
-      return JsonErrors.httpStatus(
-          Code.RESOURCE_EXHAUSTED); // This error's own gRPC status code is chosen for gRPC clients.
+      // The error's own status code is chosen for gRPC clients, and does not suit HTTP.
+      return JsonErrors.httpStatus(Code.RESOURCE_EXHAUSTED);
     }
     Code code = reason.code();
     return rejected && code == Code.RESOURCE_EXHAUSTED ? TOO_LARGE : JsonErrors.httpStatus(code);

@@ -27,9 +27,7 @@ import org.slf4j.LoggerFactory;
  * {@link StreamCall}. It decodes requests, writes responses, enforces the deadline and updates
  * metrics. A {@link CallTransport} connects it to the client.
  *
- * <p>A call closes exactly once, when it responds, its deadline expires or its client leaves.
- * Vert.x throws on a write to a stream that the client has left, so a closed call discards
- * everything.
+ * <p>A call closes exactly once, when it responds, its deadline expires or its client disconnects. Vert.x throws on a write to a disconnected client's stream, so a closed call discards all writes.
  *
  * <p>Confined to the client event loop.
  *
@@ -212,7 +210,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     }
   }
 
-  /** Counts each message of a bidirectional stream as a request, and any other call as one. */
+  /** Each message of a bidirectional stream counts as one request. Any other call counts once. */
   private void countRequest() {
     clientIdentity.countRequest(uncountedBytes);
     uncountedBytes = 0;
@@ -279,8 +277,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   }
 
   /**
-   * Returns the error with which to reject the call because of its metadata, or null. etcd's
-   * interceptors check this after the equivalent of {@link LearnerGuard}.
+   * Returns the error with which to reject the call because of its metadata, or null. As in etcd's interceptors, the {@link LearnerGuard} check takes precedence over this error.
    */
   final @Nullable WireError rejection() {
     return rejection;
@@ -380,7 +377,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
 
   /**
    * Writes to the transport and turns an exception into a failed future. Vert.x throws if the
-   * client has left and the call has not been notified yet. The exception must not reach the
+   * client has disconnected and the call has not been notified yet. The exception must not reach the
    * caller, which may be responding to many calls in a loop.
    */
   private static Future<Void> send(Supplier<Future<Void>> write) {
@@ -398,8 +395,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   }
 
   /**
-   * Registers a response that occupies memory with {@link SlowReaders}, until the client has read
-   * it.
+   * If a response occupies memory, registers it with {@link SlowReaders} until the client has read it.
    */
   private SlowReaders.@Nullable Reader monitorUnread(ReplyBuffer reply) {
     if (!reply.needsClose()) {

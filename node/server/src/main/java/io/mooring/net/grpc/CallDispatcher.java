@@ -98,8 +98,8 @@ public final class CallDispatcher {
   /** Returns the error with which to reject a call because of its metadata, or null. */
   private static @Nullable WireError rejection(CallMetadata metadata) {
     if (metadata.timeoutNs() == 0) {
-      return EtcdError
-          .DEADLINE_EXCEEDED; // The timer would fire only after the request had been executed.
+      // The timer would fire only after the request had been executed.
+      return EtcdError.DEADLINE_EXCEEDED;
     }
     return metadata.clientVersionValid() ? null : EtcdError.INVALID_CLIENT_VERSION;
   }

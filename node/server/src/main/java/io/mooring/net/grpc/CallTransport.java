@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * messages and final status to the client, and passes what the client sends to the call.
  *
  * <p>All methods are called on the client event loop. After {@link #finish} or {@link #end}, only
- * {@link #reset} and {@link #closed} may be called. Methods may throw if the client has left and
+ * {@link #reset} and {@link #closed} may be called. Methods may throw if the client has disconnected and
  * the call has not been notified yet.
  */
 public interface CallTransport {
@@ -20,7 +20,7 @@ public interface CallTransport {
    * Writes one stream message.
    *
    * @param message encoded protobuf, which the transport may read until the future completes
-   * @return a future that completes once the message has been written, or can no longer be
+   * @return a future that completes once the message has been written, or the write has failed
    */
   Future<Void> write(WireBuffer message);
 

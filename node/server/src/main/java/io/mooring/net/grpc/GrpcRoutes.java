@@ -40,13 +40,13 @@ public final class GrpcRoutes {
     Future<ReplyBuffer> call(CallContext context, Q request);
   }
 
-  /** A long-running {@link UnaryMethod} that stops working once its client has left. */
+  /** A long-running {@link UnaryMethod} that abandons its work once the call is canceled. */
   @FunctionalInterface
   public interface CancelableUnaryMethod<Q> {
     /**
      * Handles a request, like {@link UnaryMethod#call}.
      *
-     * @param canceled whether the client has left or the deadline has expired; must be polled on
+     * @param canceled whether the client has disconnected or the deadline has expired; must be polled on
      *     the event loop
      */
     Future<ReplyBuffer> call(CallContext context, Q request, BooleanSupplier canceled);
@@ -97,7 +97,7 @@ public final class GrpcRoutes {
         path, parser, (context, request, canceled) -> handler.call(context, request));
   }
 
-  /** Adds a long-running unary RPC that stops working once the client has left. */
+  /** Adds a long-running unary RPC that abandons its work once the call is canceled. */
   public <Q extends Message> GrpcRoutes cancelableUnary(
       String path, Parser<Q> parser, CancelableUnaryMethod<Q> handler) {
     return add(

@@ -9,8 +9,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues large request messages until memory is available, so that many concurrent large writes are
- * neither rejected nor able to fill the heap.
+ * Queues large request messages until memory is available, so that a burst of large writes waits instead of being rejected or filling the heap.
  *
  * <p>A message that arrives in one HTTP/2 frame (up to 16 KiB) needs no reservation. A larger one
  * must first reserve its size as a {@link Reservation}. While it waits, its client can send only
@@ -41,8 +40,8 @@ public final class LargeRequestQueue {
    *
    * @param maxMessageBytes the maximum message size, after decompression
    * @param windowBytes how much of a waiting message a client may send
-   * @param memory accounts for granted reservations; a single message always fits
-   * @param waitingMemory accounts for the flow-control windows of waiting messages
+   * @param memory the account for granted reservations; a single message always fits
+   * @param waitingMemory the account for the flow-control windows of waiting messages
    */
   public LargeRequestQueue(
       int maxMessageBytes, int windowBytes, MemoryAccount memory, MemoryAccount waitingMemory) {

@@ -11,10 +11,7 @@ import java.util.function.LongSupplier;
 /**
  * Delays new calls that require a leader while an election is in progress.
  *
- * <p>Followers drop a dead leader as soon as its connections break, which is also when its clients
- * reconnect to them. Those clients treat "no leader" as fatal and close their watches. An etcd
- * follower takes an election timeout to notice the loss, so this gate does not reject a call any
- * sooner.
+ * <p>A follower considers the leader lost as soon as the connection to it breaks. At the same moment, the dead leader's clients reconnect to the followers. Those clients treat "no leader" as fatal and close their watches. An etcd follower takes an election timeout to notice the loss, so this gate also waits that long before it rejects a call.
  *
  * <p>Each client event loop has its own instance, confined to that loop.
  */
@@ -52,8 +49,7 @@ public final class LeaderGate {
   }
 
   /**
-   * Delays a call. If there has already been no leader for an election timeout, releases it before
-   * returning.
+   * Delays a call. If there has already been no leader for an election timeout, releases the call before returning.
    */
   void awaitLeader(Waiter waiter) {
     waiters.add(waiter);

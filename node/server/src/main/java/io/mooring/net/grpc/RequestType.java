@@ -170,11 +170,11 @@ final class RequestType<Q extends Message> {
       }
       in.skipRawBytes(length);
       if (type == FieldDescriptor.JavaType.STRING) {
-        heapBytes +=
-            OBJECT_BYTES + 2L * length; // One non-Latin-1 character doubles a string's size.
+        // One non-Latin-1 character doubles a string's size.
+        heapBytes += OBJECT_BYTES + 2L * length;
       } else if (field.isPackable()) {
-        heapBytes +=
-            (long) OBJECT_BYTES / 2 * length; // A one-byte number needs no boxed object of its own.
+        // A one-byte number needs no boxed object of its own.
+        heapBytes += (long) OBJECT_BYTES / 2 * length;
       }
     }
   }

@@ -10,7 +10,7 @@ import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
 import org.jspecify.annotations.Nullable;
 
-/** A call with a stream of responses, to either one request or a stream of requests. */
+/** A server-streaming or bidirectional call. Also serves unary RPCs that may wait, such as Lock. */
 final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream {
 
   private static final Runnable NOTHING = () -> {};

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A request that may change state must come from one of this server's pages, or from a site
  *       listed in {@code --cors}.
- *   <li>Of other sites, only those listed in {@code --cors} may read responses.
+ *   <li>Another site may read responses only if it is listed in {@code --cors}.
  *   <li>Only this server's own pages may open a WebSocket with cookies, regardless of {@code
  *       --cors}. The gateway accepts a token in a cookie, and browsers attach cookies for any page.
  *   <li>Without TLS, a request's host name must be listed in {@code --host-whitelist}. Otherwise a
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *       rebinding).
  * </ul>
  *
- * <p>Clients other than browsers send none of these headers and are not affected.
+ * <p>Clients other than browsers do not report an origin and are not affected.
  *
  * <p>This is the first route of each client event loop's {@link HttpRouter}. The {@code
  * CorsHandler} of vertx-web cannot replace it: that handler rejects every request from an unlisted
@@ -167,8 +167,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
 
   /**
    * Returns whether the origin's host denotes this server. A site that points its own name at a
-   * proxy can also send {@link #CONSOLE_HEADER}. If the proxy rewrites {@code Host}, the host check
-   * never sees that name, so it must be in the whitelist.
+   * proxy can also send {@link #CONSOLE_HEADER}. If the proxy rewrites {@code Host}, the host check never sees that name, so this method requires the name to be in the whitelist.
    */
   private boolean isOwnHost(String origin, HttpServerRequest request) {
     int start = origin.indexOf("://");

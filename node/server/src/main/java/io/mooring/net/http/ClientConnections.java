@@ -99,8 +99,7 @@ public final class ClientConnections {
   /**
    * Client connection settings. Durations are in nanoseconds.
    *
-   * @param maxConnections the maximum number of open connections, at least 1. If one client has
-   *     many of them, the other clients may exceed the limit by one eleventh of that client's count
+   * @param maxConnections the maximum number of open connections, at least 1. If one client has a large number N of them, the other clients may exceed the limit by N/11
    * @param minPingNs the minimum time between a client's pings; 0 for gRPC's default of 5 minutes
    * @param pingIntervalNs the idle time after which the server pings a client; 0 disables pings
    * @param pingTimeoutNs how long to wait for a ping response before closing the connection
@@ -228,7 +227,7 @@ public final class ClientConnections {
     return (int) (shares.ledger().usedBytes(MemoryUse.CALLS) / STREAM_BYTES);
   }
 
-  /** Reserves memory for a call. Returns false if no more is available to its client. */
+  /** Reserves memory for a call. Returns false if the client's share is exhausted. */
   boolean tryAcquireStream(Channel channel, Margin margin) {
     ClientIdentity clientIdentity = ClientIdentities.of(channel);
     if (clientIdentity.tryAcquire(shares.ledger().account(MemoryUse.CALLS), STREAM_BYTES, margin)) {

@@ -70,8 +70,7 @@ public final class AccessControl {
   }
 
   /**
-   * Authorizes a read from a view that the request already has, such as of the keys attached to a
-   * lease in that view.
+   * Authorizes a read from a view that the request already has, for example a read of a lease's keys.
    *
    * @param access as for {@link #authorizeLocal}
    * @return the view; fails if the caller lacks permission
@@ -85,7 +84,7 @@ public final class AccessControl {
   /**
    * Authenticates a call, and authorizes what the request reads.
    *
-   * @return the user; fails if the call has none, or if the user lacks permission
+   * @return the user; fails if the call is unauthenticated, or if the user lacks permission
    */
   public Future<Caller> authenticateAndAuthorize(CallContext context, View view, Access access) {
     return authenticate(context).compose(caller -> require(view, caller, access));

@@ -87,8 +87,8 @@ public final class PasswordSync {
     if (auth.revision() != authRevision) {
       authRevision = auth.revision();
       credentialCache.evictOutdated();
-      versions
-          .clear(); // Fetch again: entries for password changes not yet applied here were ignored.
+      // Fetch again: entries for password changes not yet applied here were ignored.
+      versions.clear();
     }
     List<Long> connected = auth.enabled() ? peers.get() : List.of();
     versions.keySet().retainAll(connected);

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * Remembers, for each lease, the permissions that last allowed writing all of its keys, so that a
  * renewal need not read the keys from storage. Thread-safe.
  *
- * <p>The key is the {@link Lease} itself, which changes when a key is attached or its ID is reused.
+ * <p>The cache key is the {@link Lease} itself, which changes when a key is attached or the lease ID is reused.
  * The lease table already holds that object, so an entry adds only about 50 bytes, which fit in the
  * heap that {@code TableLimits} charges per lease.
  *
