@@ -90,7 +90,7 @@ final class ConfigFile {
   private static final String EXPERIMENTAL = "experimental-";
 
   /**
-   * The search for misplaced settings stops at key paths of this length, because every nested key repeats the path.
+   * The search for misplaced settings does not descend into key paths longer than this, because every nested key repeats the path.
    */
   private static final int MAX_NESTED_KEY_LENGTH = 200;
 

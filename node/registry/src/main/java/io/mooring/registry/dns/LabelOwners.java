@@ -82,7 +82,7 @@ final class LabelOwners {
   }
 
   /**
-   * Returns a fixed-size ID, because names may be long. Unlike with a CRC, nobody can craft another name that has the same hash.
+   * Returns a fixed-size ID, because names may be long. Unlike with a CRC, it is infeasible to craft a name that matches an existing name's hash.
    */
   private static UUID idOf(ServiceName name) {
     return UUID.nameUUIDFromBytes(name.key());

@@ -36,7 +36,7 @@ public class Fields {
 
   /** How a value of the wrong type is treated. */
   public enum TypeHandling {
-    /** The value is an error. */
+    /** Any type mismatch is an error. */
     STRICT,
     /**
      * Numbers and booleans are converted to and from strings, as in XML and query parameters. An

@@ -24,7 +24,7 @@ public final class LeaderTask {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTask.class);
 
-  /** Stands for the Raft term while this member is not responsible. */
+  /** Used in place of the Raft term while this member is not responsible. */
   public static final long STANDING_BY = 0;
 
   /** Work that one member does for the cluster. All methods run on the task's event loop. */

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *       rebinding).
  * </ul>
  *
- * <p>Clients other than browsers do not report an origin and are not affected.
+ * <p>Clients other than browsers do not report an origin. The host name rule still applies to their requests.
  *
  * <p>This is the first route of each client event loop's {@link HttpRouter}. The {@code
  * CorsHandler} of vertx-web cannot replace it: that handler rejects every request from an unlisted
