@@ -111,8 +111,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
   }
 
   /**
-   * Enabling a compatibility API also enables the expiry guard, because that API needs a grace
-   * period after outages. This doesn't defer the expiry of any other lease.
+   * Enables the expiry guard if it is configured. A compatibility API also enables it, because that API needs a grace period after outages, but this doesn't defer the expiry of leases outside that API.
    */
   private void enableExpiryGuard(CatalogueReader catalogue, List<Dependents.Format> dialects) {
     NodeConfig config = opened.config;

@@ -124,7 +124,7 @@ final class ClientApi {
   private final MemberActivity activity = new MemberActivity(hubs);
   private final long startedNs = System.nanoTime();
 
-  /** Created lazily, when this member's console or another member's first needs it. */
+  /** Created lazily, when the console, the catalog or a peer query first needs it. */
   private final AtomicReference<@Nullable SharedClusterState> sharedClusterState =
       new AtomicReference<>();
 
@@ -339,7 +339,7 @@ final class ClientApi {
     return joins;
   }
 
-  /** Responds to a peer query from another member's console. Called on the peer event loop. */
+  /** Responds to a query from another member. Called on the peer event loop. */
   Future<StringValue> handlePeerQuery(StringValue query, PeerMethod.Call call) {
     return sharedClusterState()
         .peerQueries()

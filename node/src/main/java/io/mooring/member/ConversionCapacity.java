@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 
 /**
  * Checks that there is enough heap and disk space for an {@link EngineConversion}. It estimates the
- * heap usage before anything is written, and measures both during the load. The size on disk cannot
+ * heap usage before anything is written, and measures heap and disk usage during the load. The size on disk cannot
  * be predicted, because an engine may compress the store to a tenth of its size or need twice as
  * much.
  *

@@ -57,7 +57,7 @@ public final class EmbeddedMember {
   public static final int MAX_EVENT_LOOPS = 1024;
 
   /**
-   * Limits a Raft log segment to this fraction of the memory budget: small members write little.
+   * Limits a Raft log segment to 1/64 of the memory budget, because small members write little.
    */
   private static final int SEGMENT_DIVISOR = 64;
 
@@ -156,7 +156,7 @@ public final class EmbeddedMember {
   /**
    * Parses and validates settings, using the engines on the class path.
    *
-   * @throws IllegalArgumentException if a setting is invalid; names the setting and the rule
+   * @throws IllegalArgumentException if a setting is invalid; the message names the setting and the rule
    */
   public static EmbeddedSettings settings(Map<String, String> flags) {
     try {
@@ -182,7 +182,7 @@ public final class EmbeddedMember {
   /**
    * Validates a member's memory budget and event loop count.
    *
-   * @throws IllegalArgumentException if either is out of range; states the range
+   * @throws IllegalArgumentException if either is out of range; the message states the range
    */
   public static Resources resources(long memoryBytes, int eventLoops) {
     long heapBytes = Resources.PROCESS.heapBytes();

@@ -95,8 +95,7 @@ final class EngineEvents implements EngineListener {
   }
 
   /**
-   * Returns the listener for engines installed from snapshots, which only report events while they
-   * are live.
+   * Returns the listener for engines installed from Raft snapshots. Such an engine reports events only while it is live.
    */
   EngineListener successorListener() {
     return new EngineListener() {

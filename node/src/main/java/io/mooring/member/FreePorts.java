@@ -33,7 +33,7 @@ public final class FreePorts {
   /**
    * Returns flag overrides that replace port 0 with actual ports.
    *
-   * @throws StartupException if a URL's host cannot be bound; names the URL
+   * @throws StartupException if a URL's host cannot be bound; the message names the URL
    */
   static Map<String, String> flags(NodeConfig config) {
     NodeConfig.Urls urls = config.urls();

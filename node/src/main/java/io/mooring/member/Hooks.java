@@ -46,7 +46,7 @@ public interface Hooks {
   /**
    * Called on the startup thread once the member has a leader, before it opens its client ports.
    *
-   * @param othersCanServe whether the cluster can currently do without this member
+   * @param othersCanServe whether the other members currently have a leader and a quorum without this one
    */
   default void beforeClients(BooleanSupplier othersCanServe) {}
 }

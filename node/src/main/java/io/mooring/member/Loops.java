@@ -161,7 +161,7 @@ public final class Loops {
   }
 
   /**
-   * Linux truncates thread names to 15 characters, which makes all Vert.x event loops look alike.
+   * Names each dedicated event loop after its role. Linux truncates thread names to 15 characters, which makes Vert.x's own names identical.
    */
   private void nameSingleLoops() {
     List<Executor> all = eventLoops();

@@ -26,7 +26,7 @@ final class MemberMemory {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberMemory.class);
 
-  /** A write's request, entry, command and rows together take about this multiple of its size. */
+  /** A write's request, entry, command and rows together take about 3 times the write's size. */
   private static final int WRITE_FACTOR = 3;
 
   /** An engine's cache occupies half of its configured size. */
@@ -52,7 +52,7 @@ final class MemberMemory {
     this.largestWriteBytes = WRITE_FACTOR * maxRequestBytes;
     long storeBytes = configured.provider().defaultQuotaBytes(heapBytes);
     if (storeBytes > 0) {
-      // Deleting all keys takes half the store's size again. A larger revision only fits if the
+      // Deleting all keys needs additional memory equal to half the store's size. A larger revision only fits if the
       // store is smaller.
       limits.put(MemoryUse.STORE, storeBytes);
       limits.put(
@@ -82,8 +82,7 @@ final class MemberMemory {
   }
 
   /**
-   * Sizes an account from a setting that is {@code factor} times as large, and returns the
-   * setting's effective value.
+   * Reduces a setting to what the ledger can spare, sizes the account as {@code setting / factor}, and returns the setting's effective value.
    */
   private long reserve(MemoryUse use, String setting, long requestedBytes, int factor) {
     MemoryLedger before = new MemoryLedger(heapBytes, limits);
@@ -137,8 +136,7 @@ final class MemberMemory {
   }
 
   /**
-   * Returns the heap to reserve for a revision. It exceeds the limit only if the tables alone do,
-   * which then shrinks the client pool.
+   * Returns the heap to reserve for a revision. The result exceeds {@code limitBytes} only if the tables alone do, in which case the client pool shrinks.
    */
   private long neededRevisionBytes(View view, long limitBytes) {
     long tableBytes = TableLimits.borrowedBytes(view, MemoryUse.REVISION.limitBytes(heapBytes));

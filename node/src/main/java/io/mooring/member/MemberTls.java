@@ -32,7 +32,7 @@ public record MemberTls(TlsSupport clients, TlsSupport peers) {
   /**
    * Reads all certificates and keys.
    *
-   * @throws StartupException if a file is unusable; names its setting
+   * @throws StartupException if a file is unusable; the message names its setting
    */
   static MemberTls open(NodeConfig config) {
     return new MemberTls(read(config.tls().clients()), read(config.tls().peers()));

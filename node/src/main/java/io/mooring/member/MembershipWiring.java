@@ -119,8 +119,8 @@ final class MembershipWiring {
       BlockingFutures.awaitWithoutLimit(
           core.opened.fatal.failOnFatalError(promotion.start()), "waiting for promotion");
     }
-    if (directoryFileWriter
-        .isJoining()) { // an operator promoted it or switched it to manual membership
+    // An operator may have promoted the member, or switched it to manual membership.
+    if (directoryFileWriter.isJoining()) {
       BlockingFutures.await(
           core.opened.fatal.failOnFatalError(directoryFileWriter.endJoining(loop).otherwiseEmpty()),
           "storing");

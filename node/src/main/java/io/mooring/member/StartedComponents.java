@@ -25,7 +25,7 @@ final class StartedComponents {
     parts.push(new Component(closing, close));
   }
 
-  /** Only logs failures, so that they don't mask the reason why startup failed. */
+  /** Closes everything after a failed startup. Errors while closing are only logged, so that they don't mask the reason why startup failed. */
   void undoStart() {
     closeParts(new CloseSequence())
         .then("aborting Raft", opened::abort)

@@ -92,7 +92,7 @@ final class StartupRepair {
   /**
    * Returns once the data directory no longer has a corruption marker.
    *
-   * @throws StartupException describes the corruption and what an operator can do
+   * @throws StartupException if the repair is impossible; the message describes the corruption and what an operator can do
    */
   void run() {
     for (FormatFile marked = markedFormat(); marked != null; marked = markedFormat()) {
@@ -160,8 +160,7 @@ final class StartupRepair {
     }
 
     /**
-     * Also includes the configured initial members, because an earlier release didn't write the
-     * peer list.
+     * Returns the recorded peer URLs plus those of the configured initial members, because an earlier release didn't write the peer list.
      */
     private List<String> knownPeerUrls() {
       KnownCluster recorded = KnownClusterFile.PEERS.read(directory.root());
@@ -206,8 +205,8 @@ final class StartupRepair {
               ? DataDirectory.error(directory.root(), String.valueOf(e.getMessage()))
               : e;
         }
-        closeParts()
-            .throwIfFailed(); // a snapshot that is still in transit must not replace the log
+        // A snapshot that is still in transit must not replace the log.
+        closeParts().throwIfFailed();
         directory.markCorrupt(found, marker.foundUnixMs());
       }
       return false;
@@ -260,9 +259,8 @@ final class StartupRepair {
       repair.installed().onComplete(installed::tryComplete, installed::tryFail);
       search(request).onFailure(installed::tryFail);
       EntryId last = await(installed.future());
-      directory
-          .hashMismatchFile()
-          .write(HashMismatch.NONE); // the mismatch concerned the replaced store
+      // Any state hash mismatch concerned the replaced store.
+      directory.hashMismatchFile().write(HashMismatch.NONE);
 
       directory.repairs().recordRepair(marker);
       directory.clearCorruptionMarker();
@@ -292,8 +290,7 @@ final class StartupRepair {
     }
 
     /**
-     * The details appear only in the server log: they may name a key, and these endpoints require
-     * no credentials.
+     * Opens the metrics URLs for health checks. The corruption details appear only in the server log, because they may name a key and these endpoints require no credentials.
      */
     private void listenForProbes() {
       StartupProbes probes =
@@ -304,7 +301,7 @@ final class StartupRepair {
       toClose.push(OpenedMember.startMetricsListeners(loops.peer(), config, tls, probes)::close);
     }
 
-    /** Waits for a step, unless the member fails or its host closes it first. */
+    /** Waits for a step. Throws early if the member fails or is closed by its host. */
     private <T> T await(Future<T> step) {
       Promise<T> ended = Promise.promise();
       fatal.failOnFatalError(step).onComplete(ended::tryComplete, ended::tryFail);

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.LongAdder;
 /** State machine metrics: applied commands, key changes and compactions. */
 public final class ApplyMetrics {
 
-  /** The unit for a histogram that is recorded in microseconds and exported in milliseconds. */
+  /** The divisor for a histogram that is recorded in microseconds and exported in milliseconds. */
   private static final double MILLISECONDS = 1e3;
 
   private ApplyMetrics() {}

@@ -28,10 +28,10 @@ import java.util.function.Supplier;
  */
 public final class MetricsRegistrar {
 
-  /** The unit for a histogram that is recorded in nanoseconds and exported in seconds. */
+  /** The divisor for a histogram that is recorded in nanoseconds and exported in seconds. */
   public static final double SECONDS = 1e9;
 
-  /** The unit for a histogram that is exported as recorded. */
+  /** The divisor for a histogram that is exported as recorded. */
   public static final double AS_IS = 1;
 
   private static final String[] NO_LABELS = {};
@@ -107,7 +107,7 @@ public final class MetricsRegistrar {
     gauges(name, help, new String[] {label}, series -> series.add(1, value));
   }
 
-  /** Registers a histogram; see {@link #histograms} for the unit. */
+  /** Registers a histogram; see {@link #histograms} for the divisor. */
   public void histogram(String name, String help, double unit, Histogram histogram) {
     histograms(name, help, unit, NO_LABELS, all -> all.add(List.of(histogram)));
   }

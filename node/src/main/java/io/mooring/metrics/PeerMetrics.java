@@ -149,7 +149,7 @@ public final class PeerMetrics {
     void visit(String id, PeerMeter meter);
   }
 
-  /** Visits all members except those that were removed from the cluster. */
+  /** Visits all peers except those that were removed from the cluster. */
   private void forEachPeer(Visitor visitor) {
     MemberTable members = view.get().members();
     meters.forEach(

@@ -1,6 +1,5 @@
 /**
- * The metrics page. This package defines the names, types, labels and help texts of all metrics. It
- * uses etcd's where etcd has the metric, and the {@code mooring_} prefix for all others. Start with
+ * The metrics page. This package defines the names, types, labels and help texts of all metrics. A metric that etcd also has keeps etcd's name, and all others have the {@code mooring_} prefix. Start with
  * {@link io.mooring.metrics.MetricsRegistrar}.
  *
  * <p>Each component counts in its own meter. At startup, {@code member.MemberCore} or {@code

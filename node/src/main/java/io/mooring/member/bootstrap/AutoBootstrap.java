@@ -93,7 +93,7 @@ public final class AutoBootstrap {
   /**
    * Returns the bootstrap for a first startup.
    *
-   * @throws StartupException if a setting is invalid; names the setting and the rule
+   * @throws StartupException if a setting is invalid; the message names the setting and the rule
    */
   public Bootstrap begin() {
     Bootstrap.checkAutomatic(config);
@@ -152,8 +152,7 @@ public final class AutoBootstrap {
   }
 
   /**
-   * Persists the discovered cluster. If the disk is full, the member still remembers it until it
-   * stops.
+   * Persists the discovered cluster. If the disk is full, the member keeps this information only in memory.
    */
   private void remember(EmptyDirectory directory, KnownCluster knownCluster) {
     files.execute(

@@ -60,7 +60,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
    * Returns the bootstrap for a first startup.
    *
    * @param probe determines whether the cluster is already running
-   * @throws StartupException if a setting is invalid; names the setting and the rule
+   * @throws StartupException if a setting is invalid; the message names the setting and the rule
    */
   public static Bootstrap of(NodeConfig config, ClusterProbe probe) {
     checkNotForced(config);
@@ -211,8 +211,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   }
 
   /**
-   * Checks an initial member's advertised URLs. A joining member registered its URLs with "member
-   * add".
+   * Checks an initial member's advertised URLs. A joining member needs no such check, because "member add" registered its URLs.
    */
   private static void checkAdvertised(NodeConfig config, List<URI> own) {
     List<URI> advertised = config.urls().advertisePeer();

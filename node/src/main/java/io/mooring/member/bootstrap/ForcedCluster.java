@@ -98,8 +98,8 @@ public final class ForcedCluster {
         .filter(member -> member.getID() != memberId)
         .forEach(member -> formerUrls.addAll(member.getPeerURLsList()));
     directory.record(file, List.copyOf(formerUrls));
-    directory.record(
-        KnownClusterFile.PEERS, List.of()); // a repair must not restore the removed members' state
+    // A repair must not restore the removed members' state.
+    directory.record(KnownClusterFile.PEERS, List.of());
     Member self = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
     FoundCluster forced = FoundCluster.newBuilder().addMembers(self).setForce(true).build();
     InitialEntries.forceNewCluster(

@@ -62,7 +62,7 @@ public final class RemoteCluster implements AutoCloseable {
    * @param options values keyed by etcdctl flag name: endpoints, user, password, and those that
    *     {@link ClientTls#read} accepts
    * @param timeout the timeout for each call
-   * @throws ConfigException if an option is invalid, which it names
+   * @throws ConfigException if an option is invalid; the message names it
    */
   public RemoteCluster(Map<String, String> options, Duration timeout) {
     endpoints = endpointsIn(options);
@@ -96,7 +96,7 @@ public final class RemoteCluster implements AutoCloseable {
    * Returns the endpoints from etcdctl-style options; there is at least one. All use TLS if any
    * does, or if a CA is given.
    *
-   * @throws ConfigException if an endpoint is invalid, which it names
+   * @throws ConfigException if an endpoint is invalid; the message names it
    */
   public static List<Endpoint> endpointsIn(Map<String, String> options) {
     List<Endpoint> given =

@@ -21,7 +21,7 @@ public final class RestoreCheck {
    * Rejects a member that was restored as a single-member cluster and has not run since, if its
    * settings list other members.
    *
-   * @throws StartupException says how to proceed
+   * @throws StartupException if the member is rejected; the message says how to proceed
    */
   public static void check(NodeConfig config, SegmentLog log, MvccEngine engine) {
     NodeConfig.Cluster cluster = config.cluster();

@@ -77,9 +77,9 @@ public final class SrvDiscovery {
       if (!own.contains(url) && isDuplicate(url, found, own)) {
         continue;
       }
+      // Peers are numbered until they publish their names. Skip a number that is this member's name.
       if (config.name().equals(String.valueOf(nextPeerNumber))) {
-        nextPeerNumber++; // peers are numbered until they publish their names; skip this member's
-                          // name
+        nextPeerNumber++;
       }
       String name = own.contains(url) ? config.name() : String.valueOf(nextPeerNumber++);
       members.computeIfAbsent(name, n -> new ArrayList<>()).add(url);

@@ -42,8 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The data directory of a stopped member, for {@code mooring recover} and {@code mooring verify}.
- * Opening it verifies the store. It uses the engine and log directory that it already has,
- * regardless of the settings; {@code wal-dir} matters only if the log has moved. The directory
+ * Opening it verifies the store. The directory's existing engine and Raft log location are used regardless of the settings; {@code wal-dir} matters only if the log has moved. The directory
  * stays locked until {@link #close}. Only {@link #recover} and {@link #clearDisprovedMarker} modify
  * files. Not thread-safe; all methods block.
  */
@@ -94,8 +93,8 @@ public final class StoppedMember implements AutoCloseable {
       Path store =
           directory.engines().liveAfterRecovery(SegmentLog.lastRestartPoint(logFiles, logConfig));
       try (MvccEngine engine = openEngine(configured, store)) {
-        if (purpose
-            == Purpose.VERIFY) { // also read the segments that only a lagging member would need
+        if (purpose == Purpose.VERIFY) {
+          // Also read the segments that only a lagging member would need.
           SegmentLog.open(logFiles, logConfig, files, 0).close(false);
         }
         appliedIndex = engine.state().appliedIndex();
@@ -217,10 +216,8 @@ public final class StoppedMember implements AutoCloseable {
   }
 
   private void force(SegmentLog log) throws IOException {
-    if (!log.last()
-        .equals(
-            survivor.last)) { // the member ran between releasing the read lock and taking the write
-      // lock
+    // The member may have run after the read lock was released and before the write lock was taken.
+    if (!log.last().equals(survivor.last)) {
       throw DataDirectory.error(
           directory.root(), "the member was running a moment ago; retry the command");
     }
@@ -231,9 +228,9 @@ public final class StoppedMember implements AutoCloseable {
     Location location = file.location() != null ? file.location() : CopyCheck.location(config);
     ForcedCluster.force(directory, log, survivor.others, location.peerUrls());
     checkNoFailure();
-    directory
-        .clearCorruptionMarker(); // must be last: until the new cluster is forced, votes that the
-    // member has forgotten still matter
+    // This must come last. Until the new cluster is forced, any votes that the member has forgotten
+    // still matter.
+    directory.clearCorruptionMarker();
   }
 
   @Override
@@ -243,7 +240,7 @@ public final class StoppedMember implements AutoCloseable {
     }
   }
 
-  /** Files created here by root would prevent the member from starting. */
+  /** Rejects running as root in another user's directory, because files owned by root would prevent the member from starting. */
   private static void checkUser(Path root) {
     Path member = DataFile.MEMBER.in(root);
     try {

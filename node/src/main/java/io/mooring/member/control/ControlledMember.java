@@ -43,12 +43,12 @@ public final class ControlledMember implements AutoCloseable {
   private final SimulatedConditions conditions;
   private final EmbeddedMember member;
 
-  /** Run on shutdown to complete pending calls, such as {@link #advance}. */
+  /** Actions that run on shutdown to complete pending calls, such as {@link #advance}. */
   private final Set<Runnable> onStop = ConcurrentHashMap.newKeySet();
 
   private volatile boolean stopping;
 
-  /** The paused event loops block on this. Null unless the member is paused. */
+  /** The paused event loops block until this future completes. Null unless the member is paused. */
   private volatile @Nullable CompletableFuture<Void> resumed;
 
   /**
@@ -57,7 +57,7 @@ public final class ControlledMember implements AutoCloseable {
    * @param flags values by flag name, with the defaults from {@link EmbeddedSettings}
    * @param tag see {@link #currentTag}
    * @param onFatal called when the member stops on its own, after a fatal error or its removal
-   * @throws IllegalArgumentException if a setting is invalid; names the setting and the rule
+   * @throws IllegalArgumentException if a setting is invalid; the message names the setting and the rule
    */
   public ControlledMember(
       Map<String, String> flags,

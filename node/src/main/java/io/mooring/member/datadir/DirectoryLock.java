@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class DirectoryLock implements Closeable {
 
   /**
-   * The files that this process has locked. It must not even try to lock one again, because POSIX
-   * releases a process's lock when it closes any descriptor for the file.
+   * The files that this process has locked. The process must not even try to lock one again, because under POSIX, closing any descriptor for a file releases the process's lock on it.
    */
   private static final Map<Path, Object> LOCKED_FILES = new ConcurrentHashMap<>();
 

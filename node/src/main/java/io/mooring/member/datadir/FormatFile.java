@@ -81,7 +81,7 @@ public record FormatFile(
   /**
    * Reads {@link DataFile#FORMAT} or {@link DataFile#FORMAT_COPY}.
    *
-   * @throws StartupException if the file is invalid; describes the problem
+   * @throws StartupException if the file is invalid; the message describes the problem
    */
   static FormatFile read(Path root, String name) throws IOException {
     Path file = root.resolve(name);

@@ -8,8 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The files that list the peer URLs of a cluster's members. The first two prevent a second cluster
- * from being bootstrapped alongside it. Older releases ignore them. All methods block.
+ * The files that list the peer URLs of a cluster's members. {@link #MET} and {@link #FORMER_PEERS} prevent a second cluster from being bootstrapped alongside the existing one. Older releases ignore these files. All methods block.
  *
  * <pre>
  *   cluster=cdf818194e3a8c32
@@ -18,7 +17,7 @@ import java.util.List;
  */
 public enum KnownClusterFile {
 
-  /** The cluster that this member saw while it had no data, and where its members were. */
+  /** The ID and peer URLs of the cluster that this member saw while it had no data. */
   MET(DataFile.MET_CLUSTER),
 
   /** The members that were removed from the cluster when this member was recovered. */

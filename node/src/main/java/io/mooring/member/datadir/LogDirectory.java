@@ -99,8 +99,8 @@ public final class LogDirectory implements Closeable {
 
   /** Locates an existing member's log, and moves or links it to {@code wal-dir}. */
   Path open(Identity owner) throws IOException {
-    rejectIfCopy(
-        memberLog); // check this first, because the other errors advise moving the log files
+    // Check this first, because the other errors advise moving the log files.
+    rejectIfCopy(memberLog);
     if (walDir != null && !isLinked(walDir) && (containsLog(walDir) || containsLog(memberLog))) {
       checkOwner(walDir, owner);
       moveOrLink(walDir);
@@ -115,9 +115,8 @@ public final class LogDirectory implements Closeable {
   Path openReadOnly(Identity owner) throws IOException {
     rejectIfCopy(memberLog);
     Path logDir;
-    if (walDir != null
-        && !containsLog(memberLog)
-        && containsLog(walDir)) { // moved since the last startup
+    if (walDir != null && !containsLog(memberLog) && containsLog(walDir)) {
+      // The log has been moved since the last startup.
       checkOwner(walDir, owner);
       rejectIfCopy(walDir);
       logDir = walDir.toRealPath();
@@ -269,7 +268,7 @@ public final class LogDirectory implements Closeable {
   }
 
   /**
-   * Crash-safe: after a crash at any step, the next startup finds the complete log and continues.
+   * Links {@code member/log} to a directory, first moving the log there if necessary. After a crash at any step, the next startup finds the complete log and continues.
    */
   private void moveOrLink(Path logDir) throws IOException {
     if (logDir.startsWith(memberLog)) {

@@ -63,8 +63,8 @@ public final class MemberFolder {
       return copy;
     }
     if (Files.exists(DataFile.FORMAT_COPY.in(root), LinkOption.NOFOLLOW_LINKS)) {
-      return FormatFile.read(
-          root, DataFile.FORMAT_COPY.path()); // throws, describing the corruption
+      // This throws an exception that describes the corruption.
+      return FormatFile.read(root, DataFile.FORMAT_COPY.path());
     }
     throw DataDirectory.error(
         root,
@@ -82,7 +82,7 @@ public final class MemberFolder {
                 OWN_ENTRY.matcher(entry.getFileName().toString()).matches() && !isEmpty(entry));
   }
 
-  /** An installer may have created the log directory in advance. */
+  /** An empty directory isn't data, because an installer may have created the log directory in advance. */
   private static boolean isEmpty(Path entry) {
     String[] names = entry.toFile().list();
     return names != null && names.length == 0;

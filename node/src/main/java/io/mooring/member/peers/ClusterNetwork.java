@@ -108,7 +108,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   private @Nullable MemberTable linkedMembers;
 
   /**
-   * Whether the transport has been told that this member has served. Confined to the same thread.
+   * Whether the transport has been told that this member has served. Confined like {@link #linkedMembers}.
    */
   private boolean served;
 

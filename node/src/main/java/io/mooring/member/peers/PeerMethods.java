@@ -43,8 +43,7 @@ public final class PeerMethods {
               CompareRequest::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
 
   /**
-   * Includes the reason for a rejection, because a corrupt member has no Raft stream to learn it
-   * from.
+   * The response includes the reason for any rejection, because a corrupt member has no Raft stream from which to learn that reason.
    */
   public static final PeerMethod<RepairRequest, RepairAnswer> REPAIR =
       PeerMethod.of(

@@ -40,14 +40,13 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>Wait for a linearizable view, because a lagging member's view may be missing keys.
  *   <li>Pass the command if even deleting the whole store would fit on the smallest member.
- *   <li>Compute an {@link CostEstimate} on a reader thread, and reject the command if it does not
+ *   <li>Compute a {@link CostEstimate} on a reader thread, and reject the command if it does not
  *       fit.
  *   <li>Reserve disk space for the command, and propose it.
  * </ol>
  *
  * <p>A revoke or range delete that is far from every limit skips the first step, which would cost a
- * round trip. It is checked against the local view and half of each limit. The other half is for
- * the entries that the view is missing, and the leader enforces that bound as a {@link LagLimit}. A
+ * round trip. It is checked against the local view and half of each limit. The other half is reserved for the entries that the view is missing, and the leader enforces that bound as a {@link LagLimit}. A
  * command that doesn't fit the local view goes through all the steps before it is rejected.
  *
  * <p>Before these steps, the transaction memory account and the {@link LeaseWindow} limit bursts of
@@ -62,7 +61,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Admission implements Proposals {
 
-  /** Number of leader changes that a command survives while it waits for a linearizable view. */
+  /** Maximum number of times that the wait for a linearizable view is retried after a leader change. */
   private static final int MAX_LEADER_CHANGES = 3;
 
   /**
@@ -190,7 +189,7 @@ public final class Admission implements Proposals {
         : new PendingCommand(loop, command, deadlineNs, write, claim).begin();
   }
 
-  /** Returns the cluster's limits, first remeasuring this member's heap if heap is short. */
+  /** Returns the cluster's limits, first remeasuring this member's heap if free heap is low. */
   private ClusterLimits currentCapacity() {
     if (capacity.limits().heapShort()) {
       capacity.measureHeap();

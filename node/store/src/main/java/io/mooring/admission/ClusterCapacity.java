@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the largest command that every member can apply. Members report their capacity to each
  * other in their pings, and the smallest heap and the fullest disk set the limits. An unreachable
- * member's heap size and quota still count, because it will apply the log when it returns. What it
- * reported about its disk and its clients' memory expires.
+ * member's heap size and quota still count, because it will apply the log when it returns. Its reported disk space and client memory usage expire.
  *
  * <p>A command shows up in disk usage only after the engine has committed it. Until then the
  * command holds a reservation, so that several commands cannot count on the same space.
@@ -46,8 +45,7 @@ public final class ClusterCapacity {
       TimeUnit.SECONDS.toNanos(10) / DiskSpaceMonitor.CHECK_INTERVAL_NS;
 
   /**
-   * The capacity assumed for a member that has raised the alarm but has not reported since this one
-   * started. The disk space is a quarter of what a disk has left when the alarm is raised.
+   * The capacity assumed for a member that has raised the NOSPACE alarm but has not reported since this member started. The disk space is a quarter of what a disk has left when the alarm is raised.
    */
   private static final MemberCapacity UNREPORTED =
       MemberCapacity.newBuilder()
@@ -78,7 +76,7 @@ public final class ClusterCapacity {
   /**
    * The lowest limits across all members. {@link MemberCapacity} explains the values.
    *
-   * @param revisionBytes the heap limit for one revision when none of that memory is borrowed
+   * @param revisionBytes the heap limit for one revision when clients have borrowed none of that memory
    * @param heapMemberId the member with the smallest heap
    * @param diskEngineRevisionBytes like {@code revisionBytes}, but only among members whose store
    *     is on disk; {@link #UNLIMITED} if there are none
@@ -86,8 +84,7 @@ public final class ClusterCapacity {
    * @param deleteBytes the heap that one revision may use now
    * @param deleteMemberId the member with the least heap left for a revision
    * @param diskMemberId the member with the fullest disk
-   * @param diskIndex the last log index included in the measurements of both that disk and this
-   *     member's
+   * @param diskIndex the last log index included in the measurements of both the fullest disk and this member's disk
    */
   record ClusterLimits(
       long revisionBytes,
@@ -210,8 +207,8 @@ public final class ClusterCapacity {
 
   private Report ownReport(long diskBytes, boolean full, long appliedIndex) {
     MvccEngine engine = view.get().engine().base();
-    // Deleting all keys can double the size of a heap-resident store. If the store is too large for
-    // that, it limits deletes to the remaining heap, as an on-disk store does.
+    // Deleting all keys can double the size of a heap-resident store. If the heap has no room for
+    // that, deletes are limited to the remaining heap, as they are for an on-disk store.
     long storeBytes = engine.heapResident() ? engine.stats().heapBytes() : 0;
     long leftBytes = HeapLimit.PROCESS.maxBytesWithTombstones() - storeBytes;
     long unlent = Math.max(SMALL_REVISION_BYTES, unborrowedBytes());
@@ -370,7 +367,7 @@ public final class ClusterCapacity {
   }
 
   /**
-   * Returns the limit of the member that will fill up first.
+   * Returns the store size limit of the member that will fill up first.
    *
    * @param liveBytes the store's size without history. A member that cannot hold even that counts
    *     only while its alarm is blocking writes, because until then discarding history would not
@@ -415,8 +412,8 @@ public final class ClusterCapacity {
 
   /** Returns the disk space available to a new command. */
   long availableDiskBytes() {
-    long reserved =
-        reservedBytes.get(); // read this first, because update() releases reservations last
+    // Read this before the limits, because update() releases reservations last.
+    long reserved = reservedBytes.get();
     return Math.max(0, limits().diskBytes - reserved);
   }
 

@@ -38,11 +38,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A member that needs a Raft snapshot receives no entries, so rejecting writes would not help
  * it, and it could not see its alarm in order to clear it. Its disk therefore raises no alarm until
- * the snapshot has replaced its state. Neither does the disk of a learner, which the cluster can do
- * without, or the temporary copy that defragmentation writes.
+ * the snapshot has replaced its state. A learner's disk raises no alarm either, because the cluster doesn't depend on a learner. Neither does the temporary copy that defragmentation writes.
  *
- * <p>A full disk recovers as soon as its free space is a quarter above the floor, or once it has
- * stayed above the floor for {@link #RECOVERY_CHECKS}. Without the second rule, a temporary file
+ * <p>A full disk recovers as soon as its free space is 25% above the floor, or once it has stayed above the floor for {@link #RECOVERY_CHECKS} checks. Without the second rule, a temporary file
  * could leave the alarm raised on a disk that accepted writes before.
  *
  * <p>Runs on a thread that may block, because a system call can hang on a network disk.
@@ -68,10 +66,10 @@ public final class DiskSpaceMonitor extends Periodic {
   /** The alarm clears after ten seconds above the floor, even without a margin. */
   static final int RECOVERY_CHECKS = 100;
 
-  /** On a small disk, the floor is the disk size divided by this. */
+  /** On a small disk, the floor is 1/8 of the disk size. */
   static final int FLOOR_DIVISOR = 8;
 
-  /** The fraction of the floor (1/4) that must be free outside the engine's files. */
+  /** At least 1/4 of the floor must be free outside the engine's files. */
   private static final int OUTSIDE_FILES_DIVISOR = 4;
 
   /** Number of maximum-size requests that the log may have to accept before the alarm is raised. */
@@ -81,14 +79,12 @@ public final class DiskSpaceMonitor extends Periodic {
   private static final EngineStats NO_ENGINE = new EngineStats(0, 0, 0, 0, 0, 0, 0, 0);
 
   /**
-   * The fraction of the floor (1/8) that deletes always leave free for the compaction that follows
-   * them.
+   * Deletes always leave 1/8 of the floor free for the compaction that follows them.
    */
   private static final int COMPACTION_RESERVE_DIVISOR = 8;
 
   /**
-   * The fraction of the free space (1/8) that deletes may always use, even if the engine expects to
-   * need it.
+   * Deletes may always use 1/8 of the free space, even if the engine expects to need it.
    */
   private static final int MIN_DELETE_DIVISOR = 8;
 

@@ -32,12 +32,11 @@ final class LeaseSizeLimit {
   private static final int SAMPLES = 64;
 
   /**
-   * The fraction of the heap limit for one revision (1/32) that all members' {@link LeaseWindow}s
-   * hold together.
+   * All members' {@link LeaseWindow}s together hold at most 1/32 of the heap limit for one revision.
    */
   private static final int WINDOW_DIVISOR = 32;
 
-  /** The fraction of the heap limit for one revision (1/4) at which a lease counts as large. */
+  /** A lease counts as large at 1/4 of the heap limit for one revision. */
   private static final int LARGE_DIVISOR = 4;
 
   /** Delay before a full lease is measured again, in case its keys have been deleted. */

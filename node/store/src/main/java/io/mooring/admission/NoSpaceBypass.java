@@ -43,26 +43,25 @@ public final class NoSpaceBypass {
     NONE,
 
     /**
-     * Half, for a write that undoes a removal, such as when a failed instance recovers. Flapping
+     * Half of the reserve, for a write that undoes a removal, such as when a failed instance recovers. Flapping
      * instances thus leave the other half for instances that die.
      */
     RECOVERY,
 
     /**
-     * All, for a write that takes an instance out of service, terminates a session or deletes a
+     * The whole reserve, for a write that takes an instance out of service, terminates a session or deletes a
      * key.
      */
     REMOVAL
   }
 
-  /** The reserve is 1/{@code GROWTH_DIVISOR} of the store's size when it was first found full. */
+  /** The reserve is 1/16 of the store's size when it was first found full. */
   private static final int GROWTH_DIVISOR = 16;
 
   private static final long MIN_BYTES = 1 << 20;
 
   /**
-   * Several attempts may be needed, because other members can raise their alarms, and other
-   * commands can clear them, concurrently.
+   * Several attempts may be needed, because other members and other commands can raise and clear alarms concurrently.
    */
   private static final int ATTEMPTS = 5;
 

@@ -30,9 +30,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>its own alarm, once its disks have space and part of its quota has been free for {@link
  *       #CLEAR_DELAY_NS};
- *   <li>while it is the leader, the alarms of members that were removed, or that for {@link
- *       #UNREACHABLE_NS} have been unreachable or too far behind to have their own alarm in their
- *       log. Those members cannot clear it themselves, and will raise it again if they return with
+ *   <li>while it is the leader, the alarms of members that were removed, or that have been unreachable or lagging for {@link #UNREACHABLE_NS}. A member is lagging if its log doesn't contain its own alarm yet. Such members cannot clear their alarms themselves, and will raise them again if they return with
  *       a full store.
  * </ul>
  *
@@ -63,8 +61,7 @@ public final class SpaceAlarms extends Periodic {
   static final long UNREACHABLE_NS = 10_000_000_000L;
 
   /**
-   * The fraction of the quota (1/16) that must be free before the alarm is cleared. A write that
-   * does not fit raises the alarm while almost its own size is still free, so a smaller margin
+   * At least 1/16 of the quota must be free before the alarm is cleared. A write that does not fit can raise the alarm while the free space is only just below the write's size, so a smaller margin
    * would make the alarm flap. A small quota therefore needs a larger fraction: space for {@link
    * Limits#REQUEST_BYTES}, up to half of the quota.
    */
@@ -81,8 +78,7 @@ public final class SpaceAlarms extends Periodic {
   private final BooleanSupplier defragmenting;
 
   /**
-   * For each member with an alarm, since when the alarm has appeared obsolete: because this member
-   * has space again, or because that other member is unreachable or lagging.
+   * For each member with an alarm, when the alarm first appeared obsolete. This member's alarm appears obsolete once it has space again, and another member's while that member is unreachable or lagging.
    */
   private final Map<Long, Long> obsoleteSinceNs = new HashMap<>();
 

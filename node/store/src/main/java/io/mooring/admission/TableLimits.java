@@ -59,12 +59,11 @@ public final class TableLimits {
   private static final long MIN_BYTES = 1 << 20;
 
   /**
-   * The fraction of the lease limit (1/16) by which a grant with a {@link NoSpaceBypass.Claim} may
-   * exceed it.
+   * A grant with a {@link NoSpaceBypass.Claim} may exceed the lease limit by 1/16.
    */
   private static final int CLAIM_DIVISOR = 16;
 
-  /** A password hash up to this size replaces one of about the same size. bcrypt needs 80. */
+  /** A new password hash up to this size doesn't count as growth, because it replaces one of about the same size. bcrypt needs 80 bytes. */
   private static final int PASSWORD_HASH_BYTES = 256;
 
   private final LogThrottle warnings = new LogThrottle(TimeUnit.MINUTES.toNanos(1));

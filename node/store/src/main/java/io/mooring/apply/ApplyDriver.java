@@ -178,7 +178,7 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Starts engine maintenance, which resumes a compaction that a crash interrupted, for example.
+   * Starts engine maintenance, which may, for example, resume a compaction that a crash interrupted.
    * Any thread.
    */
   public void start() {
@@ -240,9 +240,7 @@ public final class ApplyDriver implements Applier {
         () ->
             guarded(
                 () -> {
-                  // Run maintenance first, because it updates the engine's size. While that size
-                  // says that the store is full there are no writes, so nothing else would update
-                  // it.
+                  // Run maintenance first, because it updates the engine's size. While that size marks the store as full, there are no writes, so nothing else would update it.
                   if (engine.maintain()) {
                     scheduleMaintenance();
                   }

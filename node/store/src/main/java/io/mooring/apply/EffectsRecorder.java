@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects one engine batch's changes, as events for the watch hubs and as lease changes. Keys and
  * new values are already in memory, but previous values are not, so their total size is limited.
- * Watchers read any others from the engine. Confined to the apply thread.
+ * Watchers read any previous values beyond that limit from the engine. Confined to the apply thread.
  */
 final class EffectsRecorder implements Effects {
 
@@ -70,8 +70,8 @@ final class EffectsRecorder implements Effects {
   /** Returns and clears the batch's events, grouped by revision. */
   List<RevisionEvents> takeRevisions() {
     prevKvMemory.resize(0); // the event queues account for the previous values from now on
-    command =
-        Command.getDefaultInstance(); // drop the command, which would keep its log entry in memory
+    // Drop the command, which would keep its log entry in memory.
+    command = Command.getDefaultInstance();
     endRevision();
     if (revisions.isEmpty()) {
       return List.of();

@@ -21,14 +21,12 @@ public final class DiskSpaceReclaimer extends Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceReclaimer.class);
 
   /**
-   * Disk space is low if the spare space is less than this multiple of the size of the engine's
-   * files.
+   * Disk space is low when the spare space is less than 4 times the size of the engine's files.
    */
   private static final int FILES_FACTOR = 4;
 
   /**
-   * The files are rewritten if their overhead exceeds the size of the keys and values divided by
-   * this.
+   * Defragment when the overhead exceeds 1/8 of the logical data size.
    */
   private static final int GARBAGE_DIVISOR = 8;
 
@@ -74,7 +72,7 @@ public final class DiskSpaceReclaimer extends Periodic {
     releasedRevision = reclaimed;
     blockingPool
         .submit(loop, () -> release(engine), EtcdError.TOO_MANY_REQUESTS)
-        // Engines report their own faults. This one may also just be closed or out of space.
+        // Engines report their own faults. The engine may also just be closed or out of space.
         .onFailure(
             cause ->
                 LOG.debug("the storage engine failed to release space: {}", cause.getMessage()))

@@ -27,8 +27,7 @@ public final class HistoryAge extends Periodic {
   static final long RECONNECT_NS = TimeUnit.SECONDS.toNanos(15);
 
   /**
-   * Samples may be as far apart as their age divided by this, so a year takes about a thousand
-   * samples.
+   * The gap between two samples may be up to 1/32 of their age, so a year takes about a thousand samples.
    */
   private static final int PRECISION = 32;
 

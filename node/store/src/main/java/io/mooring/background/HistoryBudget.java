@@ -46,20 +46,20 @@ public final class HistoryBudget {
   /** A required compaction, and the limit that requires it. */
   record RequiredCompaction(long revision, StoreLimit limit) {}
 
-  /** The step and the minimum margin are each the budget divided by this. */
+  /** The step and the minimum margin are each 1/8 of the budget. */
   private static final int STEP_DIVISOR = 8;
 
   /** Margin for a sudden burst of writes, capped at a quarter of the budget. */
   private static final long BURST_BYTES = 64 << 20;
 
   /**
-   * The history is measured only once the store size reaches the limit divided by this. That is
+   * The history is measured only once the store size reaches 1/3 of the limit. That is
    * early enough, because the margin always lies in the upper half of the limit.
    */
   private static final int MEASURE_THRESHOLD_DIVISOR = 3;
 
   /**
-   * Once the measured history reaches the store size divided by this, a decision need not wait for
+   * Once the measured history reaches 1/4 of the store size, a decision need not wait for
    * the rest to be measured.
    */
   private static final int ENOUGH_HISTORY_DIVISOR = 4;

@@ -25,7 +25,7 @@ import java.util.TreeMap;
  */
 public final class HistorySizes {
 
-  /** The store size divided by this is the spacing between running totals. */
+  /** Running totals are spaced 1/1024 of the store size apart. */
   private static final int SPACING_DIVISOR = 1_024;
 
   private static final int SLICE_CHANGES = 4_096;

@@ -28,7 +28,7 @@ public final class PinExpiry {
   static final long CHECK_INTERVAL_NS = 1_000_000_000;
 
   /**
-   * The remaining space divided by this is reserved for the writes that arrive while the engine
+   * A quarter of the remaining space is reserved for the writes that arrive while the engine
    * reclaims the history.
    */
   private static final int RESERVE_DIVISOR = 4;

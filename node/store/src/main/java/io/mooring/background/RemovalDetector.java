@@ -23,8 +23,7 @@ public final class RemovalDetector extends Periodic {
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * Number of election timeouts within which the last voter will have campaigned, plus one to
-   * spare.
+   * The last voter campaigns within two election timeouts, and the third is a safety margin.
    */
   private static final int LAST_VOTER_TIMEOUTS = 3;
 

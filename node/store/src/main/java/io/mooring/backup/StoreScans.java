@@ -42,8 +42,7 @@ public final class StoreScans {
   private static final long CLOSE_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * The rejection for a call when no scan slot is free, or when a compaction has just passed its
-   * view.
+   * The rejection for a call when no scan slot is free, or when a newer compaction has just made its view's history unreadable.
    */
   private static final BackPressure.Reason REJECTION = BackPressure.Reason.STORE_SCANS;
 
@@ -217,8 +216,8 @@ public final class StoreScans {
     return switch (e.kind()) {
       case FULL ->
           new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: " + e.getMessage()).exception();
-      case CLOSED ->
-          REJECTION.exception(); // a Raft snapshot replaced it, or the member is stopping
+      // A Raft snapshot replaced the engine, or the member is stopping.
+      case CLOSED -> REJECTION.exception();
       case CORRUPT, IO, INCOMPATIBLE -> e;
     };
   }

@@ -34,7 +34,7 @@ public final class ComparisonDecision {
      */
     UNOPPOSED,
     /**
-     * The hashes differ, and a pending verification or an unresponsive voter may still settle it.
+     * The hashes differ, and a pending verification or an unresponsive voter may still resolve the mismatch.
      */
     DISPUTED,
     /** A majority has a different hash, so this member has diverged. */
@@ -107,8 +107,7 @@ public final class ComparisonDecision {
   }
 
   /**
-   * Drops the dissent of members that are no longer voters, and of those whose corruption explains
-   * it. A voter that was marked as corrupt after it passed verification may have had the only
+   * Drops the dissent of members that are no longer voters, and of those whose different hash is explained by their reported corruption. A voter that was marked as corrupt after it passed verification may have had the only
    * correct state, so its dissent stands until the alarm has notified the operator.
    */
   public static HashMismatch withoutObsoleteDissent(Cluster cluster, HashMismatch hashMismatch) {

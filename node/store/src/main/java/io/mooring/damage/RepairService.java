@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves repair requests from corrupt members. It also remembers those members for status reports,
- * because they serve no pages to clients themselves. Sending a store does not require a leader.
+ * because a corrupt member cannot report its own status to clients. Sending a store does not require a leader.
  * Runs on the peer event loop.
  */
 public final class RepairService {

@@ -48,8 +48,7 @@ public final class StateComparison extends Periodic {
   private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The leader raises the alarm immediately. It may be unaware of the mismatch, so a follower
-   * raises it after this many rounds.
+   * A follower raises the alarm after this many rounds without a majority. The leader raises it immediately, but may be unaware of the mismatch.
    */
   private static final int FOLLOWER_ALARM_DELAY_ROUNDS = 5;
 
@@ -166,8 +165,7 @@ public final class StateComparison extends Periodic {
   }
 
   /**
-   * Returns whether this member may send a Raft snapshot to a lagging member, and remembers that
-   * member if not.
+   * Returns whether this member may send a Raft snapshot to a lagging member. If it may not, records that the receiver is lagging.
    */
   public boolean maySendSnapshot(long receiverId) {
     if (hashMismatch.isUnresolved()) {
@@ -188,17 +186,15 @@ public final class StateComparison extends Periodic {
       boolean isNewDissent =
           !dissenters.contains(requesterId) && localCheckpoint.index() > confirmedIndex;
       if (isNewDissent && consensus.view().members().voters().contains(requesterId)) {
-        updateMismatch(
-            hashMismatch.with(
-                requesterId,
-                localCheckpoint.index(),
-                false)); // it may be unresponsive by the next round
+        // Record the dissent now, because the requester may be unresponsive by the next round.
+        updateMismatch(hashMismatch.with(requesterId, localCheckpoint.index(), false));
       }
       recordDissent(requesterId, localCheckpoint);
     }
     if ((dissents || hashMismatch.isUnresolved()) && !responded.contains(requesterId)) {
-      nextCheckpointIndex =
-          localCheckpoint.index(); // otherwise a member that always lags would never get a vote
+      // Compare the requester's checkpoint next, or a member that always lags would never get a
+      // vote.
+      nextCheckpointIndex = localCheckpoint.index();
     }
     return vote(localCheckpoint);
   }
@@ -245,9 +241,8 @@ public final class StateComparison extends Periodic {
             all -> {
               roundInProgress = false;
               hashes.values().removeIf(response -> !response.getKnown());
-              if (localCheckpoint.equals(
-                  checkpoint(
-                      localCheckpoint.index()))) { // a Raft snapshot may have replaced the state
+              // A Raft snapshot may have replaced the state during the round.
+              if (localCheckpoint.equals(checkpoint(localCheckpoint.index()))) {
                 conclude(localCheckpoint, hashes);
               }
             });

@@ -85,7 +85,7 @@ public final class StoreRepair implements ReplacementStoreReceiver.Installer {
   }
 
   /**
-   * Completes with the new store's last entry once that store is live. A failure may prove a more
+   * Returns a future that completes with the new store's last entry once that store is live. A failure may prove a more
    * severe corruption.
    */
   public Future<EntryId> installed() {
@@ -97,8 +97,8 @@ public final class StoreRepair implements ReplacementStoreReceiver.Installer {
     try {
       boolean switched = switchTo(last);
       if (switched) {
-        transferLoop.execute(
-            () -> installed.tryComplete(last)); // runs after the closed log's pending tasks
+        // Complete in a new task, which runs after the closed log's pending tasks.
+        transferLoop.execute(() -> installed.tryComplete(last));
       }
       return switched;
     } catch (IOException | RuntimeException e) {

@@ -75,7 +75,7 @@ public final class PeerQueries {
   }
 
   /**
-   * Queries a member, and waits until the context's deadline, which is required.
+   * Queries a member. The context must have a deadline, which limits the wait for the response.
    *
    * @return the result; fails with the member's own error, with {@code UNIMPLEMENTED} if its
    *     release does not support the topic, or with {@code UNAVAILABLE} if it does not respond

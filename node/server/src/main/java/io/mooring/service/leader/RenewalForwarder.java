@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Clients renew each lease several times per TTL, which adds up to tens of thousands of renewals
  * per second in a large cluster. All renewals that arrive in one event loop iteration, on any
  * stream, are therefore batched into one message. The {@link io.mooring.lease} package comment
- * shows its path.
+ * shows that message's path.
  *
  * <p>Each client event loop has its own instance, confined to that loop.
  */
@@ -35,8 +35,7 @@ public final class RenewalForwarder {
   private static final int MAX_MESSAGES_IN_FLIGHT = 8;
 
   /**
-   * The longest that accumulated renewals wait for an outstanding response, because that leader may
-   * have failed.
+   * The maximum time that accumulated renewals wait for an outstanding response, which may never arrive if the leader has failed.
    */
   private static final long MAX_BATCH_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -48,8 +47,7 @@ public final class RenewalForwarder {
   private int messagesInFlight;
 
   /**
-   * The timer that sends {@link #pendingIds}; null if there are none, or if they are sent in this
-   * event loop iteration.
+   * The timer that sends {@link #pendingIds}; null if no renewals are pending, or if they will be sent in this event loop iteration.
    */
   private Loop.@Nullable Timer batchTimer;
 

@@ -49,8 +49,7 @@ import org.jspecify.annotations.Nullable;
  * that found the key already present removes it only while an older key exists. The retry then
  * fails, but an owner never loses the name.
  *
- * <p>As a result, a key may remain until its lease expires. This happens if it becomes the oldest
- * before such a call has removed it, or if its write times out with an unknown outcome.
+ * <p>As a result, a key may remain until its lease expires. This happens if the key becomes the oldest before a call that found it present has removed it, or if the key's write times out with an unknown outcome.
  *
  * <p>Each client event loop has its own instance, confined to that loop.
  */
@@ -74,7 +73,7 @@ public final class KeyQueue {
   }
 
   /**
-   * What a call wants to own.
+   * A call's request to own a name.
    *
    * @param leaseId the key's lease; 0 to grant a new one
    * @param value the key's value; null keeps the value of an existing key

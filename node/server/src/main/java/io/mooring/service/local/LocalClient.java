@@ -134,7 +134,7 @@ public final class LocalClient {
     return grant(context, 0, ttlSeconds);
   }
 
-  /** Grants a lease with the given ID, and returns the ID. If it is 0, the member chooses one. */
+  /** Grants a lease and returns its ID. If {@code leaseId} is 0, the member chooses the ID. */
   public Future<Long> grant(CallContext context, long leaseId, long ttlSeconds) {
     return methods
         .grant
@@ -178,7 +178,7 @@ public final class LocalClient {
 
   /**
    * Returns whether a {@link Session} request failed with a transient error, such as a lost leader.
-   * A call that is waiting anyway retries it.
+   * A long-running call should retry such a request.
    */
   public static boolean isTransient(Throwable cause) {
     if (cause instanceof EngineException fault) {
@@ -308,8 +308,7 @@ public final class LocalClient {
     }
 
     /**
-     * Ends the watch so that the listener reads its keys again. This replaces events for a call
-     * that cannot get a watcher, which must not lose its place in a lock or election queue.
+     * Ends the watch so that the listener reads its keys again. A call that cannot get a watcher polls this way, so that it keeps its place in a lock or election queue.
      */
     private void poll() {
       if (!closed) {

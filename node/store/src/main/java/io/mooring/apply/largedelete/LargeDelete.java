@@ -48,7 +48,7 @@ final class LargeDelete {
     void deleted(Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine engine, long tookNs);
 
     /**
-     * Called when the state machine has caught up. The apply thread owns it and its engine again.
+     * Called when the state machine has caught up. The apply thread then owns the state machine and its engine again.
      */
     void caughtUp(Machine machine, MvccEngine engine);
   }
@@ -175,7 +175,7 @@ final class LargeDelete {
   }
 
   /**
-   * Starts a round with either one large delete or all entries up to the next one. The rounds get
+   * Starts a round with either one large delete or all entries up to the next large delete. The rounds get
    * shorter, because the delete thread sends neither responses nor events.
    */
   private void nextRound() {
