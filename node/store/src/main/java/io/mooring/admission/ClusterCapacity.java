@@ -76,7 +76,7 @@ public final class ClusterCapacity {
   /**
    * The lowest limits across all members. {@link MemberCapacity} explains the values.
    *
-   * @param revisionBytes the heap limit for one revision when clients have borrowed none of that memory
+   * @param revisionBytes the heap limit for one revision when none of that memory is borrowed
    * @param heapMemberId the member with the smallest heap
    * @param diskEngineRevisionBytes like {@code revisionBytes}, but only among members whose store
    *     is on disk; {@link #UNLIMITED} if there are none

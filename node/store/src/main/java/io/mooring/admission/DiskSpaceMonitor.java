@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A member that needs a Raft snapshot receives no entries, so rejecting writes would not help
  * it, and it could not see its alarm in order to clear it. Its disk therefore raises no alarm until
- * the snapshot has replaced its state. A learner's disk raises no alarm either, because the cluster doesn't depend on a learner. Neither does the temporary copy that defragmentation writes.
+ * the snapshot has replaced its state. The temporary copy that defragmentation writes raises no alarm either. Nor does a learner's disk, because the cluster doesn't depend on a learner.
  *
  * <p>A full disk recovers as soon as its free space is 25% above the floor, or once it has stayed above the floor for {@link #RECOVERY_CHECKS} checks. Without the second rule, a temporary file
  * could leave the alarm raised on a disk that accepted writes before.

@@ -61,7 +61,7 @@ public final class NoSpaceBypass {
   private static final long MIN_BYTES = 1 << 20;
 
   /**
-   * Several attempts may be needed, because other members and other commands can raise and clear alarms concurrently.
+   * Several attempts may be needed, because other members can raise their alarms at any time, and concurrent commands can clear them.
    */
   private static final int ATTEMPTS = 5;
 

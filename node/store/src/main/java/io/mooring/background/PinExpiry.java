@@ -28,8 +28,7 @@ public final class PinExpiry {
   static final long CHECK_INTERVAL_NS = 1_000_000_000;
 
   /**
-   * A quarter of the remaining space is reserved for the writes that arrive while the engine
-   * reclaims the history.
+   * Pins that delay a compaction are broken once the remaining space falls below 1/4 of what it was when the delay began. That quarter is for the writes that arrive while the engine reclaims the history.
    */
   private static final int RESERVE_DIVISOR = 4;
 
