@@ -96,11 +96,9 @@ final class Checkpointer {
   }
 
   /**
-   * Returns whether a lease was granted or renewed in this term, and recently enough that its
-   * client is probably alive. A checkpoint would then only turn the next renewal into a write.
+   * Returns whether a lease was granted or renewed in this term, recently enough that its client is probably alive. A checkpoint would then only turn the next renewal into a write.
    *
-   * <p>Clients renew after a third of the TTL, which is far longer than the checkpoint interval
-   * shortly after an election. Skipping these checkpoints cannot keep an abandoned lease alive,
+   * <p>Clients renew after a third of the TTL. Shortly after an election, that is far longer than the checkpoint interval. Skipping these checkpoints cannot keep an abandoned lease alive,
    * because the next leader inherits the lease, and inherited leases are never skipped.
    */
   private boolean expectsRenewal(int slot, long remainingNs, long intervalNs) {

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * have less than 15 s left. A {@link FailureRatio} decides whether that is too many, either among
  * all leases or under a {@link GuardedPrefix}.
  *
- * <p>Any lease can be running out, but only regular ones count toward the loss, because some
+ * <p>Any lease can be running out, but only regular ones count toward the failure ratios, because some
  * leases, such as those of Kubernetes Events, are meant to expire. A lease's {@link Kind} depends
  * on its keys, which are read when it starts running out and again while it is held. A lease whose
  * keys are unknown is not held.
@@ -57,7 +57,7 @@ final class ExpiryGuard {
   /** Minimum interval between reviews of the deferrals, and between batches of routine lookups. */
   private static final long REVIEW_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** A held lease's keys are reread at this age, because its client may have acquired a lock. */
+  /** How often a held lease's keys are reread, because its client may have acquired a lock. */
   private static final long KEYS_MAX_AGE_NS = TimeUnit.SECONDS.toNanos(1);
 
   /**

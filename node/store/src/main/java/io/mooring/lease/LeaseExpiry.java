@@ -46,8 +46,7 @@ import org.jspecify.annotations.Nullable;
  * that arrived in time has been served, so none is missed.
  *
  * <p>A ReadIndex waits until the state machine has applied all committed entries, and deleting a
- * million keys keeps the state machine busy for seconds. After waiting for one tick, renewals
- * therefore bypass it; see {@link #bypassStateMachine}.
+ * million keys keeps the state machine busy for seconds. After waiting for one tick, renewals therefore bypass the state machine; see {@link #bypassStateMachine}.
  *
  * <p>Renewals forwarded by a follower usually {@linkplain #renewForwarded confirm the leadership
  * themselves}, and are served on arrival. The package comment has a diagram.
@@ -78,8 +77,8 @@ public final class LeaseExpiry implements LeaseSink {
    *
    * @param ids the lease IDs; must not be modified
    * @param requestedNs when the request was made, on the lease deadline clock
-   * @param timeoutNs when it stops waiting for a leader, on the event loop's clock
-   * @param confirmation its own leadership confirmation, or null if it needs a ReadIndex
+   * @param timeoutNs when the request stops waiting for a leader, on the event loop's clock
+   * @param confirmation the request's own leadership confirmation, or null if it needs a ReadIndex
    * @param reply receives one result per ID
    */
   @SuppressWarnings("ArrayRecordComponent") // the array is never modified or compared
@@ -118,8 +117,7 @@ public final class LeaseExpiry implements LeaseSink {
   private volatile @Nullable OutageHistory outages;
   private volatile BooleanSupplier clientsCanRenew = () -> true;
 
-  // The last term in which this member was the leader while no member had its client ports open,
-  // and when that began.
+  // The last term in which this member, as the leader, waited for any member to open its client ports, and when that wait began.
   private long portWaitTerm;
   private long portWaitSinceNs;
 
@@ -703,8 +701,7 @@ public final class LeaseExpiry implements LeaseSink {
 
   /**
    * Serves renewals while the state machine is busy. A quorum confirms the leader as usual, and the
-   * unapplied commands are then searched for grants and revocations. For any lease that those do
-   * not affect, the current view is as good as a newer one (P20), because the lessor itself
+   * unapplied commands are then searched for grants and revocations. For any lease that those commands do not affect, the current view is as good as a newer one (P20), because the lessor itself
    * proposed this term's expiries and checkpoints, and has flagged the leases involved.
    */
   private void bypassStateMachine() {

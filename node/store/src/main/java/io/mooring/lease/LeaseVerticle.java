@@ -10,8 +10,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds lease expiry and a member's other periodic tasks to one event loop. It is separate from the
- * Raft event loop, so that a new leader does not miss a heartbeat while loading a million leases.
+ * Binds lease expiry and a member's other periodic tasks to one event loop. That loop is separate from the Raft event loop, so that a new leader does not miss a heartbeat while loading a million leases.
  *
  * @param <T> the tasks, which are created on that event loop
  */
@@ -38,7 +37,7 @@ public final class LeaseVerticle<T extends LeaseVerticle.Tasks> extends Verticle
   /**
    * Creates the verticle, which starts when it is deployed.
    *
-   * @param fatal stops the member if a task throws, because running on with lease expiry stalled
+   * @param fatal stops the member if a task throws, because continuing with lease expiry stalled
    *     would do more harm
    * @param builder creates the tasks for the event loop; called on that event loop
    */

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * #processDue} proposes the revocation of expired leases, and passes other due leases to the {@link
  * Checkpointer}. This class owns the deadline queue and the flags of the leases in it.
  *
- * <p>Proposals are limited in size and number. Each carries two values that prevent it from
+ * <p>Proposals are limited in size and number. Each proposal carries two values that prevent it from
  * revoking the wrong leases:
  *
  * <ul>
@@ -81,7 +81,7 @@ final class Lessor {
   /** The number of renewals waiting for {@link #clearCheckpoints}, by lease ID. */
   private final Long2IntOpenHashMap pinned = new Long2IntOpenHashMap();
 
-  /** The term in which this member is the leader and tracks deadlines, or 0 if it is not. */
+  /** The term in which this member is the leader and tracks deadlines, or 0 otherwise. */
   private long term;
 
   /** A cursor over the leases that remain to be loaded, or null if no load is in progress. */
@@ -275,9 +275,7 @@ final class Lessor {
   }
 
   /**
-   * Returns a lease's slot, or {@link DeadlineQueue#NOT_FOUND} if the lease does not exist. A lease
-   * that is not in the queue yet is added, because the view is published before its deltas, and
-   * deltas may be lost. For the same reason, an ID alone does not identify a lease.
+   * Returns a lease's slot, or {@link DeadlineQueue#NOT_FOUND} if the lease does not exist. Adds the lease if it is not in the queue yet, which can happen because the view is published before its deltas, and deltas may be lost. For the same reason, the queue may contain an older lease with the same ID.
    */
   private int slot(LeaseTable table, long leaseId) {
     Lease lease = table.get(leaseId);
@@ -322,7 +320,7 @@ final class Lessor {
   }
 
   /**
-   * Extends a lease's deadline like {@link #renew}. On its own this needs no leadership
+   * Extends a lease's deadline like {@link #renew}. Unlike a renewal, this needs no leadership
    * confirmation, because it promises nothing to a client.
    */
   long extend(int slot, long requestedNs) {

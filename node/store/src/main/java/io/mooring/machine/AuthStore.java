@@ -318,8 +318,7 @@ final class AuthStore {
   }
 
   /**
-   * Validates a new token, which every member learns about through this command. The proposer
-   * checked the password against a state that may have changed since.
+   * Validates a new token, which every member learns about through this command. The token is rejected if the user's credentials have changed since the proposer checked the password.
    */
   private CommandResult issueToken(long index, IssueToken request) {
     if (!table.enabled()) {

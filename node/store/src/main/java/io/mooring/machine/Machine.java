@@ -177,7 +177,7 @@ public final class Machine {
     return batch.commit(appliedIndex, appliedTerm, revision, compactRevision);
   }
 
-  /** Skips an entry that holds no command. */
+  /** Skips an entry that contains no command. */
   public void skip(long index, long term) {
     advance(index, term);
     hash.onApplied(index, revision, compactRevision);
@@ -256,8 +256,7 @@ public final class Machine {
   }
 
   /**
-   * Returns the ranges or leases through which the next command may delete a large number of keys,
-   * which is usually none. Does not change the state.
+   * Returns the ranges or leases through which the next command may delete a large number of keys. The list is usually empty. Does not change the state.
    *
    * @param newest a reader that reflects all applied commands
    * @param minKeys the number of keys at which a delete counts as large; at least 1

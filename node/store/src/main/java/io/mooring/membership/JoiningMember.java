@@ -44,7 +44,7 @@ public record JoiningMember(
   /**
    * Returns a digest that is equal for initial members with the same settings. It differs between
    * {@code auto} and {@code join}, so a member that is waiting for {@code mooring init} never
-   * becomes part of a cluster that is bootstrapped without it.
+   * becomes part of a cluster that is bootstrapped without that command.
    */
   ByteString bootstrapDigest() {
     return digest((needsInit ? "join" : "") + initialMembers + token);

@@ -18,8 +18,7 @@ import java.util.concurrent.TimeUnit;
  *                                                      this leader has not seen it alive
  * </pre>
  *
- * <p>A leader change never restarts a deferral (L11). The first case depends on what only this
- * leader has seen, so it lapses with the term. The second is measured from the outage, which every
+ * <p>A leader change never restarts a deferral (L11). A deferral for a lost group depends on what only this leader has seen, so it lapses with the term. A deferral for an outage is measured from the outage, which every
  * member has recorded.
  *
  * <p>The <i>grace period</i> treats the moment at which clients are expected back after the outage
@@ -65,7 +64,7 @@ public final class DeferralPolicy {
 
   /** What this leader has seen of a lease or a probe. */
   public enum History {
-    /** No heartbeat or response, because it predates this term. */
+    /** No heartbeat or response yet; the lease or probe predates this term. */
     INHERITED,
     /** Only its grant, or heartbeats that were too few or too late. */
     IRREGULAR,
@@ -97,8 +96,7 @@ public final class DeferralPolicy {
 
     // Clients of other registries do not return as soon as an outage is over. They stick to one
     // member, wait minutes for its response, and double their backoff after each request that
-    // hangs. They are therefore expected back only after the outage's duration has passed a second
-    // time.
+    // hangs. After an outage of 20 s, they are therefore expected back only 20 s after its end.
 
     /**
      * Returns the outage of one unresponsive member. Its clients are expected back at most {@link

@@ -22,7 +22,7 @@ public final class PauseDetector {
   private Loop.@Nullable Timer timer;
   private long pausedNs;
 
-  /** Any time between this and when the timer fires counts as a pause. */
+  /** If the timer fires later than this, the delay counts as a pause. */
   private long lateAfterNs;
 
   /** Creates a detector. It may underestimate each pause by up to one period. */

@@ -26,7 +26,7 @@ record Proposal(
 
   /**
    * Returns a copy to propose again. The copy needs its own bytes, because it gets a new sequence
-   * number while the log or a message may still reference the old, immutable ones.
+   * number while the log or a message may still reference the old bytes, which must not change.
    */
   Proposal copy() {
     return new Proposal(entry.clone(), change, privileged, lagLimit, waiter);

@@ -33,12 +33,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   queued    until a leader accepts it
- *   inLog     until it is committed; matched by the sequence number in its entry
+ *   proposed  until it is committed; matched by the sequence number in its entry
  *   applying  until the apply thread has responded to the caller
  * </pre>
  *
  * <p>Each caller gets exactly one response. A write that timed out may still be applied, in which
- * case its outcome is discarded. The number of writes is limited, and there are separate byte
+ * case its outcome is discarded. The number of uncommitted writes is limited, and there are separate byte
  * limits for the queued writes and for those that this member has forwarded to a leader.
  *
  * <p><b>A queued write is dropped when its call closes</b>, whether by deadline, cancellation or a
@@ -49,8 +49,7 @@ import org.jspecify.annotations.Nullable;
  * in the network, in the leader, or in its log. Their callers need not wait for a timeout, because
  * the log shows which writes are certainly lost. A write that was proposed in term {@code t} is
  * appended only by that term's leader, and its entry has term {@code t}. Terms never decrease along
- * the log (R6). Once an entry of a later term is committed, no entry of {@code t} can therefore be
- * committed after it, and a write that was not committed before it never will be. Such a write is
+ * the log (R6). Therefore, once an entry of a later term is committed, a write from term {@code t} that is still uncommitted will never be committed. Such a write is
  * requeued, and cannot be applied twice.
  *
  * <p>A leader may also reject forwarded writes, for example during a leadership transfer. It
@@ -192,8 +191,7 @@ final class ProposalQueue {
 
   /**
    * Numbers the queued writes and returns their entries, stopping at the first one whose call has
-   * closed. On a leader the bytes are in the log, which has its own limit. A follower retains them
-   * only for this queue, so it limits the bytes that it has forwarded but not yet seen committed.
+   * closed. On a leader, proposed entries are in the log, which has its own size limit. On a follower, only this queue retains them, so it limits the bytes that it has forwarded but not yet seen committed.
    */
   private List<ProposedEntry> nextEntries(boolean isLeader, long nowNs) {
     List<ProposedEntry> entries = new ArrayList<>(queued.size());
@@ -341,7 +339,7 @@ final class ProposalQueue {
     for (long number = first + message.count() - 1; number >= first; number--) {
       InLog found = inLog.get(number);
       if (found == null) {
-        continue; // its deadline has passed
+        continue; // already timed out or requeued, or sent before a restart
       }
       if (isTemporary(rejection)) {
         paused |= found.proposal.change() == null;
@@ -364,7 +362,7 @@ final class ProposalQueue {
 
   /**
    * Called when a Raft snapshot has replaced the state. The snapshot may include writes whose
-   * entries this queue never saw, so the outcome of those in the log stays unknown.
+   * entries this queue never saw, so the outcome of all proposed writes stays unknown.
    */
   void installed(long index, long nowNs) {
     applied(index, nowNs);
@@ -388,7 +386,7 @@ final class ProposalQueue {
    * Fails the writes whose deadline has passed, and the queued writes that were abandoned.
    *
    * @param hasLeader whether a leader is known
-   * @param reason returns the error for a write that may have been proposed, given its arrival time
+   * @param reason returns the error for a timed-out write, given its arrival time. Used for proposed writes, and also for queued writes if there is a leader
    */
   void expire(long nowNs, boolean hasLeader, LongFunction<EtcdError> reason) {
     // As in etcd, a write that was never proposed because there was no leader fails with
@@ -410,7 +408,7 @@ final class ProposalQueue {
     publishPending();
   }
 
-  /** Fails a queued write and returns true if its call has closed. */
+  /** If a queued write's call has closed, fails the write and returns true. */
   private boolean failIfClosed(Proposal proposal, long nowNs, LongFunction<EtcdError> reason) {
     if (!expire(proposal.waiter(), nowNs, reason)) {
       if (!proposal.waiter().isAbandoned()) {
@@ -430,7 +428,7 @@ final class ProposalQueue {
     return expired;
   }
 
-  /** Fails a write and returns true if its deadline has passed. */
+  /** If the deadline has passed, fails the write and returns true. */
   private boolean expire(Waiter waiting, long nowNs, LongFunction<EtcdError> reason) {
     if (!waiting.isExpired(nowNs)) {
       return false;
@@ -444,7 +442,7 @@ final class ProposalQueue {
   }
 
   /**
-   * Fails all writes because the member is stopping. Those in the log may still be applied later.
+   * Fails all writes because the member is stopping. Proposed writes may still be applied later.
    */
   void stop() {
     queued.forEach(proposal -> stop(proposal.waiter()));

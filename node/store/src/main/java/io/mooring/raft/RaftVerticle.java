@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs Raft and the peer connections on one event loop.
  *
- * <p>They share a thread because a write passes between them several times. The thread that
+ * <p>Raft and the connections share a thread because a write passes between them several times. The thread that
  * produces a message also sends it, and the thread that reads a message also hands it to Raft, so
  * no other thread has to be woken in between.
  *
- * <p>Deployment builds the parts, starts listening for other members and begins log replay, and
+ * <p>Deployment builds the components, starts listening for other members and begins log replay, and
  * then completes. The member is ready only once a quorum is reachable, which can take arbitrarily
  * long. {@link #serving} completes at that point, and {@link #abort} cancels the wait.
  *
- * @param <P> the parts, which are built on that event loop
+ * @param <P> the components, which are built on that event loop
  */
 public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBase {
 
@@ -57,11 +57,11 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
     VertxLoop raftLoop();
   }
 
-  /** Builds the parts, which need their loops at construction. */
+  /** Builds the components, which need their loops at construction. */
   public interface Builder<B> {
 
     /**
-     * Builds the parts without starting them. Called once, on the event loop.
+     * Builds the components without starting them. Called once, on the event loop.
      *
      * @param raftLoop an exception in one of its tasks stops the member
      * @param linkLoop the same event loop, except that an exception is logged and only closes a
@@ -140,12 +140,12 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
     }
   }
 
-  /** Whether the parts have been built, in which case the driver owns the log. Any thread. */
+  /** Whether the components have been built, in which case the driver owns the log. Any thread. */
   public boolean isBuilt() {
     return parts != null;
   }
 
-  /** Returns the parts. Any thread, once {@link #isBuilt} is true. */
+  /** Returns the components. Any thread, once {@link #isBuilt} is true. */
   public P parts() {
     return Check.present(parts, "Raft is not deployed");
   }

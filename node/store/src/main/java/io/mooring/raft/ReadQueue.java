@@ -192,7 +192,7 @@ final class ReadQueue {
     return false;
   }
 
-  /** Moves a read to the front of the confirmed queue and returns true if it accepts any view. */
+  /** If a read accepts any view, adds it to the front of the confirmed queue and returns true. */
   private boolean confirmIfNotWaitingForApply(Read read) {
     if (!read.waitsForApply) {
       confirmed.addFirst(new Confirmed(0, 0, new ArrayList<>(List.of(read))));

@@ -8,9 +8,7 @@ import io.mooring.raft.core.SoftState;
 
 /**
  * Determines the most likely reason why a write timed out, following etcd's rules ({@code
- * parseProposeCtxErr} in server/etcdserver/server.go). It blames a failure of the previous leader
- * if this member was elected within two election timeouts after the write arrived, and a lost
- * connection if one that the write needed was interrupted while it waited. Confined to the Raft
+ * parseProposeCtxErr} in server/etcdserver/server.go). If this member was elected within two election timeouts after the write arrived, the reason is a failure of the previous leader. If a connection that the write needed was interrupted while the write waited, the reason is a lost connection. Confined to the Raft
  * event loop.
  */
 final class WriteTimeoutReason {

@@ -59,7 +59,7 @@ public final class LeaseReader {
    * slightly later.
    *
    * @param reply already contains all other fields; closed by this method on failure
-   * @return the same buffer; fails if it exceeds its budget
+   * @return the same buffer; fails if the response exceeds the budget
    */
   public Future<ReplyBuffer> appendKeys(View view, long leaseId, ReplyBuffer reply) {
     return readers
@@ -149,8 +149,7 @@ public final class LeaseReader {
   }
 
   /**
-   * Appends all leases to a {@code LeaseLeasesResponse}. Those in {@code remaining} come first,
-   * soonest to expire first, followed by the rest in ascending ID order.
+   * Appends all leases to a {@code LeaseLeasesResponse}. The leases in {@code remaining} come first, ordered by remaining time. The rest follow in ascending ID order.
    *
    * @param remaining pairs of lease ID and remaining nanoseconds, for the leases whose remaining
    *     time this member knows

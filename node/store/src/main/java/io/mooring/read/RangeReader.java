@@ -44,8 +44,7 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>Compaction may pass a view's revision before the range is read. A request for the latest
- * revision is then retried on a newer view, which satisfies it equally well. A request for that
- * specific revision fails with {@link EtcdError#COMPACTED}.
+ * revision is then retried on a newer view, which satisfies it equally well. A request that names the compacted revision fails with {@link EtcdError#COMPACTED}.
  */
 public final class RangeReader {
 
@@ -72,16 +71,14 @@ public final class RangeReader {
   /** Single-key reads per task while the engine is cold. */
   private static final int COLD_TASK_KEYS = 8;
 
-  /** A range counts as this many single-key reads. */
+  /** The weight of a range when filling a task, where a single-key read weighs 1. */
   private static final int RANGE_WEIGHT = 8;
 
   private static final int RANGE_CHUNK_BYTES = 16 << 10;
   private static final int POINT_CHUNK_BYTES = 512;
 
   /**
-   * Signals from a reader thread that the revision was compacted after the view was taken. It is
-   * compared by identity, so that only this failure is retried on a newer view, and not a
-   * transaction that explicitly requests a compacted revision.
+   * Signals from a reader thread that the revision was compacted after the view was taken. It is compared by identity, so that only this failure is retried on a newer view. A transaction that explicitly requests a compacted revision is not retried.
    */
   @SuppressWarnings("StaticAssignmentOfThrowable")
   private static final EtcdException COMPACTED_DURING_READ = EtcdError.COMPACTED.exception();

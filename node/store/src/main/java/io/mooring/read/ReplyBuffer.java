@@ -205,8 +205,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   }
 
   /**
-   * Charges a write's whole response even if that exceeds the budget, because it must not be
-   * rejected.
+   * Charges a write's whole response even if that exceeds the budget, because the write has been applied and its response must not be rejected.
    */
   public void reserveAlways() {
     Check.that(client == null, "the reply to a read can be refused");

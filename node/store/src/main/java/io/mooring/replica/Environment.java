@@ -78,8 +78,8 @@ public record Environment(
   /**
    * The member's heap.
    *
-   * @param revisionBytes the heap that one revision's changes may use
-   * @param unlentRevisionBytes how much of that clients have not borrowed; see {@link
+   * @param revisionBytes the maximum heap that one revision's changes may use
+   * @param unlentRevisionBytes the part of that limit that clients have not borrowed; see {@link
    *     ClusterCapacity}
    */
   public record Memory(MemoryLedger ledger, long revisionBytes, LongSupplier unlentRevisionBytes) {}

@@ -9,8 +9,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Saves a new cluster from waiting for its first election timeout. The initial member with the
- * lowest ID requests pre-votes as soon as it is connected to a majority. It is the only member that
- * does so, which avoids a split vote.
+ * lowest ID requests pre-votes as soon as it is connected to a majority. No other member does so, which avoids a split vote.
  *
  * <p>A member that is still opening its log drops the request, so the request is retried with
  * increasing delays. The retries stop after an election timeout, because other members yield to a
@@ -23,7 +22,7 @@ final class FirstElection {
 
   private static final long MIN_RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /** The retry delay is the time since startup divided by this. */
+  /** The retry delay is 1/16 of the time since startup. */
   private static final int RETRY_DELAY_DIVISOR = 16;
 
   private final RaftDriver raft;

@@ -153,9 +153,9 @@ public final class Replica {
   }
 
   /**
-   * Builds the last stage.
+   * Builds the replica's last stage, which contains its background tasks.
    *
-   * @param samples persists the history's age across restarts; null not to persist it
+   * @param samples persists the history's age across restarts; null to disable persistence
    * @param removed called once, on {@code leaseLoop}, when this member has been removed from the
    *     cluster
    */

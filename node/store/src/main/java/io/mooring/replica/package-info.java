@@ -4,9 +4,9 @@
  * next:
  *
  * <pre>
- *   new RestoredReplica(environment, config)   apply, verification, capacity, disks
- *     .join(raftLoop, peers)  Replica          adds Raft, snapshots, admission, comparison, repair
- *     .tasks(leaseLoop, ...)  ReplicaTasks     adds leases, compaction, alarms, removal detection
+ *   new RestoredReplica(...)            apply, verification, capacity, disks
+ *     .buildReplica(...)  Replica       adds Raft, snapshots, admission, comparison, repair
+ *     .buildTasks(...)    ReplicaTasks  adds leases, compaction, alarms, removal detection
  * </pre>
  *
  * <p>This package starts no threads, and opens no files or sockets. Those belong to whatever

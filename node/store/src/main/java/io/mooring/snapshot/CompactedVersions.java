@@ -37,7 +37,7 @@ final class CompactedVersions implements AutoCloseable {
   /**
    * Prepares the phase.
    *
-   * @param directory where to create a temporary file. The caller must monitor its free space
+   * @param directory where to create a temporary file. The caller must monitor the free space there
    */
   CompactedVersions(long compactRevision, boolean asSeeds, CopyTarget target, Path directory) {
     this.compactRevision = compactRevision;

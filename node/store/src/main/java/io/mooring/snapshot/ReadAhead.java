@@ -140,8 +140,7 @@ final class ReadAhead {
     private long bufferedBytes;
 
     /**
-     * For the first range, the original snapshot, which it needs until it has been read. Otherwise
-     * null.
+     * The original engine snapshot, which the first range needs until that range has been read. Null for all other ranges.
      */
     private @Nullable Snapshot ownedSnapshot;
 

@@ -93,14 +93,14 @@ public final class SnapshotService implements SnapshotTransport {
     /** Cancels all outgoing snapshots. */
     void cancelSends();
 
-    /** See {@code RaftDriver.received}. */
+    /** Passes a fully received snapshot to Raft, and returns whether it was installed. */
     Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot);
   }
 
   /**
    * Settings for outgoing snapshots.
    *
-   * @param readers reads their ranges; must never reject a task
+   * @param readers reads the snapshots' ranges; must never reject a task
    * @param bytesPerSecond the combined rate limit for all transfers; positive
    * @param readAhead accounts for data that has been read but not yet sent
    * @param maySendTo tests whether a member may be sent a Raft snapshot; called on the peer event
@@ -165,8 +165,7 @@ public final class SnapshotService implements SnapshotTransport {
   }
 
   /**
-   * Returns whether this member is waiting for a snapshot, is loading one, or has not yet deleted
-   * the engine that one replaced. Never blocks.
+   * Returns whether this member is waiting for a snapshot, is loading one, or has installed one but not yet deleted the replaced engine. Never blocks.
    */
   public boolean isReplacingState() {
     // The order matters, because an installation sets the flag before it publishes its view.

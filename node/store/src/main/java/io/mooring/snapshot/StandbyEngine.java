@@ -9,8 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An engine other than the live one, together with its directory. It is either loading a Raft
- * snapshot, or has been replaced by one. Confined to the transfer loop. Its methods block.
+ * An engine other than the live one, together with its directory. It is either being loaded with a Raft snapshot or a defragmentation copy, or has been replaced by one. Confined to the transfer loop, except that defragmentation calls {@link #replace} on the apply thread. Its methods block.
  */
 final class StandbyEngine {
 

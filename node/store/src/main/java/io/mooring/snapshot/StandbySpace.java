@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
  */
 public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier marginBytes) {
 
-  /** The margin divided by this number stays free during a load. */
+  /** A load always leaves 1/5 of the margin free. */
   private static final int RESERVE_DIVISOR = 5;
 
   /** The disk that holds both stores. */
@@ -60,7 +60,7 @@ public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier margi
     return disk.freeBytes() - live.stats().diskGrowthBytes() < marginBytes.getAsLong();
   }
 
-  /** Returns the free space in excess of the margin once the live engine has been deleted. */
+  /** Returns the free space that will remain above the margin once the live engine has been deleted. */
   private long aboveMarginBytes(long freeBytes) {
     long bytes = freeBytes - marginBytes.getAsLong();
     return bytes + Math.min(liveBytes.getAsLong(), Long.MAX_VALUE - Math.max(0, bytes));

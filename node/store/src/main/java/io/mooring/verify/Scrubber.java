@@ -33,7 +33,7 @@ public final class Scrubber {
   static final long RETRY_NS = TimeUnit.MINUTES.toNanos(1);
 
   /**
-   * Each pause lasts this many times as long as the preceding step, which limits a pass to 2.5% of
+   * Each pause lasts 39 times as long as the preceding step, which limits a pass to 2.5% of
    * one thread.
    */
   private static final int PAUSE_FACTOR = 39;
@@ -145,8 +145,7 @@ public final class Scrubber {
   }
 
   /**
-   * Reports a failed read to the fatal handler if it proves corruption and its engine is still the
-   * live one.
+   * If a failed read proves corruption in the live engine, reports it to the fatal handler.
    */
   public void readFailed(MvccEngine engine, Throwable cause) {
     if (StoreCorruption.findInCauses(cause) != null && engine.base() == liveEngine.get().base()) {

@@ -22,9 +22,7 @@ import org.slf4j.LoggerFactory;
  * {@link Group} and share each read: a reader scans a slice of history for the union of their key
  * ranges, and a {@link Delivery} distributes the events.
  *
- * <p>Reads alternate between the group that is furthest behind, which merges with every group that
- * it reaches, and the group closest to the hub. This keeps a watcher that is slightly behind from
- * waiting for one that is far behind, and is why idle groups are ordered by position. The number of
+ * <p>Idle groups are ordered by position, and reads alternate between the group that is furthest behind and the group closest to the hub's revision. This keeps a watcher that is slightly behind from waiting for one that is far behind. A group merges with every group that it reaches. The number of
  * concurrent reads is limited. If all readers are busy, a read is retried after {@link #RETRY_NS}.
  *
  * <p>If a revision is too large for a slice, the group only measures it. The watchers that want any
@@ -40,8 +38,7 @@ final class CatchUp {
   static final long RETRY_NS = 10_000_000;
 
   /**
-   * Scales a group's pause between slices. The pause lasts as long as the slice took if, during
-   * that time, writers added one revision for every 200 that the slice read.
+   * Scales a group's pause between slices: {@code pause = 200 * sliceTime * written / read}, where {@code read} is the number of revisions in the slice, and {@code written} is the number that writers added in the same time.
    */
   private static final int PAUSE_FACTOR = 200;
 
@@ -121,7 +118,7 @@ final class CatchUp {
     void remove(Watcher watcher) {
       members.remove(watcher.treeEntry());
       prevKvCount -= watcher.spec().prevKv() ? 1 : 0;
-      // Keep the union as is. One that is too wide only costs a copy, whereas one that is too
+      // Keep watchedKeys as is. A union that is too wide only costs a copy, whereas one that is too
       // narrow would lose an event.
     }
 
@@ -246,7 +243,7 @@ final class CatchUp {
   /**
    * Yields the CPU to writers before a group reads its next slice. The pause grows with the write
    * rate, and a few writes cause none. It ends early once the writers have added two thirds as many
-   * revisions as the slice covered, so the group still gains on them.
+   * revisions as the slice covered, so the group still catches up.
    */
   private void yieldToWriters(Group group, Slice slice) {
     long nowNs = hub.loop().nowNs();

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A stalled position holds back the engine for at most {@link #MAX_STALL_NS}. The pin is then
  * released, and a watcher at that position is canceled as compacted. Watchers whose own stream is
  * full do not affect the pin. If a Raft snapshot replaces the engine, the pin moves to the new
- * engine, to the extent that it still has the revisions.
+ * engine, and covers whichever of the revisions that engine still has.
  *
  * <p>Confined to the hub's event loop. The pin may move or close at any time, so each read on
  * another thread gets its own pin.

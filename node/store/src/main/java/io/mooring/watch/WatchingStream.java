@@ -9,7 +9,7 @@ import java.util.function.Predicate;
 /**
  * Describes a client stream that watches certain keys, for operators.
  *
- * @param watched the ranges of its watchers that overlap those keys
+ * @param watched the ranges of its watchers that overlap those keys, excluding single-key watchers
  * @param others the ranges of its watchers that match the additional predicate passed to {@link
  *     #of}
  */

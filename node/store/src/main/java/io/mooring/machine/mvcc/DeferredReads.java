@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each part is read from an engine snapshot, at the revision before the command. Some operations
  * in a transaction must also see that transaction's earlier changes, which are therefore overlaid
- * on the snapshot. Puts are recorded as their versions, which are no larger than the request, and
- * deletes as the requested ranges. Later writes cannot affect the result, as long as a pin keeps
+ * on the snapshot. A put is recorded as the version that it wrote, which is no larger than the request, and a delete as the requested range. Later writes cannot affect the result, as long as a pin keeps
  * {@link #lowestRevision} readable.
  *
  * <p>Immutable once built, and then thread-safe.
@@ -120,7 +119,7 @@ public final class DeferredReads {
     return lowest;
   }
 
-  /** Opens a scan for an item. It must be closed before the snapshot. */
+  /** Opens a scan for an item. The scan must be closed before the snapshot. */
   public RangeScan scan(Item item, Snapshot snapshot, RangeSink sink) {
     if (item.revision() > 0) {
       return new RangeScan(item.query(), snapshot, item.revision(), sink);

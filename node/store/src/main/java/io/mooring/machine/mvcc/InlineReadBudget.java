@@ -1,8 +1,7 @@
 package io.mooring.machine.mvcc;
 
 /**
- * Limits how much of its own response a command may read while it is being applied. Such reads,
- * like a transaction's ranges and previous values, do not change the state, yet all other commands
+ * Limits how much of its own response a command may read while it is being applied. These reads, such as a transaction's ranges and previous values, do not change the state, yet all other commands
  * have to wait for them. The apply thread therefore reads only small responses, and only if a
  * caller is waiting. The rest becomes {@link DeferredReads}, which a reader thread completes.
  *
@@ -82,7 +81,7 @@ public final class InlineReadBudget {
     return callerWaiting;
   }
 
-  /** Returns whether any budget is left. The last key-value may exceed it. */
+  /** Returns whether any budget is left. The last key-value read may exceed the budget. */
   boolean hasRemaining() {
     return keysLeft > 0 && bytesLeft > 0;
   }

@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param limit the maximum number of key-values in the response, or 0 for no limit
  * @param countOnly whether to return only the count, which ignores the limit and filters
  * @param keysOnly whether to omit values
- * @param includesLease whether a {@code keysOnly} response includes leases. Unless it sorts by
- *     value, etcd 3.7 serves such a range from its index, which has no leases
+ * @param includesLease whether a {@code keysOnly} response includes leases. Unless the range is sorted by value, etcd 3.7 serves it from its index, which has no leases
  * @param needsCount whether the response needs the count. The pages of a streamed range do not
  * @param order the requested sort order
  * @param target the requested sort target
@@ -44,9 +43,9 @@ public record RangeQuery(
   enum Plan {
     /** The cursor's order is already the response order, so nothing is buffered. */
     STREAM,
-    /** The first {@code limit + 1} in key order are sorted, and then truncated to the limit. */
+    /** The first {@code limit + 1} key-values in key order are sorted, and then truncated to the limit. */
     WINDOW,
-    /** All that pass the filters are sorted, and then truncated to the limit. */
+    /** All key-values that pass the filters are sorted, and then truncated to the limit. */
     SORT
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * only, the candidate key-values. A response in key order buffers nothing.
  *
  * <p>Only one thread may use a scan at a time, but between slices it may move to another thread
- * together with its reader. It does not close the reader, and must be closed first.
+ * together with its reader. The scan does not close the reader, and must be closed before it.
  */
 public final class RangeScan implements AutoCloseable {
 

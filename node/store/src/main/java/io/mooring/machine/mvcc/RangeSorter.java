@@ -83,8 +83,7 @@ final class RangeSorter {
   }
 
   /**
-   * Offers the cursor's version, which is kept only if it sorts early enough to be within the
-   * limits.
+   * Offers the cursor's version, and keeps it only if it sorts early enough to be within the limits.
    */
   void add(VersionCursor at) {
     offered++;

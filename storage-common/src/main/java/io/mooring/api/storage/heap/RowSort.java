@@ -4,8 +4,7 @@ import io.mooring.api.storage.tree.KeyHead;
 import java.util.Arrays;
 
 /**
- * Sorts rows by key. Startup sorts up to 100,000 rows before the JIT compiler has optimized any
- * code, and comparing the keys directly, which are scattered in memory, would take a fifth of the
+ * Sorts rows by key. Startup sorts up to 100,000 rows before the JIT compiler has optimized any code. The keys are scattered in memory, so comparing them directly would take a fifth of the
  * startup time.
  *
  * <p>Instead, each row is encoded as a {@code long}: the four key bytes that follow the common

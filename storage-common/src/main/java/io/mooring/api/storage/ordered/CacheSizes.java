@@ -12,7 +12,7 @@ import io.mooring.api.storage.EngineConfig;
 record CacheSizes(long rowBytes, long filterBytes, long metadataBytes) {
 
   /**
-   * By default the caches may use 1/32 of the heap, or half of their nominal size if that is more.
+   * By default, the caches may use the larger of 1/32 of the heap and half of their nominal size.
    * If the {@code cache-bytes} option is set, they get half of the nominal size regardless of the
    * heap.
    */

@@ -74,7 +74,7 @@ final class Compactor {
   /**
    * Number of records that a pruning slice scans per new put. Each put must eventually be both
    * scanned and deleted, and a slice does only one of the two: for each new put, it either scans 4
-   * records or deletes from 3/2 pages. Since 1/4 + 2/3 is less than 1, pruning outpaces the puts.
+   * records or deletes from 1.5 pages. Since 1/4 + 2/3 is less than 1, pruning outpaces the puts.
    */
   private static final int PRUNE_RECORDS_PER_PUT = 4;
 
@@ -110,8 +110,7 @@ final class Compactor {
   private byte @Nullable [] pruneFrom;
 
   /**
-   * Truncation counts as late once the history grows past this revision: its end when compaction
-   * began, plus half the number of revisions being dropped.
+   * Truncation counts as late once the history grows past this revision, which is the history's last revision when compaction began, plus half the number of revisions being dropped.
    */
   private long lateAfterMain;
 
@@ -225,8 +224,7 @@ final class Compactor {
   }
 
   /**
-   * Scaling slices with the number of puts fills the backlog, which throttles writes before the
-   * disk fills up.
+   * Returns how many records a slice must process per new put. If compaction is too slow, these larger slices fill the backlog, which throttles writes before the disk fills up.
    */
   private int recordsPerPut() {
     if (meta.pruning) {

@@ -12,9 +12,7 @@ import io.mooring.api.storage.tree.PersistentTree;
  * <p>This order is safe because the apply thread removes a row from the heap only after a store
  * transaction has committed it. A row that is present in both places is identical in both.
  *
- * <p>The overlay holds a quarter of the keys, between 25,000 and 100,000 rows, subject to a byte
- * limit. At startup it is rebuilt from the history after the last merged revision, so startup time
- * depends on that limit and not on the size of the store. Seeds (versions from below the compact
+ * <p>The overlay is limited to a quarter of the store's keys, clamped to between 25,000 and 100,000 rows. It also has a byte limit. At startup it is rebuilt from the history after the last merged revision, so startup time depends on those limits and not on the size of the store. Seeds (versions from below the compact
  * revision, loaded from a Raft snapshot or backup) are not part of the tail, and their values are
  * always inline.
  *

@@ -39,7 +39,7 @@ final class KeyCounts {
    */
   private static final int MAX_PARTS_LOG2 = 15;
 
-  /** Empty parts are retained until there are this many, and then all of them are dropped. */
+  /** Empty parts are retained until their number reaches this limit, and then all are dropped. */
   private static final int MAX_EMPTY_PARTS = 4_096;
 
   /** The first key of each part, which ends where the next one begins. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyFilter {
 
-  /** A filter is built once the misses reach the key count divided by this number. */
+  /** A filter is built once the number of misses reaches 1/16 of the key count. */
   private static final int MISSES_DIVISOR = 16;
 
   /** Keys scanned per miss. Reading them costs about as much as a few misses. */
@@ -44,8 +44,7 @@ final class KeyFilter {
   private static final int BITS_SET_PER_KEY = 5;
 
   /**
-   * Ratio of the maximum filter size to the minimum. The minimum is large so that rebuilds are
-   * rare.
+   * A new filter has at least 1/8 of the maximum size, so that rebuilds are rare.
    */
   private static final int MIN_SIZE_DIVISOR = 8;
 

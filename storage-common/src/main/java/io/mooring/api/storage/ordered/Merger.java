@@ -42,19 +42,17 @@ final class Merger {
   private static final int CHECKPOINTS = 64;
 
   /**
-   * Maximum history that startup may have to replay, in units of half the overlay's byte limit: 3
-   * means 1.5 times the limit. A pass over an overlay full of random keys spans almost twice the
+   * Limits the history that startup may have to replay to 3/2 of the overlay's byte limit. A pass over an overlay full of random keys spans almost twice the
    * limit. A smaller value keeps the overlay emptier, so each change costs more page writes.
    */
   private static final int REPLAY_HALVES = 3;
 
   /**
-   * Maximum duration of a pass while older changes are waiting, measured in history bytes as a
-   * multiple of the overlay limit.
+   * While older changes are waiting, a pass is restarted once the history has grown by 3 times the overlay's byte limit.
    */
   private static final int MAX_PASS_OVERLAYS = 3;
 
-  /** Store keys per overlay row. At this ratio, a pass updates about every other key. */
+  /** The overlay has at most one row per 4 keys in the store. At this ratio, a pass updates about every other key. */
   private static final int KEYS_PER_ROW = 4;
 
   private static final int PREFETCH_ROWS = 32;
@@ -82,8 +80,7 @@ final class Merger {
   private int prefetched;
 
   /**
-   * When the merger is created, the overlay must contain exactly the rows to merge. It may contain
-   * more later.
+   * Creates a merger. At this point, the overlay must contain exactly the rows to merge. Later it may also contain other rows.
    *
    * @param overlay supplies the newest change of every key that has not been merged yet
    */
@@ -288,7 +285,7 @@ final class Merger {
   }
 
   /**
-   * Rows that are adjacent in key order are scattered in memory. These loads are independent of
+   * Loads rows into the CPU cache, because rows that are adjacent in key order are scattered in memory. These loads are independent of
    * each other, so the CPU overlaps their cache misses.
    */
   private void prefetch(List<Row> rows, int from, int to) {

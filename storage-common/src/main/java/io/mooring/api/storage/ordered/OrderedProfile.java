@@ -14,7 +14,7 @@ import io.mooring.api.storage.EngineOption;
  * @param transactionBytes the same limit in bytes
  * @param transactionNs the target duration of a store transaction; the writer adapts the
  *     transaction size to meet it
- * @param lingerNs how long a commit waits for more commits before it is written
+ * @param lingerNs how long the writer waits for more commits before it writes the first one
  * @param heapCacheBytes the nominal size of the heap caches; see {@link #CACHE_BYTES}. If that
  *     option is not set, the metadata cache may grow to this size, provided that all caches
  *     together stay within 1/32 of the heap

@@ -16,10 +16,8 @@ import org.jspecify.annotations.Nullable;
  * commit. If a slow reader then offers a row that it read before the commit, the offer has no
  * effect, because its revision is too low.
  *
- * <p>A row is admitted only after two consecutive misses for its key in its slot. Otherwise, reads
- * scattered over a large store would constantly replace entries, each of which the garbage
- * collector would copy, for hardly any hits. When few keys share a slot, most misses are repeats,
- * so a full cache admits only a sample of those rows. A hot key is soon among them.
+ * <p>A row is admitted only after two consecutive misses for its key in its slot. Otherwise, reads scattered over a large store would constantly replace entries. That would yield hardly any hits, and the garbage collector would copy every entry. When few keys share a slot, most misses are repeats,
+ * so a full cache admits only a sample of those rows. A hot key is soon sampled.
  */
 final class RowCache {
 
@@ -32,7 +30,7 @@ final class RowCache {
   /** Larger rows are not cached, because they would evict too many others. */
   static final int MAX_ROW_BYTES = 16 << 10;
 
-  /** A full cache admits one in this many of the keys that missed twice. */
+  /** A full cache admits one in 64 of the keys that missed twice. */
   private static final int FULL_ADMISSION_INTERVAL = 64;
 
   private static final int ENTRY_OVERHEAD_BYTES = 40;

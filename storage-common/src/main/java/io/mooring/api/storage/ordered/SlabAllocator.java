@@ -19,8 +19,7 @@ import java.util.List;
  *      └───────────────────────────────────────────────────────────────────────────────────┘
  * </pre>
  *
- * <p>A row is released when the store contains it and the next published heap state does not,
- * because it was either merged or superseded by a change that the writer has processed. Rows are
+ * <p>A row is released once it has been merged, or superseded by a change that the writer has processed. By then the store contains the row, and the next published heap state does not. Rows are
  * not released in the order in which they were added, so slabs use about twice as much memory as
  * their live rows.
  *
@@ -30,7 +29,7 @@ import java.util.List;
  */
 final class SlabAllocator {
 
-  /** A record larger than the slab size divided by this number stays on the heap. */
+  /** A record larger than 1/16 of the slab size stays on the heap. */
   private static final int MAX_RECORD_DIVISOR = 16;
 
   /** Free slabs beyond this limit become {@link #surplus}. */

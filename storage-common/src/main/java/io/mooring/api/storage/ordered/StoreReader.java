@@ -72,8 +72,7 @@ abstract class StoreReader implements VersionReader {
   }
 
   /**
-   * Returns whether a key that is not in the overlay is known, without a store read, not to exist
-   * at present.
+   * Returns true if a key is known to be absent without reading the store. The key must not be in the overlay.
    */
   boolean isKnownAbsent(byte[] key) {
     return false;
@@ -206,8 +205,7 @@ abstract class StoreReader implements VersionReader {
   }
 
   /**
-   * Returns a key's newest change, which may lack its payload, or null if there is none. A batch
-   * needs it before each write.
+   * Returns a key's newest change, possibly without its payload, or null if there is none. A batch needs this change before each write.
    *
    * @param knownAbsent whether the key is known not to exist, so that only a tombstone is of
    *     interest

@@ -33,7 +33,7 @@ final class UnmergedTracker {
   private long newestMain;
 
   /**
-   * Divides the history replayed at startup into spans of equal length.
+   * Creates a tracker, and divides the history replayed at startup into spans of equal length.
    *
    * @param spanWeight the history weight of each new span
    */
