@@ -96,7 +96,7 @@ public final class DeferralPolicy {
 
     // Clients of other registries do not return as soon as an outage is over. They stick to one
     // member, wait minutes for its response, and double their backoff after each request that
-    // hangs. After an outage of 20 s, they are therefore expected back only 20 s after its end.
+    // hangs. The expected delay therefore equals the outage's duration: after a 20 s outage, clients are expected back 20 s after its end.
 
     /**
      * Returns the outage of one unresponsive member. Its clients are expected back at most {@link

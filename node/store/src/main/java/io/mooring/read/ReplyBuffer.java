@@ -205,7 +205,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   }
 
   /**
-   * Charges a write's whole response even if that exceeds the budget, because the write has been applied and its response must not be rejected.
+   * Charges the whole response even if that exceeds the budget, for a response that must not be rejected. The buffer must come from {@link #forWrite}.
    */
   public void reserveAlways() {
     Check.that(client == null, "the reply to a read can be refused");

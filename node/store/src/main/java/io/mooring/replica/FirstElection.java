@@ -22,7 +22,7 @@ final class FirstElection {
 
   private static final long MIN_RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /** The retry delay is 1/16 of the time since startup. */
+  /** The retry delay is 1/16 of the time since startup, but at least {@link #MIN_RETRY_DELAY_NS}. */
   private static final int RETRY_DELAY_DIVISOR = 16;
 
   private final RaftDriver raft;

@@ -52,7 +52,7 @@ final class Merger {
    */
   private static final int MAX_PASS_OVERLAYS = 3;
 
-  /** The overlay has at most one row per 4 keys in the store. At this ratio, a pass updates about every other key. */
+  /** The overlay's row limit is 1/4 of the store's key count, clamped by {@link #maxRows}. At this ratio, a pass updates about every other key. */
   private static final int KEYS_PER_ROW = 4;
 
   private static final int PREFETCH_ROWS = 32;

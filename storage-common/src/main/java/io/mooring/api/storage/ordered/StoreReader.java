@@ -72,7 +72,7 @@ abstract class StoreReader implements VersionReader {
   }
 
   /**
-   * Returns true if a key is known to be absent without reading the store. The key must not be in the overlay.
+   * Returns true if a key is known to be absent from the newest state. Does not read the store. The key must not be in the overlay.
    */
   boolean isKnownAbsent(byte[] key) {
     return false;
