@@ -44,9 +44,8 @@ public final class Main {
   public static void main(String[] args) {
     boolean startsMember = GlobalOptions.startsMember(List.of(args));
     if (startsMember) {
-      Signals
-          .exitWithStatusZero(); // must come first, because a SIGTERM before this call exits with
-      // 143
+      // Must come first: until this call, a SIGTERM makes the process exit with 143.
+      Signals.exitWithStatusZero();
     }
     StartupClock.begin();
     JdkSettings.apply();

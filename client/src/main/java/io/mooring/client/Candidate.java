@@ -59,7 +59,7 @@ public final class Candidate implements AutoCloseable {
   /** The task's thread, or null if the task is not running. */
   private volatile @Nullable Thread taskThread;
 
-  /** Null between campaigns. This field and the next are confined to {@link #steps}. */
+  /** Null between campaigns. This field and {@link #lastFailure} are confined to {@link #steps}. */
   private @Nullable Claim claim;
 
   private @Nullable Reason lastFailure;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The queue follows etcd's recipe: each claim is a key under {@code name/}, ordered by create
  * revision. A claim is granted once the number of older keys is less than the number of permits.
- * New keys always join behind it, so this stays true for as long as its key exists.
+ * New keys always join at the back, so a granted claim stays granted for as long as its key exists.
  *
  * <ol>
  *   <li><b>Join.</b> One transaction creates the key if it is absent and reads the keys immediately
@@ -66,7 +66,7 @@ final class Claim {
     QUEUED,
     HELD,
     /**
-     * The delete is waiting for the join to return, because it could otherwise overtake the join.
+     * Waiting for the join to return before deleting the key, because the delete could otherwise overtake the join.
      */
     WITHDRAWING,
     ENDED;
@@ -80,8 +80,7 @@ final class Claim {
   private final StepExecutor steps;
 
   /**
-   * The caller's session, or null to use the shared session, which is replaced if it ends before
-   * the key exists.
+   * The caller's session, or null to use the shared session. If the shared session ends before the key is created, the claim switches to its replacement.
    */
   private final @Nullable Session explicitSession;
 
@@ -100,7 +99,7 @@ final class Claim {
   private volatile @Nullable Session session;
 
   /**
-   * Makes the owner see the hold as ended immediately, before the step that leaves the queue runs.
+   * Set on the releasing thread, so that the owner sees the hold end immediately rather than when {@link #leave} runs.
    */
   private volatile boolean released;
 
@@ -254,8 +253,7 @@ final class Claim {
   }
 
   /**
-   * Handles a join that failed because the lease no longer exists, which no renewal has detected
-   * yet.
+   * Handles a join that found the lease missing before any renewal did.
    */
   private void onLeaseNotFound(Session claimSession) {
     claimSession.markLost();

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The instances of one service that are up, kept current by a watch. While the cluster is
+ * A live list of one service's {@code UP} instances, kept current by a watch. While the cluster is
  * unavailable or rejects the watch, the discovery keeps the last known instances and continues to
  * retry.
  *
@@ -39,7 +39,7 @@ public final class Discovery implements AutoCloseable {
   /** Completes when the listener's first call has returned. */
   private final CompletableFuture<Void> firstListDelivered = new CompletableFuture<>();
 
-  /** Guards replacing the watchers. */
+  /** Held while the watchers are replaced or closed. */
   private final Lock lock = new ReentrantLock();
 
   private volatile Watcher watcher;
@@ -54,7 +54,7 @@ public final class Discovery implements AutoCloseable {
   /** Serializes updates from the two watches, including their listener calls. */
   private final Lock updateLock = new ReentrantLock();
 
-  // Guarded by updates. The maps are keyed by instance ID.
+  // Guarded by updateLock. The maps are keyed by instance ID.
   private final Map<String, Entry> entries = new TreeMap<>();
   private final Map<String, OverrideValue> overrides = new HashMap<>();
   private boolean awaitingOverrides;

@@ -41,8 +41,7 @@ public final class Hold implements AutoCloseable {
   }
 
   /**
-   * Returns whether the hold is still valid, as far as this client knows. The result turns false no
-   * later than the cluster could expire the session. If someone else deletes the key or revokes the
+   * Returns whether the hold is still valid, as far as this client knows. The result becomes false no later than the earliest time at which the cluster could expire the session. If someone else deletes the key or revokes the
    * lease, the client finds out after a delay.
    */
   public boolean isHeld() {

@@ -69,8 +69,7 @@ final class InstancePublisher {
   }
 
   /**
-   * A caller that is waiting for a write. {@code status} is non-null if the call changes only the
-   * status.
+   * A caller that is waiting for a write. {@code status} is the new status if the call changes only the status, and null otherwise.
    */
   private record Caller(CompletableFuture<Void> future, @Nullable Status status) {}
 
@@ -159,9 +158,7 @@ final class InstancePublisher {
   }
 
   /**
-   * Returns whether a second registration for this ID must be rejected. An owner whose future has
-   * failed or been canceled does not count, because the application learns of that a few steps
-   * before the owner is closed.
+   * Returns whether a second registration for this ID must be rejected. An owner whose future has failed or been canceled does not count, because the application sees that outcome, and may register again, shortly before the owner is closed.
    */
   boolean isTaken() {
     return isOwned() && !ownerResult.isCompletedExceptionally();
@@ -306,7 +303,7 @@ final class InstancePublisher {
     return Txn.when(all.toArray(Compare[]::new));
   }
 
-  /** Sends a put, or a delete if there is no put attempt. */
+  /** Sends a write, which is a delete if the put attempt is null. */
   private void send(Txn write, @Nullable PutAttempt offer) {
     state = State.WRITING;
     List<Caller> callers = takeWaiting();
@@ -385,8 +382,7 @@ final class InstancePublisher {
   }
 
   /**
-   * Logs when a health check marks down an instance whose own status is up, and when the instance
-   * recovers. Both events move the instance to its other key, which causes this class to read the
+   * Logs when a failed health check makes an {@code UP} instance {@code DOWN}, and when the check recovers. Both events move the instance to its other key, which causes this class to read the
    * check result.
    */
   private void logCheck(ServiceInstance requested, InstanceRecord value) {

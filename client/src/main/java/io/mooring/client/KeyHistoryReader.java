@@ -6,8 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads a key's versions from newest to oldest, finding each by reading at the revision just before
- * the mod revision of its successor.
+ * Reads a key's versions from newest to oldest. To find the version before a given one, it reads the key at {@code modRevision - 1}.
  */
 final class KeyHistoryReader {
 

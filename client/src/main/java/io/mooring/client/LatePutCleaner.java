@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 final class LatePutCleaner {
 
   /**
-   * Each lost response adds a key. Beyond this limit the oldest is dropped, because its put is the
+   * The limit on watched keys; each lost response adds one. Beyond the limit, the oldest key is dropped, because its put is the
    * least likely to arrive.
    */
   private static final int MAX_KEYS = 1024;

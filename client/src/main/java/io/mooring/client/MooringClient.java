@@ -156,8 +156,7 @@ public final class MooringClient implements AutoCloseable {
   }
 
   /**
-   * Executes a write that the caller retries itself, so it fails early instead of waiting for an
-   * unresponsive member.
+   * Executes a write that fails early instead of waiting for an unresponsive member. For callers that do their own retries.
    */
   <R> CompletableFuture<R> executeFailIfUnresponsive(Op<R> op) {
     return transport.call(op.call().failIfUnresponsive());
@@ -260,7 +259,7 @@ public final class MooringClient implements AutoCloseable {
 
   /**
    * Returns this client's shared session. The first call opens it, and the first call after it has
-   * ended opens a new one. Leave it to the client to close this session.
+   * ended opens a new one. Do not close this session; the client closes it.
    *
    * @see ClientBuilder#sessionTtl
    */
@@ -323,8 +322,7 @@ public final class MooringClient implements AutoCloseable {
   /**
    * Returns a lock that admits several holders.
    *
-   * @param permits the number of holders, at least 1. It is not stored, so each client applies its
-   *     own number when it waits.
+   * @param permits the number of holders, at least 1. The number is not stored in the cluster, so each client applies its own.
    */
   public DistributedLock semaphore(String name, int permits) {
     return new DistributedLock(this, name, permits, null);
@@ -344,8 +342,7 @@ public final class MooringClient implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes when the client has closed, which also happens when the Vert.x
-   * instance that it runs on is closed. The future never fails.
+   * Returns a future that completes when the client has closed. Closing the Vert.x instance that the client runs on also closes the client. The future never fails.
    */
   public CompletableFuture<Void> ended() {
     return transport.ended();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The decoded values of all keys under a prefix, kept current by a watch. The cache always reflects
  * the prefix at a single revision, and keeps its last state while the cluster is unavailable. It is
- * empty until {@link #ready}. Its keys are full keys, including the prefix.
+ * empty until {@link #ready}. Its keys include the prefix.
  *
  * <p>A key that is not valid UTF-8, or whose value the codec rejects, is logged and treated as
  * absent.
@@ -125,7 +125,7 @@ public final class PrefixCache<T> implements AutoCloseable {
 
   /**
    * Stops following the store. The future completes when the last codec and listener calls have
-   * returned, so they must not wait for it. The future never fails.
+   * returned, so neither the codec nor a listener may wait for it. The future never fails.
    */
   public CompletableFuture<Void> closeAsync() {
     close();

@@ -33,7 +33,7 @@ final class RegistryFormat {
   }
 
   /**
-   * Returns the instance's record in its own form; see {@link InstanceRecord}.
+   * Returns the instance's record in the <i>own</i> form, before checks and overrides are applied; see {@link InstanceRecord}.
    *
    * @param since see {@link RegistrationEpoch}
    */
@@ -81,8 +81,7 @@ final class RegistryFormat {
   /**
    * An instance as it is stored.
    *
-   * @param foreign its record if another framework wrote it, in which case it does not include
-   *     overrides; otherwise null
+   * @param foreign the record if another framework wrote it, or else null. Such a record does not include overrides.
    */
   record StoredInstance(ServiceInstance instance, @Nullable InstanceRecord foreign) {
 
@@ -148,7 +147,7 @@ final class RegistryFormat {
     return builder.status(Status.valueOf(record.status().name())).build();
   }
 
-  /** Skips unusable endpoints, such as Unix sockets, and keeps the others. */
+  /** Returns a builder with the usable endpoints, skipping others such as Unix sockets. */
   private static ServiceInstance.Builder withEndpoints(String name, List<String> urls) {
     ServiceInstance.Builder builder = null;
     String rejection = "the value has neither \"endpoints\" nor \"Addr\"";

@@ -295,8 +295,7 @@ public final class ServiceInstance {
     }
 
     /**
-     * Sets one metadata entry. The keys {@code weight} and {@code zone} are the ones that {@link
-     * #weight} and {@link #zone} set, and {@code tags} is reserved for a comma-separated list.
+     * Sets one metadata entry. Setting the key {@code weight} or {@code zone} is equivalent to calling {@link #weight} or {@link #zone}. The key {@code tags} is reserved for a comma-separated list.
      */
     public Builder metadata(String key, String value) {
       Objects.requireNonNull(value, "value");

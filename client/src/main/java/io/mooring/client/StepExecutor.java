@@ -18,7 +18,7 @@ final class StepExecutor {
 
   private static final System.Logger LOG = System.getLogger(StepExecutor.class.getPackageName());
 
-  /** The backoff resets after this long without a retry. This exceeds the longest backoff delay. */
+  /** The backoff resets after this long without a retry. Must exceed the longest backoff delay. */
   private static final long BACKOFF_RESET_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Transport transport;
@@ -32,8 +32,7 @@ final class StepExecutor {
   }
 
   /**
-   * Returns whether a call that is safe to retry should be retried: it got no response, or it hit a
-   * client-side limit.
+   * Returns whether a call got no response or hit a client-side limit. Such a call should be retried if that is safe.
    */
   static boolean isTransient(MooringException error) {
     return error.reason() == Reason.UNAVAILABLE
@@ -99,7 +98,7 @@ final class StepExecutor {
   }
 
   /**
-   * Returns the future to give to the application for a resource that it must close.
+   * Returns the future through which the application receives a resource that it must close.
    *
    * @param abandon runs, possibly twice, if the application cancels or completes the future before
    *     the result is delivered

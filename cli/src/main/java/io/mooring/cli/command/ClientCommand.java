@@ -17,7 +17,7 @@ public abstract class ClientCommand implements Command {
   /** The exit code if the requested key or service does not exist. */
   protected static final int NOT_FOUND = 3;
 
-  /** The exit code if a write was sent but got no response. */
+  /** The exit code if a write was sent but no response arrived. */
   private static final int OUTCOME_UNKNOWN = 4;
 
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);

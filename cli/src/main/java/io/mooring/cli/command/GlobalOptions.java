@@ -14,7 +14,7 @@ public final class GlobalOptions {
   private static final String CERTS_DIR = "certs-dir";
 
   /**
-   * The only global option without a value. The launcher script therefore also special-cases it.
+   * The only global option that takes no value. The launcher script special-cases it too.
    */
   private static final String SKIP_TLS_VERIFY = "insecure-skip-tls-verify";
 

@@ -20,7 +20,7 @@ public final class Hints {
 
   private Hints() {}
 
-  /** Appends the cause and the fix to a server error that states neither. */
+  /** If the message is the server's "user name is empty" error, appends its cause and the fix. */
   public static String withRemedy(String message) {
     return message.endsWith(EtcdError.USER_EMPTY.text())
         ? message + "; authentication is enabled, so pass credentials with --user or ETCDCTL_USER"
@@ -29,7 +29,7 @@ public final class Hints {
 
   /**
    * Returns the suffix for a "not found" message: the closest known name, and the first few known
-   * names. Returns an empty string if there are none.
+   * names. Returns an empty string if no names exist.
    */
   public static String choices(String name, Collection<String> existingNames) {
     List<String> names = existingNames.stream().map(SafeText::of).distinct().sorted().toList();

@@ -40,7 +40,7 @@ public final class MemberHttp {
    * Sends a request to the first endpoint that responds, with the command's credentials if needed.
    *
    * @param body null for a GET
-   * @param onSkip receives each endpoint that failed before the next one is tried
+   * @param onSkip called with each failed endpoint, before the next one is tried
    * @return the response, whose headers have arrived
    */
   public static HttpURLConnection call(
@@ -80,9 +80,8 @@ public final class MemberHttp {
 
   /** Prefers Basic authentication, because a member issues tokens only while it has a leader. */
   private static String authorization(RemoteCluster cluster, AuthenticateRequest authRequest) {
-    if (authRequest
-        .getName()
-        .contains(":")) { // Basic authentication cannot express a user name that contains a colon.
+    // Basic authentication cannot express a user name that contains a colon.
+    if (authRequest.getName().contains(":")) {
       return cluster.call(Rpc.AUTHENTICATE, authRequest).getToken();
     }
     String credentials = authRequest.getName() + ":" + authRequest.getPassword();

@@ -61,7 +61,7 @@ public final class NamespaceOption {
     if (requested.end().size() == 0) {
       return KeyRange.key(start);
     }
-    // Any other range end sorts after all keys that begin with a slash.
+    // A range end without a leading slash sorts after all of the namespace's keys.
     return KeyRange.between(
         start, requested.end().startsWith(SLASH) ? root.concat(requested.end()) : whole.end());
   }

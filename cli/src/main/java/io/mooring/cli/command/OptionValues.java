@@ -9,7 +9,7 @@ import java.util.Locale;
 /** Parses option values. An invalid value causes a {@link UsageException} that names the option. */
 public final class OptionValues {
 
-  /** The first low surrogate; see {@link #argument}. */
+  /** The first low surrogate. {@link #argument} adds it to each non-ASCII byte. */
   private static final int ESCAPE = 0xdc00;
 
   private OptionValues() {}

@@ -21,9 +21,7 @@ import java.util.Set;
 final class RevisionRequest {
 
   /**
-   * The maximum number of top-level operations. A server adds up the operations at each nesting
-   * level from the top down, and limits the sum to 128. That allows 32 at the top level plus six
-   * nested levels of 16.
+   * The maximum number of top-level operations. A server limits the sum of the operation counts along each path of nested transactions to 128, which allows 32 at the top level plus six nested levels of 16.
    */
   static final int MAX_OPS = 32;
 

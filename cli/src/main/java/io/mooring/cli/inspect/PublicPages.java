@@ -27,7 +27,7 @@ record PublicPages(RemoteCluster cluster, String url) {
   private static final Pattern CORRUPT_MEMBER =
       Pattern.compile("(?m)^mooring_member_damaged\\{member=\"(\\w+)\",state=\"(\\w+)\"} 1");
 
-  /** A member's release and storage engine. Each is empty if unknown. */
+  /** A member's release and storage engine. Each string is empty if unknown. */
   record Build(String release, String engine) {
     static final Build UNKNOWN = new Build("", "");
   }
@@ -128,9 +128,7 @@ record PublicPages(RemoteCluster cluster, String url) {
   }
 
   /**
-   * Returns the state of a member that has no leader. With authentication enabled, the status call
-   * requires credentials, and password authentication requires a leader. Yet this is exactly when
-   * an operator needs to compare the surviving members.
+   * Returns the state of a member that has no leader. An operator needs it to compare the surviving members, but with authentication enabled the status call fails: it requires credentials, and password authentication requires a leader.
    *
    * @return null if the member has a leader, or the pages cannot be read
    */

@@ -154,7 +154,7 @@ public final class StatusCommand extends ClientCommand {
     return problems.isEmpty() ? 0 : 1;
   }
 
-  /** Queries the status of all members concurrently. */
+  /** Queries the status of the members at these URLs concurrently. */
   private static List<MemberReport> queryMembers(RemoteCluster cluster, List<String> urls) {
     List<CompletableFuture<MemberStatus>> calls = new ArrayList<>();
     for (String url : urls) {
@@ -182,7 +182,7 @@ public final class StatusCommand extends ClientCommand {
     return responses;
   }
 
-  /** Rewrites an alarm so that it names its member as the table does. Other errors are kept. */
+  /** Rewrites an alarm to show its member's name and hexadecimal ID. Returns other errors unchanged. */
   private static String describe(String error, List<Member> members) {
     Matcher alarm = ALARM.matcher(error);
     if (!alarm.find()) {

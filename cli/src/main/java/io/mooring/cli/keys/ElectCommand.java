@@ -71,7 +71,7 @@ public final class ElectCommand extends HoldCommand {
   }
 
   private int observe(RemoteCluster cluster, Election election, PrintStream out) {
-    // Report a wrong endpoint immediately. The watch would wait for the cluster.
+    // This read fails fast on a wrong endpoint, whereas the watch would keep retrying.
     var unused = await(cluster, election.leader());
     CompletableFuture<Void> failed = new CompletableFuture<>();
     try (Watcher watcher =

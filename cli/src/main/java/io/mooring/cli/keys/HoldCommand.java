@@ -12,8 +12,7 @@ import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The steps that {@code lock} and {@code elect} share. Closing the client revokes the session, so
- * neither leaves a key behind when it fails or is interrupted.
+ * The steps that {@code lock} and {@code elect} share. Closing the client revokes the session, so neither command leaves a key behind if it fails or is interrupted.
  */
 abstract class HoldCommand extends ClientCommand {
 
@@ -45,7 +44,7 @@ abstract class HoldCommand extends ClientCommand {
   /**
    * Prints the holder's key, and releases the lock or leadership when a signal arrives.
    *
-   * @param lostMessage the error message prefix to use if it is lost before then
+   * @param lostMessage the error message prefix if the lock or leadership is lost before a signal arrives
    */
   final int holdUntilInterrupted(
       RemoteCluster cluster, Hold hold, String lostMessage, Invocation invocation) {

@@ -22,7 +22,7 @@ final class KeyPrinter {
     printLine(keyValue.value(), out);
   }
 
-  /** Prints a key and its value as JSON, or as {@link #printKeyAndValue}. */
+  /** Prints a key and its value as JSON, or as text with {@link #printKeyAndValue}. */
   static void print(KeyValue keyValue, boolean json, PrintStream out) {
     if (json) {
       out.println(SafeText.json(json(keyValue)));

@@ -47,7 +47,7 @@ public final class LeaseCommand {
     private String text = "";
 
     /**
-     * Runs the command. If the lease does not exist, it returns false or throws a {@link
+     * Runs the command. If the lease does not exist, returns false or throws a {@link
      * MooringException} with the reason {@code NOT_FOUND}.
      */
     abstract boolean run(RemoteCluster cluster, Invocation invocation, long id);

@@ -13,8 +13,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Lets a process and its descendants run only while a lock is held.
  *
- * <p>If the lease cannot be renewed, they get SIGTERM two grace periods before the cluster could
- * expire it, and SIGKILL one grace period before. If the lock is already lost, they get SIGKILL
+ * <p>If the lease cannot be renewed, the processes get SIGTERM two grace periods before its earliest possible expiry, and SIGKILL one grace period before. A grace period is 1/10 of the TTL. If the lock is already lost, they get SIGKILL
  * immediately. After a signal, the lock is held until every process that received it has exited,
  * because a shell exits without waiting for its children.
  */
@@ -52,7 +51,7 @@ final class LockSupervisor {
   /**
    * Waits for the process to exit, and returns its exit code.
    *
-   * @throws StartupException if the lock did not last until then
+   * @throws StartupException if the lock was lost or could not be renewed before the process exited
    */
   int supervise(Process process, Session session, Hold hold) {
     ProcessTree tree = new ProcessTree(process.toHandle());

@@ -30,8 +30,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * The {@code mooring ls} command. It reads keys in pages at one revision, and starts each page
- * after the last child, skipping the rest of that child's keys. The page size adapts to the number
+ * The {@code mooring ls} command. It reads keys in pages at one revision, and starts each page after the last child printed, skipping the rest of that child's keys. The page size adapts to the number
  * of children in the previous page, so the cost depends on the number of children rather than on
  * the keys under them.
  */
@@ -48,7 +47,7 @@ public final class LsCommand extends ClientCommand {
   private static final int MIN_PAGE_KEYS = 16;
   private static final int MAX_PAGE_KEYS = 1024;
 
-  /** The smallest key, and the range end that means no upper bound. */
+  /** A single zero byte: the smallest key, and also the range end that means no upper bound. */
   private static final Bytes ZERO = KeyRange.all().end();
 
   @Parameters(

@@ -157,7 +157,7 @@ final class TxnLine {
     }
   }
 
-  /** Consumes the pattern at the current position, or throws the error. */
+  /** Consumes the pattern at the current position, or throws a {@link UsageException} with the message {@code error}. */
   private Matcher expect(Pattern pattern, String error) {
     Matcher matcher = pattern.matcher(line).region(position, line.length());
     if (!matcher.lookingAt()) {

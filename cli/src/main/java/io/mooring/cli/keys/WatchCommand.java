@@ -64,7 +64,7 @@ public final class WatchCommand extends ClientCommand {
         new Printer(
             invocation.out(), OptionValues.number("max-events", maxEvents, 1, Long.MAX_VALUE));
     KeyRange range = keys.range();
-    // This read fails fast on a wrong endpoint. The watch would wait for the cluster.
+    // This read fails fast on a wrong endpoint, whereas the watch would keep retrying.
     BlockingClient client = cluster.client().blocking();
     if (client.execute(Get.of(KeyRange.key(range.start())).countOnly()).count() == 0) {
       keys.suggestPrefix(client, Get::of, invocation);

@@ -19,8 +19,7 @@ import java.util.stream.Stream;
  * writes alone would fill a quarter of the machine's memory with garbage.
  *
  * <p>A full collection pauses the member for a time that grows with the live data. A {@link Budget}
- * therefore limits these collections, and a heap with more live data than it allows is left to the
- * JVM.
+ * therefore limits these collections, and a heap whose live data exceeds the budget is left to the JVM.
  */
 final class HeapGrowthLimiter {
 
@@ -29,7 +28,7 @@ final class HeapGrowthLimiter {
     /** Keeps each pause much shorter than an election timeout. */
     USUAL(96, 384, 200),
     /**
-     * For the {@code memory} engine when -Xmx is not set. Its values are large objects, which are
+     * For the {@code memory} engine when -Xmx is not set. The stored values are large objects, which are
      * fast to collect.
      */
     STORE_ON_HEAP(768, 1_536, 15);
@@ -100,10 +99,10 @@ final class HeapGrowthLimiter {
     this.notBeforeNs = clockNs.getAsLong();
   }
 
-  /** Monitors this process's heap until it exits, if the garbage collector requires it. */
+  /** Monitors this process's heap until it exits, if the JVM's garbage collector needs limiting. */
   static void install(boolean storeOnHeap, BooleanSupplier deleting, FatalHandler fatal) {
     if (Runtime.version().feature() >= FIRST_JAVA_RELEASE) {
-      // Find the memory pool on that thread too, because loading the management classes would delay
+      // Look up the memory pool on the new thread, because loading the management classes would delay
       // startup.
       Loop loop = new ThreadLoop("heap-growth", fatal);
       loop.execute(() -> monitor(loop, storeOnHeap, deleting));
@@ -117,8 +116,7 @@ final class HeapGrowthLimiter {
         if (storeOnHeap
             && isUnset("MaxHeapSize", "MaxRAMPercentage", "MinHeapFreeRatio", "MaxHeapFreeRatio")) {
           budget = Budget.STORE_ON_HEAP;
-          // Any value other than 100 also keeps the young generation below half the size of the old
-          // one.
+          // Any ratio other than 100 also keeps the young generation under half the old one's size.
           options().setVMOption("MaxHeapFreeRatio", "50");
         }
         HeapGrowthLimiter growth =

@@ -20,8 +20,7 @@ public final class JdkSettings {
     // digits.
     Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
 
-    // By default, the JDK caches an address for 30 s and a failure for 10 s, regardless of DNS
-    // TTLs.
+    // By default, the JDK caches addresses for 30 s and failures for 10 s, ignoring DNS TTLs.
     Security.setProperty("networkaddress.cache.ttl", "0");
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
 

@@ -33,12 +33,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Runs a representative workload from which the JVM learns to start faster. The launcher runs it
+ * Runs a representative workload so that the JVM can record what it needs to start faster. The launcher runs it
  * once after each build, and keeps the file that the JVM writes on exit:
  *
  * <ul>
  *   <li>Java 17 writes a class archive, which later JVMs map instead of loading classes
- *       individually. It is enough to send a few requests to one member per engine.
+ *       individually. A few requests to one member per engine are enough for that.
  *   <li>Java 25 also writes profiles of the hot methods, so later JVMs compile them immediately and
  *       optimize them well. Three members with mutual TLS serve normal traffic and then full load,
  *       which covers leaders, followers, watches, leases and the compatibility APIs. The members
@@ -127,7 +127,7 @@ public final class JvmTraining {
 
   /** Runs three members under load, then restarts them with the resulting data. */
   private static void runClusterUnderLoad(Engines engines, Path directory, int seconds) {
-    // Pick the client ports too: a listener on port 0 could take a port that is meant for another.
+    // Pick the client ports too: a listener on port 0 could take another listener's port.
     List<String> urls = freeLocalUrls(4 * MEMBERS);
     List<String> clients = urls.subList(3 * MEMBERS, 4 * MEMBERS);
     List<String> peers =

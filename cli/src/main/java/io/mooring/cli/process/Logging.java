@@ -79,8 +79,7 @@ public final class Logging {
           // Logs an error for every non-HTTP connection, so any client could flood the log.
           VertxLoggers.CONNECTIONS,
           Level.OFF,
-          // Warns without a cause when a connection closes immediately. The caller reports the
-          // cause.
+          // Warns, without the cause, if a connection closes immediately. The caller reports why.
           VertxLoggers.CLIENT_CONNECTIONS,
           Level.ERROR,
           // Logs an error if a connection outlives its event loop, which can happen in any
@@ -184,7 +183,7 @@ public final class Logging {
   /**
    * Builds the configuration for the given level, format and outputs.
    *
-   * @param isTerminal tests the file descriptor of standard output or standard error
+   * @param isTerminal whether a file descriptor (1 or 2) refers to a terminal
    */
   static Configuration configuration(Logs logs, IntPredicate isTerminal) {
     FixedConfiguration config = new FixedConfiguration(Level.valueOf(logs.level()));

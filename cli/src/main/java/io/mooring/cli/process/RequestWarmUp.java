@@ -35,8 +35,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   static final String THREAD_PREFIX = "mooring-" + MEMBER + "-";
 
   /**
-   * The size of a warm-up. The time limit lets a slow machine start serving clients before it has
-   * finished the requests.
+   * The size of a warm-up. The time limit cuts the warm-up short on a slow machine.
    */
   enum Length {
     SHORT(1_500, 300, 3),

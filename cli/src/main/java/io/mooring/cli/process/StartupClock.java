@@ -5,9 +5,7 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures the time since JVM startup, for the "ready to serve" message. The JVM starts before it
- * loads any class, so this class gets the main thread's age from the kernel. Without /proc, it
- * measures from when it was loaded. The process's age would be wrong, because the process begins as
+ * Measures the time since JVM startup, for the "ready to serve" message. Some of that time passes before any class is loaded, so this class reads the main thread's age from the kernel. Without /proc, the clock starts when this class is loaded. The process's age would be wrong, because the process begins as
  * the launcher script, which may have spent time training the class archive.
  */
 public final class StartupClock {

@@ -38,7 +38,7 @@ final class SystemdNotifier {
   }
 
   /**
-   * Sends a state. A failure is only logged, and systemd then waits for its timeout. May be called
+   * Sends a state. A failure is only logged; systemd then waits until its own timeout. May be called
    * on any thread.
    */
   void send(String state) {

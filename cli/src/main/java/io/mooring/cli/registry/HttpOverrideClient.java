@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls an instance through the catalog API, which covers instances from every registration
+ * Changes an instance's override through the catalog API, which covers instances from every registration
  * protocol.
  */
 record HttpOverrideClient(RemoteCluster cluster, InstanceName name, Duration timeout)

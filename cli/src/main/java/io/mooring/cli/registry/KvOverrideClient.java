@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls an instance by reading and writing keys over gRPC, which accepts client certificates as
+ * Changes an instance's override by reading and writing keys over gRPC, which accepts client certificates as
  * credentials. It reads only the default prefixes, and cannot clear a drain that is stored in the
  * instance's own key.
  *

@@ -35,7 +35,7 @@ interface OverrideClient {
   /** Returns the instance's status, such as {@code UP}, or null if it is not registered. */
   @Nullable String status();
 
-  /** Returns whether a drain override remains for the instance, which is not registered. */
+  /** Returns whether an instance that is no longer registered still has a drain override. */
   boolean hasOrphanedDrain();
 
   /** Returns the IDs of all instances of the same service. */

@@ -113,7 +113,7 @@ public final class ServicesCommand extends ClientCommand {
                   + " own; see --catalogue-prefixes");
     }
     print(rows, invocation);
-    // Query only a member that has just responded, so that the notes add no timeout.
+    // Fetch the notes only if the catalog API has just responded, so that they cannot add a timeout.
     if (name != null && !json() && prefixes == null && extraPrefixes.isPresent()) {
       noteDepartures(cluster, name, rows, invocation);
     }
@@ -147,7 +147,7 @@ public final class ServicesCommand extends ClientCommand {
       if (cluster.authenticateRequest() == null) {
         return Optional.of(read(cluster, sources, Consistency.SERIALIZABLE, invocation));
       }
-      // Reading keys requires a token, and issuing one requires a leader.
+      // Use the catalog API: reading keys requires a token, and issuing one requires a leader.
       Map<String, String> filter = name == null ? Map.of() : Map.of("service", name);
       List<JsonObject> instances =
           CatalogueHttp.list(

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the changes to one key, newest first, using only etcd's API. A read shows when a key was
  * last written, but not when a missing key was deleted, so the key's deletions are replayed once
- * with a watch. Used by a single thread, which blocks.
+ * with a watch. Not thread-safe, and the methods block.
  */
 final class KeyChanges {
 

@@ -33,8 +33,7 @@ import java.util.stream.Stream;
  */
 final class ProtectedKeys {
 
-  // Duplicated from the Consul API's ConsulKeys, which is only a run-time dependency of this
-  // module.
+  // Copied from ConsulKeys, because the Consul API is only a run-time dependency of this module.
   private static final String CONSUL_RECORDS = "/mooring/consul/";
   private static final String CONSUL_METAS = CONSUL_RECORDS + "meta";
   private static final String CONSUL_VALUES = "/consul/kv/";
@@ -78,7 +77,7 @@ final class ProtectedKeys {
         .anyMatch(text::startsWith);
   }
 
-  /** Returns the difference with a skip action if its key is protected, or else unchanged. */
+  /** If the key is protected, returns the difference with a skip action. Otherwise returns it unchanged. */
   KeyDifference protect(KeyDifference difference) {
     Bytes key = difference.key();
     if (isInternalRecord(key)) {

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  */
 final class RevertWriter {
 
-  /** The largest request that a member accepts with any configuration. */
+  /** No member accepts a larger request, whatever its configuration. */
   private static final long MAX_REQUEST_BYTES = 64 << 20;
 
   /** Fits within the default transaction limits. */

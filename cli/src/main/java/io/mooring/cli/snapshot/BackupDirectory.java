@@ -44,8 +44,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
    * Which backups to keep. The counts include the new backup.
    *
    * @param newest the number of most recent backups to keep
-   * @param days the number of days for which the last backup is also kept, counting only the most
-   *     recent days that have one
+   * @param days also keep the last backup of each of this many most recent days; days without a backup do not count
    */
   record Retention(long newest, long days) {}
 
@@ -74,7 +73,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
   }
 
   /**
-   * Returns the backups to delete to make room for the new one: first those that exceed the
+   * Selects which backups to delete so that the new one fits: first those that exceed the
    * retention policy, then the oldest. The newest intact backup is always kept, because the new one
    * may still fail.
    *

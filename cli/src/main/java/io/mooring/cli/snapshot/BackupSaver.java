@@ -98,7 +98,7 @@ final class BackupSaver implements SnapshotDownload.Progress {
       throw new StartupException("snapshot save: " + file.getParent() + ": no such directory");
     }
     // The first message has no timeout, because the member may take many minutes to read a large
-    // store. Status calls check instead that the member is reachable, now and while we wait.
+    // store. Instead, status calls check that the member is reachable, now and during the wait.
     connection.await(connection.client().cluster().status());
     BackupSaver save = new BackupSaver(file, connection, err, idleTimeout, wait, makeRoom);
     Thread interrupted = new Thread(save::removePartialFile, "remove-part");

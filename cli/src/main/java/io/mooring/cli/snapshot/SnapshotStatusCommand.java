@@ -33,8 +33,7 @@ final class SnapshotStatusCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    // Default to etcdutl's unlabeled line unless the output is a terminal, because scripts parse
-    // it.
+    // Scripts parse etcdutl's unlabeled line, so it is the default except on a terminal.
     String format =
         Objects.requireNonNullElse(
             requestedFormat, invocation.host().isStdoutTerminal() ? "table" : "simple");

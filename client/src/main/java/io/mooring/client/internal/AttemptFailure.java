@@ -19,8 +19,7 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
 
 /**
- * Classifies a failed attempt. A write counts as possibly applied unless the error is known to
- * occur before the proposal.
+ * Classifies a failed attempt. A write counts as possibly applied unless the error is known to occur before the write is proposed to Raft.
  *
  * @param reason the reason reported to the caller if this is the last attempt of a read
  * @param mayBeApplied whether a write may have taken effect despite the failure
@@ -71,8 +70,7 @@ record AttemptFailure(
     if (cause instanceof MessageSizeOverflowException) {
       return new Classification(Remedy.NONE, Reason.LIMIT_EXCEEDED, true);
     }
-    // This error is used only for HTTP/2's REFUSED_STREAM, which guarantees that nothing was
-    // processed.
+    // Only HTTP/2's REFUSED_STREAM maps to this error, so nothing was processed.
     if (cause instanceof GrpcErrorException reset && reset.error() == GrpcError.UNAVAILABLE) {
       return Classification.notApplied(Remedy.OTHER_MEMBER);
     }

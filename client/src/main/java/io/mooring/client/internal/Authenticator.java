@@ -6,7 +6,7 @@ import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** Logs in for a {@link Transport}, and keeps the token. Confined to the event loop. */
+/** Authenticates a {@link Transport}, and keeps its auth token. Confined to the event loop. */
 final class Authenticator {
 
   private final Transport transport;
@@ -20,7 +20,7 @@ final class Authenticator {
     this.token = settings.user == null ? "" : null;
   }
 
-  /** Returns null if a login is needed, and "" if there is no user or authentication is off. */
+  /** Returns the token: null if the client must authenticate first, or "" if there is no user or authentication is disabled. */
   @Nullable String token() {
     return token;
   }
@@ -29,7 +29,7 @@ final class Authenticator {
     return loggingIn;
   }
 
-  /** Discards a rejected token unless it has been replaced. Returns false if there is no user. */
+  /** Discards a rejected token unless it has already been replaced. Returns whether a new token can be obtained, which requires a configured user. */
   boolean discardToken(String rejected) {
     if (settings.user != null && rejected.equals(token)) {
       token = null;
@@ -37,7 +37,7 @@ final class Authenticator {
     return settings.user != null;
   }
 
-  /** Starts a login unless one is in progress. Its result resumes or fails the waiting calls. */
+  /** Sends an authentication request unless one is in progress. Its result resumes or fails the waiting calls. */
   void logIn() {
     if (loggingIn || settings.user == null) {
       return;

@@ -32,8 +32,7 @@ public final class ClientLoop {
         .setWorkerPoolSize(1)
         .setInternalBlockingPoolSize(1)
         .setUseDaemonThread(true)
-        // No application code runs on this loop, so a blocked-thread warning could only report a
-        // JVM pause.
+        // No application code runs here, so only a JVM pause could cause a blocked-thread warning.
         .setBlockedThreadCheckInterval(TimeUnit.DAYS.toMillis(1))
         .setFileSystemOptions(
             new FileSystemOptions()
@@ -41,7 +40,7 @@ public final class ClientLoop {
                 .setClassPathResolvingEnabled(false));
   }
 
-  /** Throws if called on an event loop, which may be the very loop that has to end the wait. */
+  /** Throws if called on an event loop, because blocking the loop that must complete the call would deadlock. */
   public static void checkMayBlock() {
     if (Context.isOnEventLoopThread()) {
       throw new IllegalStateException(

@@ -65,11 +65,11 @@ public final class ClientSettings implements Cloneable {
   public long slotReviewNs = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * The limit on events queued for one watch's listener, followed by the limit for all listeners
-   * together.
+   * The size limit for the events queued for one watch's listener.
    */
   public long watchBufferBytes = 4 << 20;
 
+  /** The size limit for the events queued for all listeners together. */
   public long allWatchBuffersBytes = 32 << 20;
 
   /** Returns the prefix of the marker keys for exactly-once writes. */

@@ -34,10 +34,10 @@ final class Connection {
   private static final int TICKS_TO_PROBE_BUSY = 2;
   private static final int TICKS_TO_PROBE_IDLE = 10;
 
-  /** Much larger than a stream's window, so that a paused stream does not stall the others. */
+  /** The connection's flow control window. It is much larger than a stream's window, so that a paused stream does not stall the others. */
   private static final int WINDOW_BYTES = 64 << 20;
 
-  /** An HTTP/2 client has only 2^30 stream IDs per connection. */
+  /** The connection is retired after this many exchanges, because an HTTP/2 client has only 2^30 stream IDs per connection. */
   private static final int MAX_EXCHANGES = 1 << 29;
 
   /** A watch that every member rejects, because its range is empty. */
@@ -67,6 +67,8 @@ final class Connection {
   private long clusterId;
   private int exchangesStarted;
   private int idleTicks;
+
+  /** The ticks since the unanswered probe was sent, or -1 if no probe is pending. */
   private int probeTicks = -1;
 
   Connection(
@@ -106,8 +108,7 @@ final class Connection {
   }
 
   /**
-   * Fetches the {@link #clusterId}. A rejected watch reveals it without needing credentials or a
-   * leader, so a different cluster never receives a write or the password.
+   * Fetches the {@link #clusterId}. The response to an invalid watch request contains the ID and needs neither credentials nor a leader, so the client can check the cluster before it sends a write or the password.
    */
   Future<Void> fetchClusterId() {
     Promise<Void> identified = Promise.promise();

@@ -34,8 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>At most one copy of this request can succeed. If the else branch returns the write's number,
  * an earlier copy was applied at the slot's mod revision. To abandon a write, the client fences it
- * by advancing only the slot under the same comparison, after which no copy can succeed. When the
- * lease expires, the slot and its evidence are lost, but no copy can succeed then either, because
+ * by advancing only the slot under the same comparison, after which no copy can succeed. When the lease expires, the slot and its record of the outcome are lost, but no copy can succeed then either, because
  * its put refers to that lease.
  */
 public final class ExactlyOnce {
@@ -179,8 +178,7 @@ public final class ExactlyOnce {
       number = Long.toString(++lastWriteNumber);
       Call<?, ?, TxnResponse> call;
       if (op.hasRequestTxn()) {
-        // The slot records which branch ran, because the history cannot show that after a
-        // compaction.
+        // Record in the slot which branch ran, because a compaction may erase that from history.
         TxnRequest.Builder marked =
             op.getRequestTxn().toBuilder()
                 .addSuccess(putMarker(slot, number + THEN))

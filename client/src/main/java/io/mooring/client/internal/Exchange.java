@@ -24,7 +24,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
   enum AbortPolicy {
     /** For watches, which resume on the next connection. */
     WHEN_RETIRED,
-    /** For calls that are safe to retry, and streams that have no deadline to end them. */
+    /** For calls that are safe to retry, and for streams, which have no deadline. */
     WHEN_SILENT,
     /** For writes, where a late response is better than an unknown outcome. */
     WHEN_CLOSED
@@ -113,8 +113,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
         request.headers().set("token", token);
       }
       if (rpc.needsLeader()) {
-        // With this header, a partitioned member rejects the call immediately, before proposing
-        // anything.
+        // This header makes a partitioned member reject the call immediately, before proposing it.
         request.headers().set("hasleader", "true");
       }
       if (singleRequest != null) {

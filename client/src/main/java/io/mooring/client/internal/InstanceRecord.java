@@ -26,10 +26,8 @@ import java.util.Objects;
  * </pre>
  *
  * <p>Three parties determine the status, in increasing order of precedence: the instance's owner,
- * its health checks and its override. A record is either in its <i>own</i> form, as the owner
- * registered it, or in its <i>stored</i> form, with checks and override applied. {@link
- * #toStoredForm} and {@link #toOwnForm} convert between the two. The last two fields let a member
- * do so even while the owner is unresponsive.
+ * its health checks and its override. A record is either in the <i>own</i> form, as the owner registered it, or in the <i>stored</i> form, with checks and override applied. {@link
+ * #toStoredForm} and {@link #toOwnForm} convert between the two. The {@code byChecks} and {@code overridden} fields let a member convert a record even while the owner is unresponsive.
  *
  * <p>Any client may have written a value, so a field of an unexpected type is treated as absent,
  * and unknown fields keep their content and position. Not thread-safe.
@@ -108,7 +106,7 @@ public final class InstanceRecord {
   }
 
   /**
-   * Creates the own form of an instance that is up.
+   * Creates the record of an {@code UP} instance, in the own form.
    *
    * @param address the {@code host:port} of the first endpoint
    */
@@ -292,7 +290,7 @@ public final class InstanceRecord {
     };
   }
 
-  /** Sets the status. The record must be in its own form. */
+  /** Sets the status. The record must be in the own form. */
   public InstanceRecord setStatus(Status status) {
     serving = status == Status.UP;
     json.remove(STATUS);
@@ -342,7 +340,7 @@ public final class InstanceRecord {
   // Conversion between the own form and the stored form.
 
   /**
-   * Converts this own form to the stored form by applying its checks and then the override. The two
+   * Converts this record from the own form to the stored form by applying its checks and then the override. The two
    * records share their details, which make up most of a record and are the same in both forms.
    */
   public InstanceRecord toStoredForm(OverrideValue override) {
@@ -358,14 +356,13 @@ public final class InstanceRecord {
   /** Returns a copy with the override applied, for readers of another framework's record. */
   public InstanceRecord withOverride(OverrideValue override) {
     InstanceRecord copy = new InstanceRecord(json.copy(), serving);
-    // Another framework may capitalize the field differently, and adding a weight must not hide its
-    // entries.
+    // Another framework may capitalize the field's name differently. Copy its entries first, so that a new field with only the weight does not hide them.
     copy.json.put(METADATA, new JsonObject(new LinkedHashMap<>(metadata())));
     copy.applyOverride(override);
     return copy;
   }
 
-  /** Converts this stored form back to the own form, regardless of which override was applied. */
+  /** Converts this record from the stored form back to the own form, regardless of which override was applied. */
   public InstanceRecord toOwnForm() {
     InstanceRecord own = new InstanceRecord(json.copy(), serving);
     own.undoOverride();
@@ -374,8 +371,7 @@ public final class InstanceRecord {
   }
 
   /**
-   * Tests for an override cheaply, without parsing. If it returns false, no override has changed
-   * the stored value.
+   * Returns false only if no override has changed the stored value. This is cheap, because it does not parse the value.
    */
   public static boolean mayBeOverridden(String value) {
     return value.contains(OVERRIDDEN);

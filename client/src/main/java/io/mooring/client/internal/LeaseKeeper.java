@@ -135,7 +135,7 @@ public final class LeaseKeeper {
     }
     long nowNs = System.nanoTime();
     if (nowNs - sentNs > SessionLease.renewalPeriodNs(granted.ttlSeconds)) {
-      // The grant was slow, so renew first. Otherwise the session would start out about to be lost.
+      // The grant was slow, so renew first. Otherwise the session would start close to expiry.
       return transport
           .callInternal(renewal(granted.id))
           .thenCompose(

@@ -125,7 +125,7 @@ public record OverrideValue(boolean drain, int weight, String by, String reason,
     return json.isEmpty() ? "" : json.encode();
   }
 
-  /** Marks a well-formed value with the time since which its instance has been gone. */
+  /** Marks a well-formed value with the time at which its instance was first seen to be gone. */
   public static String orphaned(String value, Instant since) {
     return keptFields(value).put(ORPHANED_SINCE, since.toString()).encode();
   }

@@ -62,8 +62,7 @@ final class PartFile {
   }
 
   /**
-   * Backup names usually contain a timestamp, so this also cleans up the part files of any other
-   * {@code .db} target.
+   * Deletes the abandoned part files of this target, and of any other {@code .db} target in its directory, because backup names usually contain a timestamp.
    */
   private static void deleteAbandoned(Path target) {
     String quotedName = Pattern.quote(String.valueOf(target.getFileName()));

@@ -32,8 +32,7 @@ public final class SessionLease {
   }
 
   /**
-   * The session is reported lost early, by the TTL divided by this number, to allow for late timers
-   * and clock drift.
+   * Report the session as lost 1/50 of the TTL early, to allow for late timers and clock drift.
    */
   private static final int MARGIN_DIVISOR = 50;
 
@@ -172,8 +171,7 @@ public final class SessionLease {
   }
 
   /**
-   * Lets the lease expire instead of revoking it when it is lost, for an owner that moves its keys
-   * to a new lease.
+   * If the lease is lost, lets it expire instead of revoking it. This is for an owner that moves its keys to a new lease.
    */
   public SessionLease expiringWhenLost() {
     revokesWhenLost = false;
@@ -192,7 +190,7 @@ public final class SessionLease {
     step();
   }
 
-  /** Does whatever is due, and schedules the next step. */
+  /** Renews the lease or ends the session if either is due, and schedules the next check. */
   void step() {
     cancelTimer.run();
     State current = state();

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * methods may be called on any thread, and the others only on the event loop.
  *
  * <p>The watch is attached to the stream except while it is reading its range, waiting for a
- * lagging listener, or backing off. Each of those ends with a call to {@link #proceed}. If events
+ * lagging listener, or backing off. Each of those states ends with a call to {@link #proceed}. If events
  * are no longer available, a watch with a listing lists the range again, and any other watch fails.
  */
 public final class Subscription {
@@ -215,8 +215,7 @@ public final class Subscription {
     reachedRevision = Math.max(reachedRevision, Math.min(revision, nextRevision - 1));
     verifiedAtInterruptions = transport.restoreDetector.interruptions();
     if (reachedRevision < nextRevision - 1 && !startedEarly) {
-      // While any watch on a stream starts in the future, the member reports progress to none of
-      // them, so start earlier.
+      // A watch that starts at a future revision stops progress responses for its whole stream, so recreate it at the member's next revision.
       earlyStartRevision = revision + 1;
       watches.detach(this);
       watches.attach(this);
@@ -322,8 +321,7 @@ public final class Subscription {
   }
 
   /**
-   * Returns false if the listener is lagging, in which case {@link #proceed} is called once it has
-   * caught up.
+   * Queues an update for the listener. Returns false if the listener is lagging, in which case {@link #proceed} is called once it has caught up.
    */
   private boolean deliver(List<Event> events, long revision, boolean listing) {
     nextRevision = revision + 1;
@@ -396,8 +394,7 @@ public final class Subscription {
   }
 
   /**
-   * Compares the store's contents of the range at the watch's position with what the listener has
-   * seen.
+   * Reads the range as of {@link #reachedRevision}, and compares it with what the listener has seen.
    */
   private void verify() {
     long interruptions = transport.restoreDetector.interruptions();

@@ -13,8 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Multiplexes all of a client's watches on one stream, and recreates them on a new stream when that
- * one ends. The stream is never paused; if a listener lags, only its watch is canceled on the
+ * Multiplexes all of a client's watches on one stream, and recreates them on a new stream when the stream ends. The stream is never paused; if a listener lags, only its watch is canceled on the
  * stream. Confined to the event loop.
  */
 public final class WatchMultiplexer {
@@ -162,8 +161,8 @@ public final class WatchMultiplexer {
   void onStreamEnded(@Nullable MooringException error) {
     lastError = error;
     reopenLater();
-    transport.restoreDetector
-        .onInterrupted(); // behind a proxy, the store can change while the connection stays open
+    // Behind a proxy, the store can change while the connection stays open.
+    transport.restoreDetector.onInterrupted();
   }
 
   void reopenLater() {

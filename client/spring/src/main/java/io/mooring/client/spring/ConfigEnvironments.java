@@ -106,8 +106,7 @@ final class ConfigEnvironments {
   }
 
   /**
-   * Returns the application's sources, with those added by the {@code earlier} post-processor run
-   * replaced by those added by the {@code later} run. Unlike Spring Cloud, this drops a source that
+   * Returns the application's sources, after replacing the ones that the {@code earlier} post-processor run added with the ones that the {@code later} run added. Unlike Spring Cloud, this drops a source that
    * no longer exists, such as the source for a deleted document or for the last {@code {cipher}}
    * value.
    */

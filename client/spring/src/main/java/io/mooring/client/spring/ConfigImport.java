@@ -29,7 +29,7 @@ final class ConfigImport
     implements ConfigDataLocationResolver<ConfigImport.Directory>,
         ConfigDataLoader<ConfigImport.Directory> {
 
-  /** The name of both the property source that carries a {@link Reader} and its only property. */
+  /** The name of the property source that carries a {@link Reader}. Its only property has the same name. */
   static final String READER = "mooring-import-reader";
 
   private static final String PREFIX = "mooring:";

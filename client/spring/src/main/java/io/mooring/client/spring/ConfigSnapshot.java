@@ -45,8 +45,7 @@ record ConfigSnapshot(
   /**
    * Reads the directories in one transaction.
    *
-   * @param previous the fallback for a document's last valid version if its history has been
-   *     compacted
+   * @param previous supplies a document's last valid version if the document's history has been compacted
    */
   static ConfigSnapshot read(
       BlockingClient store,

@@ -53,7 +53,7 @@ final class ConfigValidator implements AutoCloseable {
   /**
    * Validates the candidate environment.
    *
-   * @throws ConfigRejection if it is invalid for any bean
+   * @throws ConfigRejection if the candidate is invalid for any bean
    */
   static void check(ConfigurableApplicationContext context, ConfigurableEnvironment candidate) {
     Set<String> bound = Set.of(context.getBeanNamesForAnnotation(ConfigurationProperties.class));

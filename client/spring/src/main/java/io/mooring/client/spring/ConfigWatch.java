@@ -125,7 +125,7 @@ final class ConfigWatch implements SmartLifecycle {
       try {
         reload.update();
       } catch (ConfigRejection reported) {
-        // A non-retryable rejection stands until a key changes.
+        // A non-retryable rejection is not attempted again until a key changes.
         if (reported.isRetryable()) {
           Runnable again = () -> run(Math.min(2 * retryS, MAX_RETRY_S));
           nextAttempt = thread.schedule(again, retryS, TimeUnit.SECONDS);

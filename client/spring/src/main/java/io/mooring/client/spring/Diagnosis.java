@@ -58,8 +58,7 @@ final class Diagnosis {
   }
 
   /**
-   * Diagnoses a connection failure from its message, because the client reports the same reason for
-   * all of these cases.
+   * Diagnoses a connection failure from its message, because the exception's reason does not distinguish between the causes.
    */
   private static String explainConnectionFailure(
       MooringException error, MooringProperties settings) {

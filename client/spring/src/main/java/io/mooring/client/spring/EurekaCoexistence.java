@@ -22,8 +22,7 @@ import org.springframework.context.ApplicationContext;
  *
  * <p>Spring's composite client uses the first non-empty list, which would send all traffic to the
  * first instance that migrates. Our discovery clients therefore take precedence and return the
- * union of both registries. This queries the Eureka client on every call, which is cheap because it
- * responds from memory.
+ * union of both registries. They query the Eureka client on every call, which is cheap because that client responds from memory.
  */
 final class EurekaCoexistence {
   static final int UNION_ORDER = DiscoveryClient.DEFAULT_ORDER - 1;
@@ -129,7 +128,7 @@ final class EurekaCoexistence {
       ServiceRegistry<Registration> eureka, MooringServiceRegistry mooring, Registration own)
       implements ServiceRegistry<Registration> {
     /**
-     * Has the same outcome as with Eureka alone. The Mooring update is asynchronous, and is retried
+     * Succeeds or fails according to the Eureka update alone. The Mooring update is asynchronous, and is retried
      * until it is stored.
      */
     @Override

@@ -27,8 +27,7 @@ final class HeartbeatPublisher implements SmartLifecycle, AutoCloseable {
   }
 
   /**
-   * Schedules an event without blocking. Before the context has started, the event is deferred
-   * until it does.
+   * Schedules an event without blocking. If the context has not started yet, the event is deferred until it starts.
    */
   void changed() {
     if (!pending.getAndSet(true)) {

@@ -98,7 +98,7 @@ public final class MooringAutoConfiguration {
       name = "org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager")
   @LoadBalancerClients(defaultConfiguration = WeightedBalancing.class)
   static class LoadBalancerConfiguration {
-    /** This bean only logs advice to use a faster cache, but Mooring's lists bypass the cache. */
+    /** The Spring bean that advises using a faster cache. Mooring's lists bypass the cache, so the advice does not apply. */
     private static final String CAFFEINE_WARNING = "caffeineWarnLogger";
 
     @Bean

@@ -26,7 +26,7 @@ final class SelectiveRefreshScope extends RefreshScope {
   }
 
   /**
-   * Looks up the bean by name, because scopes are created so early that a lookup by type would
+   * Looks up the {@link PropertyReads} bean by name, because scopes are created so early that a lookup by type would
    * initialize other beans.
    */
   @Override
