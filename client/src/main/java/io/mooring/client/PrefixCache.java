@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The decoded values of all keys under a prefix, kept current by a watch. The cache always reflects
  * the prefix at a single revision, and keeps its last state while the cluster is unavailable. It is
- * empty until {@link #ready}. Its keys include the prefix.
+ * empty until {@link #ready}. Each key in the cache is the full key, including the prefix.
  *
  * <p>A key that is not valid UTF-8, or whose value the codec rejects, is logged and treated as
  * absent.

@@ -44,7 +44,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
    * Which backups to keep. The counts include the new backup.
    *
    * @param newest the number of most recent backups to keep
-   * @param days also keep the last backup of each of this many most recent days; days without a backup do not count
+   * @param days the number of daily backups to keep as well. A daily backup is the last one of its day; days without a backup do not count.
    */
   record Retention(long newest, long days) {}
 

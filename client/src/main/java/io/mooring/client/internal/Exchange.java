@@ -24,7 +24,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
   enum AbortPolicy {
     /** For watches, which resume on the next connection. */
     WHEN_RETIRED,
-    /** For calls that are safe to retry, and for streams, which have no deadline. */
+    /** For calls that are safe to retry, and for other streams, which have no deadline. */
     WHEN_SILENT,
     /** For writes, where a late response is better than an unknown outcome. */
     WHEN_CLOSED

@@ -106,7 +106,7 @@ public final class InstanceRecord {
   }
 
   /**
-   * Creates the record of an {@code UP} instance, in the own form.
+   * Creates the record of an {@code UP} instance, in the <i>own</i> form.
    *
    * @param address the {@code host:port} of the first endpoint
    */
@@ -290,7 +290,7 @@ public final class InstanceRecord {
     };
   }
 
-  /** Sets the status. The record must be in the own form. */
+  /** Sets the status. The record must be in the <i>own</i> form. */
   public InstanceRecord setStatus(Status status) {
     serving = status == Status.UP;
     json.remove(STATUS);
@@ -340,7 +340,7 @@ public final class InstanceRecord {
   // Conversion between the own form and the stored form.
 
   /**
-   * Converts this record from the own form to the stored form by applying its checks and then the override. The two
+   * Converts this record from the <i>own</i> form to the <i>stored</i> form by applying its checks and then the override. The two
    * records share their details, which make up most of a record and are the same in both forms.
    */
   public InstanceRecord toStoredForm(OverrideValue override) {
@@ -362,7 +362,7 @@ public final class InstanceRecord {
     return copy;
   }
 
-  /** Converts this record from the stored form back to the own form, regardless of which override was applied. */
+  /** Converts this record from the <i>stored</i> form back to the <i>own</i> form, regardless of which override was applied. */
   public InstanceRecord toOwnForm() {
     InstanceRecord own = new InstanceRecord(json.copy(), serving);
     own.undoOverride();
