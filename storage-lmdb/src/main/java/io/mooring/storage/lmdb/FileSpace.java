@@ -9,8 +9,7 @@ import java.nio.file.Path;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the space in LMDB's file and memory map, so that a member can reject writes before it runs
- * out.
+ * Tracks the space in LMDB's file and memory map, so that a member can reject writes before the space runs out.
  *
  * <p>The file never shrinks and cannot outgrow the map. Later commits reuse its free pages, but a
  * value larger than a page needs contiguous pages. A store that contains such values therefore
@@ -40,14 +39,12 @@ final class FileSpace {
   private static final long NEARLY_FULL_BYTES = 1024 * MIB;
 
   /**
-   * Free pages count as contiguous if they can hold a value of this size, as well as the largest
-   * value written since startup.
+   * A run of free pages counts as contiguous if it can hold a value of this size, or the largest value written since startup if that is larger.
    */
   private static final long LARGE_VALUE_BYTES = MIB;
 
   /**
-   * The free list's size is 1/512 of the free space. It is reread after changes that total twice
-   * that size.
+   * Reread the free list once the changed bytes reach 1/256 of the free space, which is twice the size of the list itself.
    */
   private static final int REREAD_DIVISOR = 256;
 
@@ -55,8 +52,7 @@ final class FileSpace {
   private static final long COMMIT_BYTES = MIB;
 
   /**
-   * The size of all pages, of the pages that contain rows, and of the free pages that are usable
-   * for any of the store's values.
+   * The total sizes of all pages, of the pages that contain rows, and of the runs of free pages that are long enough for the store's largest value.
    */
   private record Pages(long fileBytes, long usedBytes, long contiguousBytes) {}
 
@@ -85,8 +81,7 @@ final class FileSpace {
   }
 
   /**
-   * Returns the map size for a limit. This is the limit itself, unless the store has already filled
-   * it.
+   * Returns the size to map: {@code limitBytes}, or the file size plus {@link #EXTRA_MAP_BYTES} if the file has nearly reached that limit.
    */
   static long mapBytes(Path directory, long limitBytes) {
     long fileBytes = fileBytes(LmdbDataFile.in(directory));
@@ -153,8 +148,7 @@ final class FileSpace {
   }
 
   /**
-   * Excludes the extra space mapped for a store that has filled its map, which is meant for deletes
-   * and not for new data.
+   * Returns the maximum file size to report. It excludes most of {@link #EXTRA_MAP_BYTES}, which is meant for deletes and not for new data.
    */
   private long maxBytes(long fileBytes) {
     return Math.min(mapBytes, Math.max(limitBytes, fileBytes + DELETE_HEADROOM_BYTES));

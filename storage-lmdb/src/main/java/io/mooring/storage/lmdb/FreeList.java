@@ -7,7 +7,7 @@ import java.util.BitSet;
 
 /**
  * The free pages of an environment. LMDB keeps them in a tree that lmdbjava cannot open, so this
- * class reads the {@link LmdbDataFile} directly. No write transaction may be open while it does.
+ * class reads the {@link LmdbDataFile} directly. No write transaction may be open during the read.
  */
 final class FreeList {
 
@@ -34,8 +34,7 @@ final class FreeList {
   }
 
   /**
-   * Rejects a file that ends before a page that is in use, because reading that page would kill the
-   * process with SIGBUS. An intact file can also end before its last page, since LMDB does not
+   * Rejects the file if a page that is in use lies past its end, because reading that page would kill the process with SIGBUS. Free pages may lie past the end of an intact file, since LMDB does not
    * write a page that is allocated and freed in the same transaction. Called before LMDB maps the
    * file.
    */

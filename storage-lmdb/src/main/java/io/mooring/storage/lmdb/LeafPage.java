@@ -76,8 +76,7 @@ final class LeafPage {
 
   /**
    * Switches to the page that contains a cursor's current row, so that {@link #next} continues
-   * after that row. A page that has lost rows is rejected as corrupt, so that no range read or
-   * watch skips them.
+   * after that row. A page with missing rows is rejected as corrupt, so that range reads and watches never silently skip rows.
    *
    * @return false if this page's rows must be read with the cursor
    */

@@ -26,8 +26,7 @@ final class LmdbCursor implements StoreCursor {
   private final Cursor<ByteBuffer> root;
 
   /**
-   * The root cursor's page, valid if {@link #pageEntered} is set. If {@link #pageAheadOfCursor} is
-   * set, its position is ahead of the cursor's.
+   * The root cursor's page, valid if {@link #pageEntered} is set. If {@link #pageAheadOfCursor} is set, direct page reads have advanced past the cursor's row.
    */
   private final LeafPage page;
 
@@ -187,7 +186,7 @@ final class LmdbCursor implements StoreCursor {
     cursor.key().get(fragmentOffset, fragment);
     long node = cursor.val().getLong(0);
     if (!path.isEmpty()
-        && node <= currentNode()) { // child numbers always increase, so this may be a cycle
+        && node <= currentNode()) { // possible cycle: child numbers must increase
       throw LmdbErrors.corrupt("a long key leads back to node " + node);
     }
     path.add(new Level(node, fragment));

@@ -22,7 +22,7 @@ final class LmdbDatabases {
   static final int COUNT = Space.values().length + 1;
 
   /**
-   * The space that the databases use.
+   * The disk usage of the databases.
    *
    * @param bytes the total size of the pages that contain rows
    * @param hasLargeValues whether any value is stored on overflow pages
@@ -49,7 +49,7 @@ final class LmdbDatabases {
     pages = new LeafPage.Geometry(env.stat().pageSize);
   }
 
-  /** Whether the file's first open, which creates the databases, never completed. */
+  /** Whether some databases are missing because the first open, which creates them, never completed. */
   static boolean areIncomplete(Path data) {
     if (LmdbDataFile.isMissingOrEmpty(data)) {
       return true;

@@ -19,13 +19,12 @@ public final class LmdbEngineProvider implements EngineProvider {
 
   /**
    * The overlay, which buffers changes until they are merged into LMDB, gets up to 1/8 of the heap,
-   * and the caches at most half as much, because LMDB relies on the OS page cache.
+   * and the caches get at most 1/16, because LMDB relies on the OS page cache.
    */
   private static final int HEAP_DIVISOR = 8;
 
   /**
-   * Reading from the OS page cache is nearly as fast as a heap cache hit, so a fraction of the
-   * cache budget is enough.
+   * Reading from the OS page cache is nearly as fast as a heap cache hit, so 1/4 of the cache budget is enough.
    */
   private static final int CACHE_DIVISOR = 4;
 
@@ -63,7 +62,7 @@ public final class LmdbEngineProvider implements EngineProvider {
   }
 
   /**
-   * Binding LMDB's native functions generates code, which takes a quarter of the total startup
+   * Loads the native library early. Binding LMDB's native functions generates code, which takes a quarter of the total startup
    * time.
    */
   @Override

@@ -29,8 +29,7 @@ import org.slf4j.LoggerFactory;
  * LMDB syncs each one (NOSYNC, NOMETASYNC, MAPASYNC, WRITEMAP and NOLOCK are not set).
  *
  * <p>Read transactions are pooled, reset between uses, and not bound to threads. The environment is
- * reference counted: {@link #close} closes it if it has no users left, and otherwise the last view
- * does.
+ * reference counted: {@link #close} closes the environment if no users remain; otherwise, the last user closes it.
  */
 final class LmdbStore implements OrderedStore {
 
@@ -41,7 +40,7 @@ final class LmdbStore implements OrderedStore {
   static final long SMALLEST_MAP_BYTES = 1L << 30;
 
   /**
-   * The address space to reserve, which is halved until the OS grants it. On Windows, the map also
+   * The address space to reserve. The request is halved until the OS grants it. On Windows, the map also
    * takes up disk space.
    */
   static final long DEFAULT_MAP_BYTES =
@@ -51,7 +50,7 @@ final class LmdbStore implements OrderedStore {
   private static final int EMBEDDED_READER_THREADS = 1024;
 
   /**
-   * A generous allowance for the views of threads whose number does not depend on the CPU count.
+   * A generous allowance for the views of all other threads. Their number does not depend on the CPU count.
    */
   private static final int OTHER_VIEWS = 256;
 
@@ -295,8 +294,7 @@ final class LmdbStore implements OrderedStore {
   }
 
   /**
-   * Frees a reset transaction and its reader slot. It must be renewed first, because lmdbjava
-   * aborts a transaction only if it is ready, and closing any other would leak the slot.
+   * Frees a reset transaction and its reader slot. It must be renewed first, because lmdbjava aborts only transactions in the ready state. Closing a reset transaction would leak its slot.
    */
   private static void discard(NativeTxn pooled) {
     pooled.txn.renew();

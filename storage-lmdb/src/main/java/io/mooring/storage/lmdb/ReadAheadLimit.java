@@ -22,8 +22,7 @@ import org.slf4j.LoggerFactory;
 final class ReadAheadLimit {
 
   /**
-   * Smaller stores fit in memory alongside any member. For them the RAM size is not queried,
-   * because that slows down startup.
+   * Smaller stores fit in memory alongside any member. They skip the query for the RAM size, which slows down startup.
    */
   private static final long SMALL_STORE_BYTES = 128L << 20;
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CheckpointWriter {
 
-  /** The applied index and the commit byte count as of the newest complete file. */
+  /** The applied index and {@link Root#committedBytes} as of the newest complete file. */
   record Durable(long appliedIndex, long committedBytes) {}
 
   private final MemoryEngine engine;

@@ -36,8 +36,7 @@ final class MemoryEngine implements MvccEngine {
   private static final long MAX_CHECKPOINT_ON_CLOSE_BYTES = 64L << 20;
 
   /**
-   * Once the store exceeds the heap size divided by this number, each batch first reclaims some of
-   * what compaction has freed.
+   * Once the store uses more than 1/5 of the heap, each batch first reclaims a slice of compacted versions.
    */
   private static final int PRESSURE_HEAP_DIVISOR = 5;
 
@@ -65,8 +64,7 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Loads the newest checkpoint in a directory, or an older one if the newest is corrupt. The
-   * caller must use the applied index to check that the Raft log reaches back far enough.
+   * Loads the newest checkpoint in a directory, or an older one if the newest is corrupt. The caller must check that the Raft log reaches back to the loaded applied index.
    */
   static MemoryEngine open(EngineConfig config, CheckpointDisk disk) {
     CheckpointFiles files = new CheckpointFiles(config.directory(), disk);
@@ -96,10 +94,8 @@ final class MemoryEngine implements MvccEngine {
         try {
           return load(config, files, file);
         } catch (EngineException e) {
-          if (e.kind()
-              == Kind
-                  .FULL) { // the failed load measured only part of the store, so measure the whole
-            // file
+          if (e.kind() == Kind.FULL) {
+            // The failed load measured only part of the store, so measure the whole file.
             throw HeapLimit.PROCESS.exceededError(
                 Math.max(HeapLimit.PROCESS.maxBytes(), Checkpoint.measure(file).heapBytes()));
           }
@@ -322,7 +318,7 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Writes a checkpoint. The new, smaller file replaces an older one, and the Raft log before it is
+   * Writes a checkpoint if the store would take less than half of the free space. The new, smaller file replaces an older one, and the Raft log before it is
    * no longer needed.
    */
   @Override
@@ -332,7 +328,7 @@ final class MemoryEngine implements MvccEngine {
     }
   }
 
-  /** Checks the file from which the store would be loaded at startup. */
+  /** Checks the checkpoint that the next startup would load. */
   @Override
   public FileCheck checkFiles() {
     long index = durableIndex();
@@ -362,7 +358,7 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Stops the engine and throws if a row has been corrupted in memory since it was written. May be
+   * If the row has been corrupted in memory since it was written, stops the engine and throws. May be
    * called on any thread.
    */
   void verify(LinkedRow row) {
@@ -389,8 +385,7 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Closes the engine without waiting for open snapshots, which hold only heap memory and fail all
-   * further calls. A small store is written to a checkpoint. Checkpointing a large store would
+   * Closes the engine without waiting for open snapshots. They use only heap memory, and all later calls on them fail. A small store is written to a checkpoint. Checkpointing a large store would
    * delay shutdown, so its newest commits remain only in the Raft log, whose length is bounded.
    */
   @Override

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Removes compacted versions from the heap. It works in slices on the apply thread.
  *
- * <p>A pass to revision F visits the changes in the history up to F. Each of them makes its key's
+ * <p>A pass visits the changes in the history up to a floor revision F. Each of them makes its key's
  * previous change unreadable at F and above, so the link to that previous change is cleared. A
  * tombstone below F is removed entirely, but a tombstone at F is kept, because watchers can still
  * read F. The visited change itself stays reachable from the tree as long as it is its key's newest

@@ -27,9 +27,8 @@ import org.rocksdb.Slice;
  * <p>There are two triggers, and each requires the benefit to justify the rewrite:
  *
  * <ul>
- *   <li>The engine has reclaimed an amount of history that is a sizable fraction of the files or of
- *       the free disk space. All files are rewritten.
- *   <li>Many rows were deleted from a key range that is small relative to their number. The files
+ *   <li>The history that the engine has reclaimed amounts to 1/8 of the total file size, or to half of the free disk space. All files are rewritten.
+ *   <li>Many rows were deleted from a key range that has at most 4 KiB of file data per deleted row. The files
  *       in that range are rewritten.
  * </ul>
  *
@@ -52,7 +51,7 @@ final class FileCompactor implements AutoCloseable {
   private static final int FILES_DIVISOR = 8;
   private static final int FREE_SPACE_DIVISOR = 2;
 
-  /** A range scan skips fewer tombstones than this in a fraction of a millisecond. */
+  /** Fewer tombstones are not worth purging: a range scan skips them in a fraction of a millisecond. */
   static final int MIN_TOMBSTONES = 1_000;
 
   private static final long REWRITTEN_BYTES_PER_TOMBSTONE = 4 << 10;
@@ -159,8 +158,7 @@ final class FileCompactor implements AutoCloseable {
   }
 
   /**
-   * Removing history writes little data, but does not count as quiet, because more deletes are
-   * about to follow.
+   * Records a poll and returns whether the store is quiet. It is not quiet while the engine is removing history: that writes little data, but more deletes are about to follow.
    */
   private boolean isQuiet(long reclaimedBytes) throws RocksDBException {
     boolean quiet = takeWrittenBytes() < QUIET_BYTES && reclaimedBytes == polledReclaimedBytes;
@@ -201,8 +199,7 @@ final class FileCompactor implements AutoCloseable {
   }
 
   /**
-   * Space is checked in advance because RocksDB stops accepting writes if a compaction runs out of
-   * it.
+   * Space is checked in advance because RocksDB stops accepting writes if a compaction fills the disk.
    */
   private boolean hasSpace(Usage usage) throws RocksDBException {
     return neededBytes(usage) <= usage.freeBytes.getAsLong();
@@ -264,7 +261,7 @@ final class FileCompactor implements AutoCloseable {
   }
 
   /**
-   * Makes any running compaction fail soon, as well as all later ones. May be called on any thread.
+   * Cancels any running compaction and all later ones, without waiting. May be called on any thread.
    */
   void cancel() {
     options.setCanceled(true);

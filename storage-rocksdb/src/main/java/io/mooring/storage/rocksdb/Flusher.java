@@ -47,8 +47,7 @@ final class Flusher {
   private Commit durable = newest;
 
   /**
-   * A commit's number and the sequence that the engine gave it. Sequences may repeat, so only the
-   * number identifies the commit.
+   * A commit's position in this store's commit count, and the sequence that the engine gave it. Sequences may repeat, so only {@code number} identifies the commit.
    */
   private record Commit(long number, long sequence) {}
 
@@ -132,7 +131,7 @@ final class Flusher {
       fail(errors.ofWrite("cannot flush", e));
     }
     if (failure.get() == null) {
-      measure(); // before reporting, which lets the member delete its Raft log
+      measure(); // before the report lets the member truncate its Raft log
       durable = target;
       if (listener != null) {
         listener.durable(target.sequence);
@@ -183,8 +182,7 @@ final class Flusher {
   }
 
   /**
-   * RocksDB reveals the cause, such as a corrupt block found by a compaction, only to the next
-   * write, so this method issues an empty one.
+   * Returns the cause of a background error, such as a corrupt block found by a compaction. RocksDB reveals it only to the next write, so this method issues an empty write.
    */
   private EngineException backgroundError() {
     try (WriteBatch nothing = new WriteBatch()) {

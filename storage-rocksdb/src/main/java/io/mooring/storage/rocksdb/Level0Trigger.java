@@ -6,7 +6,7 @@ import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDBException;
 
 /**
- * Adjusts how many level 0 files {@code latest} may have before RocksDB compacts them. A range scan
+ * Adjusts how many level 0 files the {@code latest} column family may have before RocksDB compacts them. A range scan
  * has to seek in every file, since Bloom filters do not help with ranges. On the other hand, each
  * compaction rewrites the next level, so writes are cheaper with more files. The trigger follows
  * whichever workload dominates, and is left unchanged while the store is quiet.

@@ -10,8 +10,7 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * A cursor over one column family. If the range has an end, it is passed to RocksDB as the upper
- * bound. Without that bound, the step past the last row might have to skip many deleted rows.
+ * A cursor over one column family. The range end, if any, is passed to RocksDB as the upper bound. Without that bound, the step past the last row might have to skip many deleted rows.
  */
 final class RocksCursor implements StoreCursor {
 
@@ -42,7 +41,7 @@ final class RocksCursor implements StoreCursor {
       boundedReadOptions = null;
       iterator = store.iterator(space, snapshot.readOptions());
     } else {
-      // The iterator uses the slice until it is closed, so both are closed after it.
+      // The slice and the options must outlive the iterator.
       end = new Slice(to);
       boundedReadOptions = new ReadOptions(snapshot.readOptions()).setIterateUpperBound(end);
       iterator = store.iterator(space, boundedReadOptions);

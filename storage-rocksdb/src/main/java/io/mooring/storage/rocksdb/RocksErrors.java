@@ -36,8 +36,7 @@ final class RocksErrors {
   }
 
   /**
-   * Returns the exception for a failed write, flush or compaction. RocksDB also reports failed
-   * checks of its own work and memory, such as a row count mismatch, as corruption. Only an error
+   * Returns the exception for a failed write, flush or compaction. RocksDB also reports corruption when an internal check of its own work or memory fails, such as a row count check. Only an error
    * that names a table file proves that stored data is corrupt. After any other error, the store is
    * verified at the next startup.
    */
@@ -60,8 +59,7 @@ final class RocksErrors {
   }
 
   /**
-   * Returns the exception that rejects a directory which RocksDB would open as a new store or in an
-   * older state.
+   * Returns the exception for a directory with missing or truncated files, which RocksDB might otherwise open as a new store or in an older state.
    */
   EngineException incomplete(String fault) {
 

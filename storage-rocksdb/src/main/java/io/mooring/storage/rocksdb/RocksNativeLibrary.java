@@ -21,7 +21,7 @@ final class RocksNativeLibrary {
 
   private static final String FILE_PREFIX = "librocksdbjni";
 
-  /** The system property in which the Mooring process names a directory that allows execution. */
+  /** The Mooring process sets this system property to a directory that is not mounted noexec. */
   private static final String DIRECTORY_PROPERTY = "mooring.native.dir";
 
   private static boolean loaded;
@@ -53,8 +53,7 @@ final class RocksNativeLibrary {
           TemporaryDirectory.create(Path.of(parent), "mooring-rocksdb-")) {
         loadFrom(directory.path());
       } catch (IOException e) {
-        // If the directory could not be created, let the binding report the error. If it could not
-        // be deleted, a later startup removes it.
+        // If the directory could not be created, let the binding report the error. If the directory could not be deleted, a later startup removes it.
         loadFromTemporaryDirectory();
       }
     }

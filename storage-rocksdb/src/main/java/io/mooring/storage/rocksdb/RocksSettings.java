@@ -96,11 +96,11 @@ final class RocksSettings implements AutoCloseable {
   /** Enough for 512 GiB. Reading from a file that is not open costs several disk reads. */
   private static final int MAX_OPEN_FILES = 16_384;
 
-  /** RocksDB uses this many even if it is configured with fewer. */
+  /** RocksDB's own minimum, which applies even if a lower limit is configured. */
   private static final int MIN_OPEN_FILES = 20;
 
   /**
-   * A store may use the process's open file limit divided by this number. A member has two stores
+   * A store may use 1/8 of the process's open file limit. A member has two stores
    * open while it loads a Raft snapshot.
    */
   private static final int OPEN_FILES_DIVISOR = 8;
@@ -149,8 +149,7 @@ final class RocksSettings implements AutoCloseable {
   }
 
   /**
-   * Sets the options which ensure that a crash or a corrupt file is detected and never silently
-   * repaired.
+   * Configures RocksDB to detect a crash or a corrupt file, and never to repair it silently.
    */
   private static void configureSafety(DBOptions options, boolean create) {
     options
@@ -265,7 +264,7 @@ final class RocksSettings implements AutoCloseable {
           .setCompressionType(CompressionType.NO_COMPRESSION)
           .setBottommostCompressionType(compression);
     }
-    // Reads in these spaces follow links, so they expect to find their row.
+    // Reads in these spaces follow links from other rows, so they rarely miss.
     options.setOptimizeFiltersForHits(space == Space.HISTORY || space == Space.BASE);
     return options;
   }

@@ -381,7 +381,7 @@ final class RocksStore implements OrderedStore {
     }
   }
 
-  /** Like {@link #get}, for a key or value that is too large for the scratch buffers. */
+  /** Like {@link #get}, but for a key or value that is too large for the scratch buffers. */
   @Nullable ByteBuffer getOnHeap(Space space, ReadOptions options, byte[] key) {
     try {
       byte[] found = db.get(family(space), options, key);
@@ -398,7 +398,7 @@ final class RocksStore implements OrderedStore {
     return db.newIterator(family(space), options);
   }
 
-  /** Returns the database for use by the store's own threads, which are counted as its users. */
+  /** Returns the database for use by the store's own threads, each of which holds a reference to it. */
   RocksDB db() {
     return db;
   }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * blocks until it has taken effect, and cannot be interrupted. A call that has waited for one
  * minute throws {@link IllegalStateException}, with the state of each member in the message. Calls
  * that need a leader throw the same exception immediately unless a majority of the members is
- * running and connected. So does any call that acts on a closed cluster.
+ * running and connected. Any call that acts on a closed cluster also throws it.
  */
 public final class MooringCluster implements AutoCloseable {
 
@@ -118,8 +118,7 @@ public final class MooringCluster implements AutoCloseable {
 
   /**
    * Instantly advances the clock for leases, health checks, auth tokens and automatic compaction.
-   * When this method returns, on every member in the majority, expired leases and their keys have
-   * been deleted, and the checks that became due have updated their statuses. The other members
+   * When this method returns, every member in the majority has deleted the expired leases and their keys, and has the updated status of each health check that became due. The other members
    * catch up when they rejoin.
    *
    * <p>Clients have no chance to renew during the skipped time, so even a lease that is being kept

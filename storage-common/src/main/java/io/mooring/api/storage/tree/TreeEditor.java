@@ -9,8 +9,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mutable version of a tree, for use by a single thread. The editor modifies the nodes that it
- * owns in place, so a batch copies each node only once, however many changes it makes. {@link
+ * A mutable version of a tree, for use by a single thread. The editor modifies its own nodes in place, so a batch copies each node only once, however many changes it makes. {@link
  * #freeze()} returns the current contents as an immutable tree. Editing may continue afterward, and
  * then copies nodes again.
  */
@@ -89,8 +88,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
   }
 
   /**
-   * Removes the entries that still have the given values, compared by identity. Any order is
-   * correct, but values sorted by key cost one tree descent per leaf instead of one per value.
+   * Removes the entries that still have the given values, compared by identity. The values may be in any order, but sorting them by key costs one tree descent per leaf instead of one per value.
    *
    * @param keyOf returns the key under which a value was put
    */
@@ -254,8 +252,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
   }
 
   /**
-   * Removes the next value in a list from its leaf, along with any subsequent values in the same
-   * leaf.
+   * Removes the list's next value from a leaf, along with any subsequent values that are in the same leaf.
    */
   private static final class ValueRemover<V> implements Consumer<Leaf> {
 

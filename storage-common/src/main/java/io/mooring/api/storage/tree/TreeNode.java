@@ -4,7 +4,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of the B+tree. Only the editor whose token the node carries may modify it. Freezing an
+ * A node of the B+tree. A node may be modified only by the editor whose token is its {@code owner}. Freezing an
  * editor discards its token, so its nodes never change again.
  *
  * <p>Invariants: keys are in strictly ascending unsigned order; only an empty root has a count of
@@ -113,8 +113,7 @@ abstract class TreeNode {
   }
 
   /**
-   * Returns 0 if a key starts with the prefix, and otherwise its order relative to all keys that
-   * do.
+   * Returns 0 if the key starts with the prefix. Otherwise, the sign says whether it sorts before or after all keys with that prefix.
    */
   private int comparePrefix(byte[] key) {
     return Arrays.compareUnsigned(

@@ -125,7 +125,7 @@ final class AnnouncementInvariants {
     }
   }
 
-  /** Checks a follower that has committed an index before any other member has. */
+  /** Checks a follower that is the first member to commit an index. */
   void checkFollowerCommit(Incarnation follower, RaftStatus status) {
     follower.world.count("commit by a follower");
     long index = status.commitIndex();

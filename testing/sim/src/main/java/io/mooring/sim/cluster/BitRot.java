@@ -32,7 +32,7 @@ final class BitRot {
     flip(member, member.disk.crash());
   }
 
-  /** Flips a bit in the member's actual newest segment. */
+  /** Flips a bit in the member's newest segment itself, not in a copy. */
   static void corruptLog(SimulatedMember member) {
     member.logCorrupt = flip(member, member.disk);
   }

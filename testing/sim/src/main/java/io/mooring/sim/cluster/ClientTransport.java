@@ -16,8 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers client requests to a member's services, and the responses back. It silently drops some
- * of each.
+ * Carries requests and responses between clients and a member's services, and silently drops some in each direction.
  */
 final class ClientTransport {
 
@@ -107,8 +106,8 @@ final class ClientTransport {
         .onComplete(
             world.failRunOnException(
                 result -> {
-                  if (incarnation.flaw
-                      != Flaw.NONE) { // corrupt data can be served until it is detected
+                  if (incarnation.flaw != Flaw.NONE) {
+                    // Corrupt data can be served until it is detected.
                     deliver(() -> once.settle(new CallResult<>(Outcome.UNKNOWN, null)));
                     return;
                   }

@@ -21,8 +21,7 @@ final class CorruptionInvariants {
   }
 
   /**
-   * Whether a member really has the corruption that it diagnosed. No run ever contradicts a
-   * committed entry.
+   * Whether a member really has the corruption that it diagnosed. The simulator never contradicts a committed entry, so that diagnosis is always false.
    */
   static boolean isGenuine(SimulatedMember member, Corruption corruption) {
     Incarnation incarnation = member.incarnation();
@@ -50,8 +49,7 @@ final class CorruptionInvariants {
 
   /**
    * Checks after each new entry that a CORRUPT alarm has a cause: at some point while a store was
-   * flawed, the healthy voters were not a majority. A voter counts as healthy, whether or not it is
-   * running, if it is intact, computed its own state and needs no replacement store.
+   * flawed, the healthy voters were not a majority. A voter counts as healthy if its store is intact, it computed that state itself, and it needs no replacement store. It does not have to be running.
    */
   void checkAlarmHasCause() {
     if (world.members().stream().anyMatch(SimulatedMember::hasFlaw)) {

@@ -19,7 +19,7 @@ enum EngineKind {
   ROCKSDB(ValueLayout.separateFrom(8, 0));
 
   /**
-   * The limits of both ordered engines, which are so small that the engines constantly merge and
+   * The limits for both ordered engines. They are so small that the engines constantly merge and
    * stall.
    */
   @SuppressWarnings("deprecation") // no factory has limits this small

@@ -362,8 +362,7 @@ final class FaultInjector {
   }
 
   /**
-   * Once a member with a small heap is serving, makes it lag once and sends it a delete that it
-   * must reject.
+   * Schedules one {@link LaggingDelete} for a member with a small heap that has started serving. The member is made to lag, and is sent a delete that it must reject.
    */
   void onServing(Incarnation incarnation) {
     if (!stopped && world.settings.hangs() && incarnation.capacity.limitsDeletes()) {
@@ -377,7 +376,7 @@ final class FaultInjector {
     }
   }
 
-  /** Later offers a member the same Raft snapshot again, like a sender that got no response. */
+  /** Resends the same Raft snapshot after a delay, like a sender that got no response. */
   void onSnapshotInstalled(Incarnation incarnation, Message.InstallSnapshot snapshot) {
     incarnation.peerLoop.timer(
         random.nextLong(2 * Settings.SECOND),
@@ -387,7 +386,7 @@ final class FaultInjector {
         });
   }
 
-  /** Sometimes crashes a member during a file operation while it switches to a repaired store. */
+  /** Sometimes crashes a member that is switching to a repaired store, at one of its next file operations. */
   void onStoreSwitch(SimulatedMember member) {
     if (!stopped && world.settings.crashes() && random.nextBoolean()) {
       member.disk.crashAtCall = member.disk.calls() + 1 + random.nextInt(40);

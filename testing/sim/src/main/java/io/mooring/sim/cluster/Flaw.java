@@ -6,7 +6,7 @@ package io.mooring.sim.cluster;
  */
 enum Flaw {
   NONE,
-  /** The store contains what was written, but that may differ from the committed log. */
+  /** The store is intact, but the writes that it applied may differ from the committed log. */
   DIVERGED,
   /** The store may have lost data, and may diverge as a result. */
   LOST_DATA

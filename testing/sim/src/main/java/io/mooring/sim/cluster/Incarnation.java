@@ -85,7 +85,7 @@ final class Incarnation {
   final boolean previousRelease;
 
   /**
-   * Has a fixed size, so that a seed gives the same result on every host. With these limits, runs
+   * The ledger has a fixed size, so that a seed gives the same result on every host. With these limits, runs
    * reach the watcher limit, and about twenty writes are applied during a large delete.
    */
   private final MemoryLedger ledger =
@@ -297,8 +297,7 @@ final class Incarnation {
   }
 
   /**
-   * Checks the state found at startup. A store that passed verification and has the correct hash is
-   * no longer exempt, and must pass all other checks.
+   * Checks the state found at startup. If a flawed store passed verification and has the correct hash, its flaw is cleared, so it must pass all other checks.
    */
   private void checkOpenedState(View view) {
     if (flaw != Flaw.NONE && verified && world.reference.matchesStateHash(view)) {
@@ -542,7 +541,7 @@ final class Incarnation {
   }
 
   /**
-   * Handles a task's failure if corruption could explain it, and returns whether it did. {@link
+   * If corruption could explain a task's failure, treats the failure as fatal and returns true. {@link
    * World} handles disk failures.
    */
   private boolean handleCorruptionFailure(String where, RuntimeException failure) {
@@ -628,7 +627,7 @@ final class Incarnation {
     logLoop.slowDown(maxNs == 0 ? () -> 0 : () -> member.random.nextLong(maxNs));
   }
 
-  /** Pauses one event loop, or all of them if {@code one} is null. */
+  /** Pauses the given event loop, or all loops if it is null. */
   void pause(@Nullable SimLoop one, long durationNs) {
     if (one != null) {
       one.pause(durationNs);
@@ -649,8 +648,7 @@ final class Incarnation {
   }
 
   /**
-   * Forwards failures, and the notifications that the engine sends on the simulator's thread. The
-   * other notifications come from the engine's own thread, so their timing is not deterministic.
+   * Forwards failures, as well as the notifications that the engine sends on the simulator's thread. Notifications from the engine's own thread are ignored, because their timing is not deterministic.
    */
   private final class Listener implements EngineListener {
     @Override

@@ -93,7 +93,7 @@ final class LeaseHolder {
   }
 
   /**
-   * Checks that an admitted delete fit in a small heap. However far a member lags, it must count
+   * Checks that a member with a small heap admitted the delete only if it fit. However far a member lags, it must count
    * the keys that were committed before the request.
    */
   private void checkDeleteFitInHeap(DeleteRangeResponse deleted, long committed) {
@@ -105,7 +105,7 @@ final class LeaseHolder {
   }
 
   private void scheduleRenewals(GrantedLease lease, int times) {
-    // Some renewals arrive just as the lease expires.
+    // Some renewals are sent just as the lease expires.
     long ttlNs = TTL_SECONDS * Settings.SECOND;
     boolean late = random.nextInt(4) == 0;
     world.transport.loop.timer(

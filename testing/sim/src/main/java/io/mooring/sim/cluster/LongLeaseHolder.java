@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 /**
  * A client with long leases, which it renews only after a leader has checkpointed their remaining
  * TTL. Such a renewal needs a Raft log entry. The client renews in bursts and triggers a leadership
- * transfer in the middle of each, so that these entries are proposed again in the next term.
+ * transfer in the middle of each burst, so that these entries are proposed again in the next term.
  */
 final class LongLeaseHolder {
 

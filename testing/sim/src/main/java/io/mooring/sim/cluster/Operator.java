@@ -18,8 +18,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acts as the cluster's administrator. It compacts the store, transfers leadership, restarts
- * members, adds, promotes and removes them, and starts those that were added.
+ * Acts as the cluster's administrator. It compacts the store, transfers leadership and restarts members. It also adds, promotes and removes members, and starts the added ones.
  */
 final class Operator {
 
@@ -68,7 +67,7 @@ final class Operator {
     }
   }
 
-  /** Gracefully restarts a serving member. A fault may kill its process along the way. */
+  /** Gracefully restarts a serving member. A fault may kill the process during its shutdown. */
   private void restart(SimulatedMember member) {
     Incarnation incarnation = member.incarnation();
     if (incarnation == null || !incarnation.serving) {
@@ -125,7 +124,7 @@ final class Operator {
         response -> countIfOk("compaction", response));
   }
 
-  /** Asks a member to transfer leadership to a random other member, if it is the leader. */
+  /** If {@code recipient} is the leader, asks it to transfer leadership to a random other member. */
   void transferLeadership(SimulatedMember recipient) {
     List<SimulatedMember> others =
         world.members().stream().filter(other -> other != recipient).toList();
@@ -216,7 +215,7 @@ final class Operator {
 
   /**
    * Returns whether all other members have durably applied the removal. A removal takes effect when
-   * a member applies it, so a member that restarts without it may still need the removed member's
+   * a member applies it, so a member that restarts from an earlier state may still need the removed member's
    * vote.
    */
   private boolean isDurableOnOthers(long index, SimulatedMember removed) {

@@ -17,8 +17,7 @@ final class PreviousRelease {
   private PreviousRelease() {}
 
   /**
-   * Returns a message that a process sends or receives, without the fields that the process doesn't
-   * know.
+   * If the process acts as the previous release, clears the fields that it doesn't know from a message that it sends or receives.
    */
   static Message filter(Incarnation incarnation, Message message) {
     if (!incarnation.previousRelease) {

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * @param driftPpm the maximum clock drift of a member, in parts per million
  * @param linksKnow whether members notice when a link, or the process at its other end, is down
  * @param crashes whether members crash, sometimes all at the same time
- * @param fileCrashes whether members also crash during disk operations, and syncs fail
- * @param partitions whether links between members are cut
+ * @param fileCrashes whether members also crash during disk operations, and Raft log syncs and engine writes fail
+ * @param partitions whether links between members are cut, or drop all messages of one kind
  * @param pauses whether members or their individual event loops pause
- * @param hangs whether writes to the Raft log's disk sometimes hang for a while
+ * @param hangs whether the Raft log's disk or the engine's disk sometimes hangs for a while
  * @param slowDisks whether the Raft log's disk is sometimes slow
  * @param fullDisks whether the Raft log's disk sometimes fills up for a while
  * @param engine the storage engine of all members; null if each picks one at random
@@ -173,7 +173,7 @@ record Settings(
         Switches.random(random));
   }
 
-  /** Returns whether the run injects any faults. If not, it keeps its first leader. */
+  /** Returns whether the run injects any faults, not counting {@link #fileCrashes} and duplicated or reordered messages. */
   boolean hasFaults() {
     return crashes || partitions || pauses || hangs || slowDisks || fullDisks || lossPercent > 0;
   }

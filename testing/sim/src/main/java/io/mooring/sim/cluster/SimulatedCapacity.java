@@ -21,7 +21,7 @@ final class SimulatedCapacity {
 
   private static final long DISK_BYTES = 1 << 20;
 
-  /** Upper bound on the free space of a full disk, which leaves room for few deletes or none. */
+  /** The most free space that a full disk reports. It is enough for only a few deletes. */
   private static final long MAX_FREE_BYTES = 32 << 10;
 
   /** Whether the engine shares the Raft log's disk, which a fault may fill. */

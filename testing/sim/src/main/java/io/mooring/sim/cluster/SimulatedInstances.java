@@ -20,8 +20,7 @@ final class SimulatedInstances {
   static final GuardedPrefix SERVICES = new GuardedPrefix(KeySpace.bytes("services/"), true, 30);
 
   /**
-   * Key prefix of instances whose heartbeats a member relays, and which get a grace period after an
-   * outage.
+   * Key prefix of the instances whose heartbeats are relayed by a member. They get a grace period after an outage.
    */
   static final String RELAYED = SERVICE + "relayed-";
 

@@ -69,8 +69,7 @@ final class SimulatedNetwork {
       return;
     }
     deliverLater(maybeStripEntries(message));
-    // A peer stream never duplicates a message. Duplicates arise only when a member resends one,
-    // and it never resends a proposal, which would then be written twice.
+    // A peer stream never duplicates a message. Duplicates arise only from resends, and a member never resends a proposal, because it would be written twice.
     boolean mayDuplicate = message.kind() != Message.Kind.PROPOSE;
     if (mayDuplicate && chance(world.settings.doublePercent())) {
       world.fault("doubled");
@@ -79,7 +78,7 @@ final class SimulatedNetwork {
   }
 
   /**
-   * Sometimes strips the entries from an append that follows an entry of an older term, as if the
+   * Sometimes strips the entries from an append whose previous entry has an older term, as if the
    * leader had sent them in a second message that was lost. The follower then learns the commit
    * index while its log may still end with another leader's entries.
    */

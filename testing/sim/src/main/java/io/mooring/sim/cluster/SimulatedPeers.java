@@ -24,7 +24,7 @@ import io.vertx.core.Promise;
 import java.util.List;
 
 /**
- * Connects a process's replica to the simulated {@link SimulatedNetwork} and to the invariant
+ * Connects a process's replica to the {@link SimulatedNetwork} and to the invariant
  * checks. Unlike Raft's links, those from {@link #links} always know whether a process is running
  * at the other end.
  */
@@ -41,8 +41,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
   }
 
   /**
-   * Does nothing. The network outlives both objects, so it looks them up through the current
-   * process.
+   * Does nothing. The network outlives the driver and the sink, so it looks them up through the member's current process.
    */
   @Override
   public void connect(RaftDriver messages, SnapshotSink snapshots) {}

@@ -168,8 +168,7 @@ final class SimulatedTransfer {
   }
 
   /**
-   * Handles a broken connection by reconnecting after a delay. The receiver notices only every
-   * other broken connection.
+   * Handles a broken connection by reconnecting after a delay. The receiver notices only the first, third and fifth break.
    */
   void onConnectionBroken() {
     SnapshotSource.Outgoing state = outgoing;

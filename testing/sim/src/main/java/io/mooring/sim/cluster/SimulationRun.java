@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Two in five seeds enable the expiry guard and its grace period, and partition a service from
- * the cluster. After the faults the service stops, and each of its leases must expire on time or
+ * the cluster. After the faults have ended, the service stops, and each of its leases must expire on time or
  * within the guard's limits.
  */
 final class SimulationRun {
@@ -220,8 +220,7 @@ final class SimulationRun {
   }
 
   /**
-   * Waits for everything that the clients have started. Requests come first, because one of them
-   * may grant a lease.
+   * Waits for everything that the clients have started. It waits for the requests first, because one of them may grant a lease.
    */
   private void awaitQuiescence() {
     world.await("every call ends", CONVERGE_NS, world.transport::isIdle);
@@ -233,8 +232,7 @@ final class SimulationRun {
 
   /**
    * Whether NOSPACE has cleared or is justified. Without faults, only live data may keep the alarm
-   * active. A quota as small as the simulator's must be half empty for the alarm to clear, and the
-   * leader keeps the history if that is impossible.
+   * active. With a quota as small as the simulator's, the alarm clears only once usage is below half of the quota. If compaction cannot achieve that, the leader keeps the history.
    */
   private boolean isWritableOrFull() {
     Switches switches = world.settings.switches();

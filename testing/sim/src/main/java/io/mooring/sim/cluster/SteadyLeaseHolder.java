@@ -9,8 +9,7 @@ import java.util.List;
 /**
  * A healthy client that continuously renews a short lease through all members. Only a fault may
  * cause that lease to expire, never a quota, alarm, compaction, membership change or leadership
- * transfer. {@link LeaseHistory} checks the renewals that succeeded, while this class also detects
- * those that should have.
+ * transfer. {@link LeaseHistory} checks the renewals that succeeded, while this class also detects renewals that should have succeeded but did not.
  */
 final class SteadyLeaseHolder {
 

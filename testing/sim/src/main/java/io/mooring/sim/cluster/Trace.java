@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Records a run's events in order: all of them in a hash, and the most recent as text. Client
+ * Records a run's events in order. It hashes all of them, and keeps the most recent as text. Client
  * responses and details such as peer messages are so frequent that they have separate buffers.
  * Otherwise they would push out the faults that explain them.
  */

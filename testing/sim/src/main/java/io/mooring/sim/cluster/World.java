@@ -257,8 +257,7 @@ final class World implements AutoCloseable {
   }
 
   /**
-   * Handles a fatal error. A corrupt member exits, and is marked if the cause proves the
-   * corruption. Any other fatal error fails the run.
+   * Handles a fatal error. A corrupt member exits, and gets a corruption marker if the cause proves the corruption. Any other fatal error fails the run.
    */
   void fatal(SimulatedMember member, String where, Throwable cause) {
     Corruption proven = Corruption.provenBy(cause);
@@ -350,13 +349,12 @@ final class World implements AutoCloseable {
   }
 
   /**
-   * Handles a Raft log failure. Crashes each member whose disk failed a sync (S2), which loses its
-   * unsynced data, and stops each member that ran out of disk space.
+   * Handles a Raft log failure. A member whose disk failed a sync crashes and loses its unsynced data (S2). A member that ran out of disk space stops.
    */
   void onLogFailure(LogException thrown) {
     boolean wasInjected = false;
-    for (SimulatedMember member :
-        memberList) { // including those that have not noticed the failure yet
+    // Include the members that have not noticed the failure yet.
+    for (SimulatedMember member : memberList) {
       if (member.disk.syncs() >= member.disk.failAtSync) {
         fault("sync failed");
         crash(member, true);

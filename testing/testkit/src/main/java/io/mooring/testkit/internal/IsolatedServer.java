@@ -12,9 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a driver in this JVM, inside the {@link ServerLoader}.
  *
- * <p>Each call runs on a new thread. The server and its threads therefore have their own context
- * class loader, neither inherit the test's thread-locals nor leave any on the test's threads, and
- * cannot have a file closed by an interrupt of the test.
+ * <p>Each call runs on a new thread. This gives the server and its threads their own context class loader, and keeps their thread-locals separate from the test's. It also prevents an interrupt of the test from closing one of the server's files.
  */
 final class IsolatedServer implements DriverHost {
 

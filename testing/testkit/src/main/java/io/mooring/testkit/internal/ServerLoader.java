@@ -11,7 +11,7 @@ import java.util.jar.JarFile;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the server and its libraries in isolation from the test's. Its parent is the platform class
+ * Loads the server and its libraries in isolation from the test's classes. Its parent is the platform class
  * loader, so it sees none of the test's classes, services or configuration files, with two
  * exceptions: it shares the {@code bridge} package, and it defines the {@code server} package from
  * the test kit's class files.
@@ -67,8 +67,7 @@ final class ServerLoader extends URLClassLoader {
   }
 
   /**
-   * Bypasses the parent for server classes. Class loading dominates the first startup, and the
-   * parent would throw an exception for each of them.
+   * Bypasses the parent for server classes. Class loading dominates the first startup, and the parent would throw an exception for each class.
    */
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {

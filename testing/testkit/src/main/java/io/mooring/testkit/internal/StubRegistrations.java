@@ -43,8 +43,7 @@ public final class StubRegistrations implements AutoCloseable {
   }
 
   /**
-   * Sets whether new registrations are tracked as stubs. Those made between tests belong to a test
-   * class's setup.
+   * Sets whether new registrations are tracked as stubs. Registrations made between tests are not stubs, because they belong to a test class's setup.
    */
   public synchronized void setTracking(boolean on) {
     tracking = on;

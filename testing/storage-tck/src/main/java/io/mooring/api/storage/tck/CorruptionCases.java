@@ -39,14 +39,13 @@ abstract class CorruptionCases extends CrashCases {
   }
 
   /**
-   * An engine may reject such a directory, or open an older state, which the member accepts only if
-   * its Raft log reaches back that far. Either way, the other files must remain usable. The
+   * If a file is missing or truncated, an engine may either reject the directory or open an older state. The member accepts an older state only if its Raft log reaches back that far. Either way, the other files must remain usable. The
    * directory is opened twice because a supervisor restarts the member, and the second attempt sees
    * whatever the first left behind.
    */
   @Test
   @Tag("gate")
-  @Tag("long") // the tag by which plug-in builds exclude this test
+  @Tag("long") // plug-in builds exclude this test by this tag
   void theStoreIsWholeOnceADamagedFileIsPutBack() throws IOException {
     Path intact = newDirectory();
     ReferenceModel model = fill(intact);

@@ -111,7 +111,7 @@ abstract class KeyCases extends CompactionCases {
     store.put("a", "before").put("z", "after");
     store.next().put(key, 0, bytes("of the key")).commit();
     store.next().put(bytes("v"), 0, value).commit();
-    // Only a compaction ensures that the engine has moved both to their final locations.
+    // Only a compaction ensures that the engine has moved both rows to their final locations.
     store.commit(store.revision());
     reclaimTo(store.revision());
     engine().sync();

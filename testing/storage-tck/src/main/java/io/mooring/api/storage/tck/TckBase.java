@@ -47,7 +47,7 @@ public abstract class TckBase {
 
   /**
    * Stops an engine as a crash would. By default, this copies the engine's files and then closes
-   * it. Override it if the engine has a background thread that may write during the copy.
+   * it. Override this method if the engine has a background thread that may write during the copy.
    *
    * @return a directory that contains only what was on disk
    */

@@ -248,7 +248,7 @@ public final class ClusterDriver implements ClusterControl {
       throw new IllegalStateException(
           leader.name() + " lost leadership while time was advancing, which extends the leases");
     }
-    // A follower runs the health checks if they are not enabled on the leader.
+    // If health checks are not enabled on the leader, a follower runs them.
     for (MemberSlot member : members.majority()) {
       members.await("the health checks", all.get(members.all().indexOf(member))::isDone);
     }

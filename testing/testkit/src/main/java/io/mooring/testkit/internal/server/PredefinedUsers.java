@@ -28,12 +28,11 @@ final class PredefinedUsers {
 
   private static final int MAX_PASSWORD_BYTES = 72;
 
-  /** The commands that create the builder's users, starting from none. */
+  /** The commands that create the builder's users in a cluster that has no users. */
   private final List<AuthCommand.Builder> installCommands = new ArrayList<>();
 
   /**
-   * The auth state after the last installation. Any change to users, roles or whether
-   * authentication is enabled makes the current state differ.
+   * The auth state after the last installation. The current state differs from it if a test has changed a user or role, or has enabled or disabled authentication.
    */
   private @Nullable AuthState installed;
 
