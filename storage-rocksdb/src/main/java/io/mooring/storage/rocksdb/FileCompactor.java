@@ -27,7 +27,7 @@ import org.rocksdb.Slice;
  * <p>There are two triggers, and each requires the benefit to justify the rewrite:
  *
  * <ul>
- *   <li>The history that the engine has reclaimed amounts to 1/8 of the total file size, or to half of the free disk space. All files are rewritten.
+ *   <li>The history that the engine has reclaimed is at least 1/8 of the total file size, or at least half of the free disk space. All files are rewritten.
  *   <li>Many rows were deleted from a key range that has at most 4 KiB of file data per deleted row. The files
  *       in that range are rewritten.
  * </ul>
@@ -261,7 +261,7 @@ final class FileCompactor implements AutoCloseable {
   }
 
   /**
-   * Cancels any running compaction and all later ones, without waiting. May be called on any thread.
+   * Makes any running compaction and all later ones fail. Does not wait for the running one to stop. May be called on any thread.
    */
   void cancel() {
     options.setCanceled(true);

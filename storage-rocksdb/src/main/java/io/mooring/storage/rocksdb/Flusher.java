@@ -47,7 +47,7 @@ final class Flusher {
   private Commit durable = newest;
 
   /**
-   * A commit's position in this store's commit count, and the sequence that the engine gave it. Sequences may repeat, so only {@code number} identifies the commit.
+   * A commit's number, which this store assigns by counting commits, and the sequence that the engine gave it. Sequences may repeat, so only {@code number} identifies the commit.
    */
   private record Commit(long number, long sequence) {}
 

@@ -88,7 +88,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
   }
 
   /**
-   * Removes the entries that still have the given values, compared by identity. The values may be in any order, but sorting them by key costs one tree descent per leaf instead of one per value.
+   * Removes the entries that still have the given values, compared by identity. The values may be in any order. If they are sorted by key, the removal takes one tree descent per leaf instead of one per value.
    *
    * @param keyOf returns the key under which a value was put
    */

@@ -21,7 +21,7 @@ final class CorruptionInvariants {
   }
 
   /**
-   * Whether a member really has the corruption that it diagnosed. The simulator never contradicts a committed entry, so that diagnosis is always false.
+   * Whether a member really has the corruption that it diagnosed. A {@code CONTRADICTED} diagnosis is never genuine, because no run contradicts a committed entry.
    */
   static boolean isGenuine(SimulatedMember member, Corruption corruption) {
     Incarnation incarnation = member.incarnation();
