@@ -163,7 +163,8 @@ public final class MemberBuilder {
 
   /**
    * Sets {@code listen-peer-urls}. The member also advertises these URLs unless it has an entry in
-   * {@link #initialCluster} or {@code initial-advertise-peer-urls} is set. The default is the URL in that entry, or else a free port on 127.0.0.1.
+   * {@link #initialCluster} or {@code initial-advertise-peer-urls} is set. The default is the URL
+   * in that entry, or else a free port on 127.0.0.1.
    *
    * @param urls one or more URLs, such as {@code http://0.0.0.0:2380}; for a member that starts
    *     alone, port 0 selects a free port

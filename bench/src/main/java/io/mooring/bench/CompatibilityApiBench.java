@@ -227,7 +227,10 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
         trend -> rate(server, call, untilWarm(trend)));
   }
 
-  /** Returns a listener that stops a phase when {@code trend} allows it, or at the maximum warm-up time. */
+  /**
+   * Returns a listener that stops a phase when {@code trend} allows it, or at the maximum warm-up
+   * time.
+   */
   final ClientPool.PhaseListener untilWarm(ClientPool.PhaseListener trend) {
     return (elapsed, count) -> trend.mayStop(elapsed, count) || elapsed >= warmUp.maxSeconds();
   }

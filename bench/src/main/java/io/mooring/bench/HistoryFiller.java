@@ -16,7 +16,8 @@ import java.util.stream.IntStream;
 final class HistoryFiller {
 
   /**
-   * Fraction of the quota at which filling stops. After {@link #timeCompaction} has removed 1/12 of the fill, usage is near the threshold for size-based compaction.
+   * Fraction of the quota at which filling stops. After {@link #timeCompaction} has removed 1/12 of
+   * the fill, usage is near the threshold for size-based compaction.
    */
   private static final double FULL_FRACTION = 0.95;
 
@@ -78,7 +79,8 @@ final class HistoryFiller {
           use.fraction() < FULL_FRACTION;
           use = highestQuotaUsage()) {
         progress.showStatus(Text.format("filling, %.0f %%", 100 * use.fraction()));
-        // Write at most a quarter of the remaining space, because storing a record adds overhead, especially on the heap.
+        // Write at most a quarter of the remaining space, because storing a record adds overhead,
+        // especially on the heap.
         long bytes = (long) (use.limitBytes * Math.min(0.1, (1 - use.fraction()) / 4));
         await(writer.write(bytes));
         filledBytes += bytes;

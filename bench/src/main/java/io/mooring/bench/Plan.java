@@ -27,7 +27,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The run that a command line describes, validated before anything is started. No option is silently ignored. An option that has no effect produces a warning, or an error if the report would otherwise omit what the user asked for.
+ * The run that a command line describes, validated before anything is started. No option is
+ * silently ignored. An option that has no effect produces a warning, or an error if the report
+ * would otherwise omit what the user asked for.
  */
 final class Plan {
 

@@ -152,7 +152,8 @@ final class RegistryScenario implements AutoCloseable {
   }
 
   /**
-   * Scrapes the metrics of a member that {@link #production} started. Returns a lookup by name, which yields NaN for a missing metric.
+   * Scrapes the metrics of a member that {@link #production} started. Returns a lookup by name,
+   * which yields NaN for a missing metric.
    */
   ToDoubleFunction<String> metrics(int member) throws IOException {
     Endpoint endpoint = cluster.target.endpoints().get(member);

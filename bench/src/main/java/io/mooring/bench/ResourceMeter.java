@@ -166,7 +166,9 @@ final class ResourceMeter {
     }
   }
 
-  /** Discards the state of a warm-up round. The caller must clear the {@link #metrics} separately. */
+  /**
+   * Discards the state of a warm-up round. The caller must clear the {@link #metrics} separately.
+   */
   void clear() {
     compilerMsPerSecond.clear();
     interference.clear();

@@ -107,7 +107,8 @@ final class SoakBench extends RegistryPreset {
   @Override
   void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
       throws IOException {
-    // Disable size-based compaction. Its safety margin grows with the write rate, so it would keep half of the quota free during the fill.
+    // Disable size-based compaction. Its safety margin grows with the write rate, so it would keep
+    // half of the quota free during the fill.
     List<String> flags =
         List.of("--quota-backend-bytes=" + quota(), "--auto-compaction-by-space=false");
     try (RegistryScenario scenario =
@@ -218,7 +219,8 @@ final class SoakBench extends RegistryPreset {
   }
 
   /**
-   * Runs the maintenance phase. The first member is neither replaced nor switched to another engine, so the defragmentation runs on its aged files.
+   * Runs the maintenance phase. The first member is neither replaced nor switched to another
+   * engine, so the defragmentation runs on its aged files.
    */
   private void runMaintenancePhase(MaintenanceOperations work, HistoryFiller history)
       throws IOException {

@@ -48,7 +48,9 @@ final class TargetWarmUp {
   private static final long BUSY_COMPILER_MS_PER_SECOND = 200;
 
   /**
-   * A first round counts as slow if it is the target's slowest and is below 85% of its median. If there are several targets and all have a slow first round, the warm-up was too short. Anything less is treated as noise.
+   * A first round counts as slow if it is the target's slowest and is below 85% of its median. If
+   * there are several targets and all have a slow first round, the warm-up was too short. Anything
+   * less is treated as noise.
    */
   private static final double SLOW_FIRST_ROUND_RATIO = 0.85;
 
@@ -143,7 +145,8 @@ final class TargetWarmUp {
   }
 
   /**
-   * Called after each warm-up round. The round has warmed up the targets further, so it no longer matters whether their curves were still rising.
+   * Called after each warm-up round. The round has warmed up the targets further, so it no longer
+   * matters whether their curves were still rising.
    */
   void onWarmUpRound() {
     risingCurves.clear();

@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>{@link #loadClasses} loads the classes that the main requests use, for the JVM's class data
  *       sharing (CDS) archive.
- *   <li>{@link #main} trains the JVM once after each build, by running a workload while the JVM records its hot methods.
+ *   <li>{@link #main} trains the JVM once after each build, by running a workload while the JVM
+ *       records its hot methods.
  *   <li>{@link #warmUp} makes a trained JVM compile those methods when a member starts.
  * </ul>
  */

@@ -53,7 +53,8 @@ abstract class Workload {
   final ProgressDisplay progress;
   final Set<String> warnings = new LinkedHashSet<>();
 
-  // Option groups. The last two belong to this workload; the others are shared through the WorkloadContext.
+  // Option groups. The last two belong to this workload; the others are shared through the
+  // WorkloadContext.
   final StoreOptions store;
   final ClientOptions clients;
   final TopologyOptions cluster;
@@ -77,8 +78,8 @@ abstract class Workload {
   boolean loadsKeys;
 
   /**
-   * Whether the workload supports {@code --production}: its clients use TLS, and log in again after a member
-   * restarts.
+   * Whether the workload supports {@code --production}: its clients use TLS, and log in again after
+   * a member restarts.
    */
   boolean supportsProduction;
 

@@ -37,7 +37,8 @@ final class BenchCommand implements Command {
   private CommandSpec spec = CommandSpec.create();
 
   /**
-   * Of the usual client options, only the credential options are mixed in. ETCDCTL_ENDPOINTS is ignored, so that the environment cannot point a benchmark at a live cluster.
+   * Of the usual client options, only the credential options are mixed in. ETCDCTL_ENDPOINTS is
+   * ignored, so that the environment cannot point a benchmark at a live cluster.
    */
   @Mixin private final CredentialOptions credentialOptions = new CredentialOptions();
 

@@ -22,7 +22,8 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The blocking API of a {@link MooringClient}; see that class for the details of each call. This class holds no monitor while waiting, so it is suitable for virtual threads.
+ * The blocking API of a {@link MooringClient}; see that class for the details of each call. This
+ * class holds no monitor while waiting, so it is suitable for virtual threads.
  *
  * <p>An operation on a lock, election, hold or registration takes that object as its first
  * argument. Methods that start a watch, cache or discovery return once it is ready. For the
@@ -44,7 +45,9 @@ public final class BlockingClient {
 
   /**
    * Waits for a future returned by a client. Unlike {@code join()}, this throws the {@link
-   * MooringException} unwrapped, with the caller's stack trace. If the thread is interrupted, this method fails with {@code INTERRUPTED} but leaves the call running, so the call may still succeed.
+   * MooringException} unwrapped, with the caller's stack trace. If the thread is interrupted, this
+   * method fails with {@code INTERRUPTED} but leaves the call running, so the call may still
+   * succeed.
    */
   public static <T> T await(CompletableFuture<T> future) {
     if (!future.isDone()) {

@@ -66,7 +66,8 @@ final class Claim {
     QUEUED,
     HELD,
     /**
-     * Waiting for the join to return before deleting the key, because the delete could otherwise overtake the join.
+     * Waiting for the join to return before deleting the key, because the delete could otherwise
+     * overtake the join.
      */
     WITHDRAWING,
     ENDED;
@@ -80,7 +81,8 @@ final class Claim {
   private final StepExecutor steps;
 
   /**
-   * The caller's session, or null to use the shared session. If the shared session ends before the key is created, the claim switches to its replacement.
+   * The caller's session, or null to use the shared session. If the shared session ends before the
+   * key is created, the claim switches to its replacement.
    */
   private final @Nullable Session explicitSession;
 
@@ -99,7 +101,8 @@ final class Claim {
   private volatile @Nullable Session session;
 
   /**
-   * Set on the releasing thread, so that the owner sees the hold end immediately rather than when {@link #leave} runs.
+   * Set on the releasing thread, so that the owner sees the hold end immediately rather than when
+   * {@link #leave} runs.
    */
   private volatile boolean released;
 
@@ -252,9 +255,7 @@ final class Claim {
         });
   }
 
-  /**
-   * Handles a join that found the lease missing before any renewal did.
-   */
+  /** Handles a join that found the lease missing before any renewal did. */
   private void onLeaseNotFound(Session claimSession) {
     claimSession.markLost();
     if (explicitSession == null) {

@@ -97,7 +97,8 @@ public final class ClientBuilder {
 
   /**
    * Sets the namespace in which the {@link Registry} registers and discovers instances. The default
-   * is {@code default}. Any other namespace keeps its keys under {@code /namespaces/NAME/}. The namespace never affects lock names or the keys passed to other calls.
+   * is {@code default}. Any other namespace keeps its keys under {@code /namespaces/NAME/}. The
+   * namespace never affects lock names or the keys passed to other calls.
    *
    * @param name 1 to 63 lowercase letters, digits and hyphens, not starting or ending with a hyphen
    */

@@ -50,9 +50,10 @@ public final class DistributedLock {
   }
 
   /**
-   * Like {@link #acquire}, but waits for a limited time. The result is empty if no permit was granted in time. Withdrawing the request may then delay the result by up to one second.
-   * However short the wait, the client makes one attempt, which fails with {@code UNAVAILABLE} if
-   * it takes longer than both the wait and the client's timeout.
+   * Like {@link #acquire}, but waits for a limited time. The result is empty if no permit was
+   * granted in time. Withdrawing the request may then delay the result by up to one second. However
+   * short the wait, the client makes one attempt, which fails with {@code UNAVAILABLE} if it takes
+   * longer than both the wait and the client's timeout.
    *
    * @param wait how long to wait; must not be negative
    */

@@ -41,8 +41,9 @@ public final class Hold implements AutoCloseable {
   }
 
   /**
-   * Returns whether the hold is still valid, as far as this client knows. The result becomes false no later than the earliest time at which the cluster could expire the session. If someone else deletes the key or revokes the
-   * lease, the client finds out after a delay.
+   * Returns whether the hold is still valid, as far as this client knows. The result becomes false
+   * no later than the earliest time at which the cluster could expire the session. If someone else
+   * deletes the key or revokes the lease, the client finds out after a delay.
    */
   public boolean isHeld() {
     return claim.isHeld();

@@ -69,7 +69,8 @@ final class InstancePublisher {
   }
 
   /**
-   * A caller that is waiting for a write. {@code status} is the new status if the call changes only the status, and null otherwise.
+   * A caller that is waiting for a write. {@code status} is the new status if the call changes only
+   * the status, and null otherwise.
    */
   private record Caller(CompletableFuture<Void> future, @Nullable Status status) {}
 
@@ -158,7 +159,9 @@ final class InstancePublisher {
   }
 
   /**
-   * Returns whether a second registration for this ID must be rejected. An owner whose future has failed or been canceled does not count, because the application sees that outcome, and may register again, shortly before the owner is closed.
+   * Returns whether a second registration for this ID must be rejected. An owner whose future has
+   * failed or been canceled does not count, because the application sees that outcome, and may
+   * register again, shortly before the owner is closed.
    */
   boolean isTaken() {
     return isOwned() && !ownerResult.isCompletedExceptionally();
@@ -382,7 +385,8 @@ final class InstancePublisher {
   }
 
   /**
-   * Logs when a failed health check makes an {@code UP} instance {@code DOWN}, and when the check recovers. Both events move the instance to its other key, which causes this class to read the
+   * Logs when a failed health check makes an {@code UP} instance {@code DOWN}, and when the check
+   * recovers. Both events move the instance to its other key, which causes this class to read the
    * check result.
    */
   private void logCheck(ServiceInstance requested, InstanceRecord value) {

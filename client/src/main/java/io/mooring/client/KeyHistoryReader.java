@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads a key's versions from newest to oldest. To find the version before a given one, it reads the key at {@code modRevision - 1}.
+ * Reads a key's versions from newest to oldest. To find the version before a given one, it reads
+ * the key at {@code modRevision - 1}.
  */
 final class KeyHistoryReader {
 

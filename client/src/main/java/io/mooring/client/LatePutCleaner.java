@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 final class LatePutCleaner {
 
   /**
-   * The limit on watched keys; each lost response adds one. Beyond the limit, the oldest key is dropped, because its put is the
-   * least likely to arrive.
+   * The limit on watched keys; each lost response adds one. Beyond the limit, the oldest key is
+   * dropped, because its put is the least likely to arrive.
    */
   private static final int MAX_KEYS = 1024;
 

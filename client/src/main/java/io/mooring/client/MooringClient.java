@@ -156,7 +156,8 @@ public final class MooringClient implements AutoCloseable {
   }
 
   /**
-   * Executes a write that fails early instead of waiting for an unresponsive member. For callers that do their own retries.
+   * Executes a write that fails early instead of waiting for an unresponsive member. For callers
+   * that do their own retries.
    */
   <R> CompletableFuture<R> executeFailIfUnresponsive(Op<R> op) {
     return transport.call(op.call().failIfUnresponsive());
@@ -322,7 +323,8 @@ public final class MooringClient implements AutoCloseable {
   /**
    * Returns a lock that admits several holders.
    *
-   * @param permits the number of holders, at least 1. The number is not stored in the cluster, so each client applies its own.
+   * @param permits the number of holders, at least 1. The number is not stored in the cluster, so
+   *     each client applies its own.
    */
   public DistributedLock semaphore(String name, int permits) {
     return new DistributedLock(this, name, permits, null);
@@ -342,7 +344,8 @@ public final class MooringClient implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes when the client has closed. Closing the Vert.x instance that the client runs on also closes the client. The future never fails.
+   * Returns a future that completes when the client has closed. Closing the Vert.x instance that
+   * the client runs on also closes the client. The future never fails.
    */
   public CompletableFuture<Void> ended() {
     return transport.ended();

@@ -37,8 +37,11 @@ public final class Registration implements AutoCloseable {
    * change or a later one has been stored. While a newer process owns the ID, the change is only
    * recorded locally, and the future completes.
    *
-   * <p>The client retries a change until it is stored, but the future does not wait that long. The future fails with {@code OUTCOME_UNKNOWN} after the client's timeout, or as soon as the cluster rejects the write, for example for lack of space. A rejection becomes the exception's cause. The change is dropped only if the future fails with {@code INVALID_REQUEST},
-   * because the instance is too large, or with {@code CLOSED}.
+   * <p>The client retries a change until it is stored, but the future does not wait that long. The
+   * future fails with {@code OUTCOME_UNKNOWN} after the client's timeout, or as soon as the cluster
+   * rejects the write, for example for lack of space. A rejection becomes the exception's cause.
+   * The change is dropped only if the future fails with {@code INVALID_REQUEST}, because the
+   * instance is too large, or with {@code CLOSED}.
    *
    * @throws IllegalArgumentException if the name or ID differs, or any text in the instance
    *     contains an unpaired surrogate
@@ -53,7 +56,8 @@ public final class Registration implements AutoCloseable {
   }
 
   /**
-   * Like {@link #update}, but changes only the status. An operator's drain takes precedence over this status.
+   * Like {@link #update}, but changes only the status. An operator's drain takes precedence over
+   * this status.
    */
   public CompletableFuture<Void> setStatus(ServiceInstance.Status status) {
     Objects.requireNonNull(status, "status");

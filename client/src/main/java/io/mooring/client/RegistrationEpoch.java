@@ -6,8 +6,9 @@ package io.mooring.client;
  *
  * <p>Until it is first stored, a registration is considered newer than any that it finds. After
  * that, its value contains a fixed {@link #since}: its start time, or one more than the {@code
- * since} of the instance that it replaced. Clocks therefore matter only between processes that never saw each other's key, and such processes must have started at least one lease TTL apart. A revision is not
- * used because it would not survive a restore.
+ * since} of the instance that it replaced. Clocks therefore matter only between processes that
+ * never saw each other's key, and such processes must have started at least one lease TTL apart. A
+ * revision is not used because it would not survive a restore.
  */
 final class RegistrationEpoch {
 
@@ -20,7 +21,9 @@ final class RegistrationEpoch {
   private State state = State.NEW;
   private long since = System.currentTimeMillis();
 
-  /** The lease of the replaced process, which identifies that process if it writes no {@code since}. */
+  /**
+   * The lease of the replaced process, which identifies that process if it writes no {@code since}.
+   */
   private long displacedLease;
 
   long since() {

@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  * Keeps one client's registrations in the store. It owns what they share: the lease, one override
  * watch per service, and the queue of {@link InstancePublisher}s that are due to be written.
  *
- * <p>It does not use the client's shared lease, because the client revokes that lease as soon as it is considered lost. After an outage the cluster still has the lease, and revoking it would remove every
- * instance just as the consumers reconnect. Instead, the keys move to a new lease, and the old one
- * expires with no keys attached.
+ * <p>It does not use the client's shared lease, because the client revokes that lease as soon as it
+ * is considered lost. After an outage the cluster still has the lease, and revoking it would remove
+ * every instance just as the consumers reconnect. Instead, the keys move to a new lease, and the
+ * old one expires with no keys attached.
  *
  * <p>All fields are confined to {@link #steps}.
  */
@@ -36,7 +37,8 @@ final class RegistrationManager {
   private static final int MAX_WRITES = 64;
 
   /**
-   * How many recent leases count as ours. A key stays on an older lease only if every later write has failed.
+   * How many recent leases count as ours. A key stays on an older lease only if every later write
+   * has failed.
    */
   private static final int REMEMBERED_LEASES = 16;
 
@@ -210,7 +212,8 @@ final class RegistrationManager {
   }
 
   /**
-   * Starts a write and returns true. If the lease or the override watch is not ready yet, returns false; the write is rescheduled once both are ready.
+   * Starts a write and returns true. If the lease or the override watch is not ready yet, returns
+   * false; the write is rescheduled once both are ready.
    */
   private boolean tryStartWrite(InstancePublisher publisher) {
     if (!publisher.isOwned()) {
@@ -276,9 +279,7 @@ final class RegistrationManager {
     }
   }
 
-  /**
-   * Handles a put that found the lease missing before any renewal did.
-   */
+  /** Handles a put that found the lease missing before any renewal did. */
   void onLeaseNotFound(Session gone) {
     gone.markLost();
     sessionEnded(gone, Session.State.LOST);

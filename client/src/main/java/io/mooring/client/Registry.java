@@ -68,9 +68,7 @@ public final class Registry {
         RegistryFormat.checkStorable(Objects.requireNonNull(instance, "instance")));
   }
 
-  /**
-   * Starts tracking a service's {@code UP} instances. The service does not need to exist yet.
-   */
+  /** Starts tracking a service's {@code UP} instances. The service does not need to exist yet. */
   public Discovery discover(String name) {
     return discover(name, instances -> {});
   }
@@ -158,7 +156,10 @@ public final class Registry {
         .toList();
   }
 
-  /** Adds the service names in a directory. The keys are sorted, so after a service's first key, its other keys are skipped without decoding. */
+  /**
+   * Adds the service names in a directory. The keys are sorted, so after a service's first key, its
+   * other keys are skipped without decoding.
+   */
   private static void addNames(String directory, GetResult keys, Set<String> names) {
     Bytes lastService = null;
     for (KeyValue found : keys.keyValues()) {

@@ -33,7 +33,8 @@ final class RegistryFormat {
   }
 
   /**
-   * Returns the instance's record in the <i>own</i> form, before checks and overrides are applied; see {@link InstanceRecord}.
+   * Returns the instance's record in the <i>own</i> form, before checks and overrides are applied;
+   * see {@link InstanceRecord}.
    *
    * @param since see {@link RegistrationEpoch}
    */
@@ -81,7 +82,8 @@ final class RegistryFormat {
   /**
    * An instance as it is stored.
    *
-   * @param foreign the record if another framework wrote it, or else null. Such a record does not include overrides.
+   * @param foreign the record if another framework wrote it, or else null. Such a record does not
+   *     include overrides.
    */
   record StoredInstance(ServiceInstance instance, @Nullable InstanceRecord foreign) {
 

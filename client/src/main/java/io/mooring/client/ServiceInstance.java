@@ -295,7 +295,9 @@ public final class ServiceInstance {
     }
 
     /**
-     * Sets one metadata entry. Setting the key {@code weight} or {@code zone} is equivalent to calling {@link #weight} or {@link #zone}. The key {@code tags} is reserved for a comma-separated list.
+     * Sets one metadata entry. Setting the key {@code weight} or {@code zone} is equivalent to
+     * calling {@link #weight} or {@link #zone}. The key {@code tags} is reserved for a
+     * comma-separated list.
      */
     public Builder metadata(String key, String value) {
       Objects.requireNonNull(value, "value");

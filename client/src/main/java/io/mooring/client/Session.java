@@ -12,8 +12,8 @@ import java.util.function.Consumer;
  * Put#withLease attached to it} are deleted when the session ends or the process dies.
  *
  * <p>A session is considered lost one TTL after its last acknowledged renewal was <em>sent</em>,
- * which is no later than the earliest time at which the cluster could expire it. A lost session never recovers, and the
- * client revokes its lease as soon as it can.
+ * which is no later than the earliest time at which the cluster could expire it. A lost session
+ * never recovers, and the client revokes its lease as soon as it can.
  */
 public final class Session implements AutoCloseable {
 
@@ -116,9 +116,7 @@ public final class Session implements AutoCloseable {
     ClientLoop.awaitClosed(closeAsync());
   }
 
-  /**
-   * Marks the session as lost, because a call found its lease missing before any renewal did.
-   */
+  /** Marks the session as lost, because a call found its lease missing before any renewal did. */
   void markLost() {
     lease.markLost();
   }

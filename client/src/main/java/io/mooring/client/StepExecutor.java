@@ -32,7 +32,8 @@ final class StepExecutor {
   }
 
   /**
-   * Returns whether a call got no response or hit a client-side limit. Such a call should be retried if that is safe.
+   * Returns whether a call got no response or hit a client-side limit. Such a call should be
+   * retried if that is safe.
    */
   static boolean isTransient(MooringException error) {
     return error.reason() == Reason.UNAVAILABLE

@@ -54,7 +54,9 @@ public final class Watch {
 
   /**
    * Starts with a listing: one update that contains a put for each existing key, delivered even if
-   * the range is empty. If undelivered events have been compacted or are too large, or the store is restored, the watch does not fail: it lists the range again and delivers the difference. To do so, it keeps all of the range's keys in memory, but not their values.
+   * the range is empty. If undelivered events have been compacted or are too large, or the store is
+   * restored, the watch does not fail: it lists the range again and delivers the difference. To do
+   * so, it keeps all of the range's keys in memory, but not their values.
    */
   public Watch withListing() {
     return new Watch(range, revision, previous, true);

@@ -10,9 +10,9 @@ import java.util.function.Supplier;
 
 /**
  * Checks that there is enough heap and disk space for an {@link EngineConversion}. It estimates the
- * heap usage before anything is written, and measures heap and disk usage during the load. The size on disk cannot
- * be predicted, because an engine may compress the store to a tenth of its size or need twice as
- * much.
+ * heap usage before anything is written, and measures heap and disk usage during the load. The size
+ * on disk cannot be predicted, because an engine may compress the store to a tenth of its size or
+ * need twice as much.
  *
  * <p>All methods block. A failed check throws an {@link IOException} that includes the figures.
  */

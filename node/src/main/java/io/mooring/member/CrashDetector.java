@@ -23,9 +23,10 @@ import org.slf4j.LoggerFactory;
  *   process ID | consecutive runs without a complete verification | working directory
  * </pre>
  *
- * <p>Only the JVM's error report distinguishes a native crash from a kill. A failed native assertion leaves no report, and a report is lost when its container is replaced, so repeated unclean exits also count
- * as a crash. The file is only a hint: it is not synced, and I/O errors on it never stop a member.
- * All methods block.
+ * <p>Only the JVM's error report distinguishes a native crash from a kill. A failed native
+ * assertion leaves no report, and a report is lost when its container is replaced, so repeated
+ * unclean exits also count as a crash. The file is only a hint: it is not synced, and I/O errors on
+ * it never stop a member. All methods block.
  */
 final class CrashDetector {
 

@@ -57,7 +57,8 @@ final class DirectoryFileWriter {
    *
    * @param forced whether this startup forced a single-member cluster, which makes the member a
    *     voter
-   * @throws IOException if the write fails while force-new-cluster is set, because the next startup must know that the flag was already set. Other failed writes are retried
+   * @throws IOException if the write fails while force-new-cluster is set, because the next startup
+   *     must know that the flag was already set. Other failed writes are retried
    */
   void started(Location location, boolean forceNewClusterSet, boolean forced) throws IOException {
     DirectoryFile before = forced ? current.joined() : current;

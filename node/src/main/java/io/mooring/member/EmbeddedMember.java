@@ -56,9 +56,7 @@ public final class EmbeddedMember {
   /** The maximum number of event loops, far more than any machine can use. */
   public static final int MAX_EVENT_LOOPS = 1024;
 
-  /**
-   * Limits a Raft log segment to 1/64 of the memory budget, because small members write little.
-   */
+  /** Limits a Raft log segment to 1/64 of the memory budget, because small members write little. */
   private static final int SEGMENT_DIVISOR = 64;
 
   /** Segments are preallocated to speed up fsync, so small ones suffice if fsync is disabled. */
@@ -156,7 +154,8 @@ public final class EmbeddedMember {
   /**
    * Parses and validates settings, using the engines on the class path.
    *
-   * @throws IllegalArgumentException if a setting is invalid; the message names the setting and the rule
+   * @throws IllegalArgumentException if a setting is invalid; the message names the setting and the
+   *     rule
    */
   public static EmbeddedSettings settings(Map<String, String> flags) {
     try {

@@ -95,7 +95,8 @@ final class EngineEvents implements EngineListener {
   }
 
   /**
-   * Returns the listener for engines installed from Raft snapshots. Such an engine reports events only while it is live.
+   * Returns the listener for engines installed from Raft snapshots. Such an engine reports events
+   * only while it is live.
    */
   EngineListener successorListener() {
     return new EngineListener() {

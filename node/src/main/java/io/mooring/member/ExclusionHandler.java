@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class ExclusionHandler implements DirectoryGuard.Listener {
 
   /**
-   * Signals that a member with data cannot continue in its cluster. The message says why, and what to do.
+   * Signals that a member with data cannot continue in its cluster. The message says why, and what
+   * to do.
    */
   static final class ExcludedException extends RuntimeException {
 

@@ -46,7 +46,8 @@ public interface Hooks {
   /**
    * Called on the startup thread once the member has a leader, before it opens its client ports.
    *
-   * @param othersCanServe whether the other members currently form a quorum, and have elected a leader without this member's vote
+   * @param othersCanServe whether the other members currently form a quorum, and have elected a
+   *     leader without this member's vote
    */
   default void beforeClients(BooleanSupplier othersCanServe) {}
 }

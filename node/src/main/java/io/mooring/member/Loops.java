@@ -161,7 +161,8 @@ public final class Loops {
   }
 
   /**
-   * Names each dedicated event loop after its role. Linux truncates thread names to 15 characters, which makes Vert.x's own names identical.
+   * Names each dedicated event loop after its role. Linux truncates thread names to 15 characters,
+   * which makes Vert.x's own names identical.
    */
   private void nameSingleLoops() {
     List<Executor> all = eventLoops();

@@ -66,7 +66,8 @@ final class MemberFatalHandler implements FatalHandler {
    * Persists what the next startup needs to know about a failure. An internal error doesn't prove
    * corruption but may have been caused by it, so the next startup verifies the store.
    *
-   * <p>Blocks, even on an event loop: until the failure is persisted, Raft must not continue and a second fatal error must not exit the process.
+   * <p>Blocks, even on an event loop: until the failure is persisted, Raft must not continue and a
+   * second fatal error must not exit the process.
    */
   void record(Throwable failure) {
     DataDirectory locked = directory;

@@ -52,7 +52,8 @@ final class MemberMemory {
     this.largestWriteBytes = WRITE_FACTOR * maxRequestBytes;
     long storeBytes = configured.provider().defaultQuotaBytes(heapBytes);
     if (storeBytes > 0) {
-      // Deleting all keys needs additional memory equal to half the store's size. A larger revision only fits if the
+      // Deleting all keys needs additional memory equal to half the store's size. A larger revision
+      // only fits if the
       // store is smaller.
       limits.put(MemoryUse.STORE, storeBytes);
       limits.put(
@@ -82,7 +83,8 @@ final class MemberMemory {
   }
 
   /**
-   * Reduces a setting to what the ledger can spare, sizes the account as {@code setting / factor}, and returns the setting's effective value.
+   * Reduces a setting to what the ledger can spare, sizes the account as {@code setting / factor},
+   * and returns the setting's effective value.
    */
   private long reserve(MemoryUse use, String setting, long requestedBytes, int factor) {
     MemoryLedger before = new MemoryLedger(heapBytes, limits);
@@ -136,7 +138,8 @@ final class MemberMemory {
   }
 
   /**
-   * Returns the heap to reserve for a revision. The result exceeds {@code limitBytes} only if the tables alone do, in which case the client pool shrinks.
+   * Returns the heap to reserve for a revision. The result exceeds {@code limitBytes} only if the
+   * tables alone do, in which case the client pool shrinks.
    */
   private long neededRevisionBytes(View view, long limitBytes) {
     long tableBytes = TableLimits.borrowedBytes(view, MemoryUse.REVISION.limitBytes(heapBytes));

@@ -90,7 +90,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>A leader transfers leadership.
  *   <li>Health checks stop.
- *   <li>The member tells the others that its client ports are closing, which starts the grace period for its Eureka and Consul clients (G2). It then closes the ports.
+ *   <li>The member tells the others that its client ports are closing, which starts the grace
+ *       period for its Eureka and Consul clients (G2). It then closes the ports.
  *   <li>Every HTTP/2 connection gets a GOAWAY. This happens before any stream is closed, so a
  *       client cannot reopen a stream on this member or authenticate with this process.
  *   <li>Backups, hashes, defragmentations and blocking queries end immediately.
@@ -273,12 +274,17 @@ final class MemberStartup {
         || connectedMembers().stream().anyMatch(core.network()::servesClients);
   }
 
-  /** Whether there is a DNS or compatibility API listener. Without one, the client ports stay closed until there is a quorum, as in etcd. */
+  /**
+   * Whether there is a DNS or compatibility API listener. Without one, the client ports stay closed
+   * until there is a quorum, as in etcd.
+   */
   private boolean hasRegistryListeners() {
     return config.catalogue().enabled() && (servesDns() || !config.dialects().isEmpty());
   }
 
-  /** Opens the client listeners, and returns the bound ports except those of the compatibility APIs. */
+  /**
+   * Opens the client listeners, and returns the bound ports except those of the compatibility APIs.
+   */
   private List<Integer> listenForClients(ClientApi api) {
     List<ClientListener> listeners = clientListeners();
     loops.connections().applyOpenFileLimit(reservedFiles());

@@ -84,7 +84,10 @@ public final class MemberStorage implements Environment.Storage {
     return bootstrap;
   }
 
-  /** Returns the writer of the file that records the data directory IDs of this member and its peers. */
+  /**
+   * Returns the writer of the file that records the data directory IDs of this member and its
+   * peers.
+   */
   DirectoryFileWriter directoryFileWriter() {
     return directoryFileWriter;
   }
@@ -206,7 +209,8 @@ public final class MemberStorage implements Environment.Storage {
   }
 
   /**
-   * Closes the Raft log and the engine, but leaves the directory locked. Only valid before a Raft driver has taken ownership of the log.
+   * Closes the Raft log and the engine, but leaves the directory locked. Only valid before a Raft
+   * driver has taken ownership of the log.
    */
   void closeLogAndEngine(CloseSequence closing) {
     closing.then("closing the Raft log", () -> log.close(false));

@@ -63,7 +63,8 @@ final class OpenedMember {
   /**
    * Starts the threads and opens the data directory, repairing it first if necessary.
    *
-   * @throws StartupException if a file or setting is unusable; the message names it, and nothing is left open
+   * @throws StartupException if a file or setting is unusable; the message names it, and nothing is
+   *     left open
    */
   static OpenedMember open(NodeConfig config, Host host, MemberTls tls) {
     MemberFatalHandler fatal = new MemberFatalHandler(host);

@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A member that {@link MemberStartup} has started and that is serving. A process may run any number
- * of them. A member is started and closed by one thread, which must not be an event loop because both calls block.
+ * of them. A member is started and closed by one thread, which must not be an event loop because
+ * both calls block.
  */
 public final class RunningMember implements AutoCloseable {
 

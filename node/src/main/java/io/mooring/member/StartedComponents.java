@@ -25,7 +25,10 @@ final class StartedComponents {
     parts.push(new Component(closing, close));
   }
 
-  /** Closes everything after a failed startup. Errors while closing are only logged, so that they don't mask the reason why startup failed. */
+  /**
+   * Closes everything after a failed startup. Errors while closing are only logged, so that they
+   * don't mask the reason why startup failed.
+   */
   void undoStart() {
     closeParts(new CloseSequence())
         .then("aborting Raft", opened::abort)

@@ -92,7 +92,8 @@ final class StartupRepair {
   /**
    * Returns once the data directory no longer has a corruption marker.
    *
-   * @throws StartupException if the repair is impossible; the message describes the corruption and what an operator can do
+   * @throws StartupException if the repair is impossible; the message describes the corruption and
+   *     what an operator can do
    */
   void run() {
     for (FormatFile marked = markedFormat(); marked != null; marked = markedFormat()) {
@@ -160,7 +161,8 @@ final class StartupRepair {
     }
 
     /**
-     * Returns the recorded peer URLs plus those of the configured initial members, because an earlier release didn't write the peer list.
+     * Returns the recorded peer URLs plus those of the configured initial members, because an
+     * earlier release didn't write the peer list.
      */
     private List<String> knownPeerUrls() {
       KnownCluster recorded = KnownClusterFile.PEERS.read(directory.root());
@@ -290,7 +292,8 @@ final class StartupRepair {
     }
 
     /**
-     * Opens the metrics URLs for health checks. The corruption details appear only in the server log, because they may name a key and these endpoints require no credentials.
+     * Opens the metrics URLs for health checks. The corruption details appear only in the server
+     * log, because they may name a key and these endpoints require no credentials.
      */
     private void listenForProbes() {
       StartupProbes probes =

@@ -95,11 +95,13 @@ final class StorageOpener {
    *
    * @param discovery finds the other members on first startup, if discovery is configured
    * @param probe queries the other members on first startup
-   * @param autoBootstrap used instead of {@code discovery} and {@code probe} if initial-cluster-state is auto or join
+   * @param autoBootstrap used instead of {@code discovery} and {@code probe} if
+   *     initial-cluster-state is auto or join
    * @param listenForProbes opens the metrics URLs during a conversion or a long verification
    * @param files the thread that preallocates Raft log segments
    * @param fatal called when the engine fails in the background; also records corruption
-   * @throws StartupException if a file or setting is unusable; the message names it, and nothing is left open
+   * @throws StartupException if a file or setting is unusable; the message names it, and nothing is
+   *     left open
    */
   static MemberStorage open(
       NodeConfig initialConfig,

@@ -41,7 +41,8 @@ public final class ProcessMetrics {
   }
 
   /**
-   * JVM metrics, registered lazily on the first scrape. Registering them loads the JVM's management classes, which would take a tenth of the startup time. Thread-safe.
+   * JVM metrics, registered lazily on the first scrape. Registering them loads the JVM's management
+   * classes, which would take a tenth of the startup time. Thread-safe.
    */
   private static final class JvmCollector implements MultiCollector {
 

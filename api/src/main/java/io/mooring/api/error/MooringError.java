@@ -14,7 +14,9 @@ public enum MooringError {
   /** Responses in flight use too much of the member's memory. The request may be retried. */
   TOO_MANY_REPLY_BYTES("mooring: too many bytes of replies are in flight"),
   /**
-   * The member accepts no more watchers from this client for now; the client may retry. The text is sent as the watch's cancel reason. If the stream has no watchers, it is closed with this text and the status {@code UNAVAILABLE} instead.
+   * The member accepts no more watchers from this client for now; the client may retry. The text is
+   * sent as the watch's cancel reason. If the stream has no watchers, it is closed with this text
+   * and the status {@code UNAVAILABLE} instead.
    */
   TOO_MANY_WATCHERS("mvcc: too many watchers on this member"),
 

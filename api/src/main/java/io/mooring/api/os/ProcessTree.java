@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A process and its descendants. Sending a signal also records the current descendants, so that they are still found after their parent has exited. A process that was orphaned earlier, such as a daemon,
- * is not found. Not thread-safe; all methods may block briefly.
+ * A process and its descendants. Sending a signal also records the current descendants, so that
+ * they are still found after their parent has exited. A process that was orphaned earlier, such as
+ * a daemon, is not found. Not thread-safe; all methods may block briefly.
  */
 public final class ProcessTree {
 
@@ -29,7 +30,10 @@ public final class ProcessTree {
     return tracked.stream().anyMatch(ProcessTree::isRunning);
   }
 
-  /** Treats a zombie as exited, because an orphan stays a zombie in a container whose first process does not reap children. */
+  /**
+   * Treats a zombie as exited, because an orphan stays a zombie in a container whose first process
+   * does not reap children.
+   */
   private static boolean isRunning(ProcessHandle process) {
     return process.isAlive()
         && ProcFs.lines(process.pid() + "/status").stream()
@@ -72,7 +76,10 @@ public final class ProcessTree {
     return List.copyOf(found);
   }
 
-  /** Sends a signal through the shell, because Java can only send SIGTERM and SIGKILL. Returns false if there is no shell. */
+  /**
+   * Sends a signal through the shell, because Java can only send SIGTERM and SIGKILL. Returns false
+   * if there is no shell.
+   */
   private static boolean send(String name, List<ProcessHandle> processes) {
     List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", "kill -s \"$@\"", "sh", name));
     processes.forEach(process -> command.add(Long.toString(process.pid())));

@@ -26,7 +26,8 @@ public final class TemporaryDirectory implements AutoCloseable {
   private static final String LOCK = "LOCK";
 
   /**
-   * How long another process may take to create LOCK in its new directory. Until then, a directory without LOCK is not considered abandoned.
+   * How long another process may take to create LOCK in its new directory. Until then, a directory
+   * without LOCK is not considered abandoned.
    */
   private static final Duration CREATION_GRACE_PERIOD = Duration.ofMinutes(1);
 
@@ -131,7 +132,8 @@ public final class TemporaryDirectory implements AutoCloseable {
   }
 
   /**
-   * Bypasses the retries in {@link FileOps}, which would needlessly delay startup for each library that is still loaded and therefore cannot be deleted.
+   * Bypasses the retries in {@link FileOps}, which would needlessly delay startup for each library
+   * that is still loaded and therefore cannot be deleted.
    */
   private static void delete(Path directory, Closeable lock) throws IOException {
     try (lock) {

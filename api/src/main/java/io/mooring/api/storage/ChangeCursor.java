@@ -22,8 +22,9 @@ public interface ChangeCursor extends VersionCursor {
   }
 
   /**
-   * Returns the payload that the key had at the main revision before this change, or null if the key did not exist then. The array never changes. By default the key is looked up; an engine whose changes link
-   * to their predecessors can skip that.
+   * Returns the payload that the key had at the main revision before this change, or null if the
+   * key did not exist then. The array never changes. By default the key is looked up; an engine
+   * whose changes link to their predecessors can skip that.
    *
    * @param reader the reader that opened this cursor; the earlier revision must be readable
    */

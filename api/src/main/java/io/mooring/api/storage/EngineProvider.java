@@ -58,7 +58,8 @@ public interface EngineProvider {
 
   /**
    * Returns the number of file descriptors that one store may have open at the same time, for an
-   * engine that needs more than a handful. A member reserves enough descriptors for two stores and does not use them for client connections. May be called on any thread.
+   * engine that needs more than a handful. A member reserves enough descriptors for two stores and
+   * does not use them for client connections. May be called on any thread.
    */
   default int maxOpenFiles() {
     return 0;

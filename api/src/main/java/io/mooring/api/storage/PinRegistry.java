@@ -132,7 +132,10 @@ public final class PinRegistry {
     breakIf(pin -> pin.deadlineNs - nowNs < 0);
   }
 
-  /** Breaks all pins below a revision before their deadlines. Use this when the space that they retain is needed. */
+  /**
+   * Breaks all pins below a revision before their deadlines. Use this when the space that they
+   * retain is needed.
+   */
   public void breakBelow(long revision) {
     breakIf(pin -> pin.revision < revision);
   }

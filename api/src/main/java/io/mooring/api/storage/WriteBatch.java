@@ -29,7 +29,8 @@ public interface WriteBatch extends VersionReader {
 
   /**
    * Writes a tombstone. The key must exist, except while a transfer is being loaded (that is,
-   * before anything has been applied to the store). A transfer contains the tombstones at the compact revision, but no seeds for the keys that they deleted.
+   * before anything has been applied to the store). A transfer contains the tombstones at the
+   * compact revision, but no seeds for the keys that they deleted.
    */
   void delete(Revision at, byte[] key);
 

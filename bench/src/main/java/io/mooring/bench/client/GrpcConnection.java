@@ -188,7 +188,8 @@ public final class GrpcConnection extends ByteToMessageDecoder {
   }
 
   /**
-   * Writes the buffered requests. Callbacks need not call this method for their own connection, which flushes after each read.
+   * Writes the buffered requests. Callbacks need not call this method for their own connection,
+   * which flushes after each read.
    */
   public void flush() {
     if (!reading && context != null && failureReason == null && out.isReadable()) {
@@ -330,7 +331,8 @@ public final class GrpcConnection extends ByteToMessageDecoder {
   }
 
   /**
-   * Consumes the available part of a DATA frame. Otherwise the decoder would buffer those bytes and append every later read to them, which would copy nearly all of a large response.
+   * Consumes the available part of a DATA frame. Otherwise the decoder would buffer those bytes and
+   * append every later read to them, which would copy nearly all of a large response.
    */
   private void readPartialData(ByteBuf in) {
     int length = Math.min(missingDataBytes, in.readableBytes());

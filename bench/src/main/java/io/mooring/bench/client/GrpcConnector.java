@@ -105,7 +105,8 @@ public final class GrpcConnector implements AutoCloseable {
   }
 
   /**
-   * Returns a connector with other credentials. The two connectors share their event loops, so closing either closes both.
+   * Returns a connector with other credentials. The two connectors share their event loops, so
+   * closing either closes both.
    */
   public GrpcConnector with(Credentials otherCredentials) throws SSLException {
     return new GrpcConnector(loops, otherCredentials, tlsContext(otherCredentials));

@@ -86,7 +86,8 @@ public final class Http1Connections implements AutoCloseable {
   }
 
   /**
-   * Waits up to {@code timeoutMs} for data, and returns the number of responses completed during this call.
+   * Waits up to {@code timeoutMs} for data, and returns the number of responses completed during
+   * this call.
    *
    * @throws IOException on an I/O error or a status other than 2xx
    */

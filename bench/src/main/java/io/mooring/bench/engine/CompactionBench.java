@@ -15,7 +15,9 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures how fast an engine removes compacted history. Timing starts with a commit that compacts to the latest revision, and ends when the engine reports that it has reclaimed all earlier history.
+ * Measures how fast an engine removes compacted history. Timing starts with a commit that compacts
+ * to the latest revision, and ends when the engine reports that it has reclaimed all earlier
+ * history.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)

@@ -33,8 +33,9 @@ import org.openjdk.jmh.annotations.Threads;
  * An engine in a temporary directory, written to as the apply thread would: each put first reads
  * the key's latest version, gets its own main revision, and counts as one Raft log entry.
  *
- * <p>Keys have 20 bytes. Payloads have {@value #PAYLOAD_BYTES} bytes, which represent a 256-byte value plus its encoding overhead. They are random, so that no engine can compress them. The JVM uses the
- * same garbage collector and module options that {@code ./mooring} gives a server.
+ * <p>Keys have 20 bytes. Payloads have {@value #PAYLOAD_BYTES} bytes, which represent a 256-byte
+ * value plus its encoding overhead. They are random, so that no engine can compress them. The JVM
+ * uses the same garbage collector and module options that {@code ./mooring} gives a server.
  */
 @State(Scope.Benchmark)
 @Threads(1)

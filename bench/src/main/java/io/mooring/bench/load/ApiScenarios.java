@@ -89,7 +89,8 @@ public final class ApiScenarios {
   /**
    * One operation, or a cycle of operations that are timed separately.
    *
-   * @param writes whether the scenario changes the store. If so, all history is compacted before it runs, including the old revision
+   * @param writes whether the scenario changes the store. If so, all history is compacted before it
+   *     runs, including the old revision
    * @param hasTail whether the scenario's p99 latency is also reported
    */
   public record Scenario(String name, boolean writes, boolean hasTail, Script script) {

@@ -35,7 +35,8 @@ import java.util.stream.LongStream;
 public final class BackupData implements Dataset {
 
   /**
-   * This prefix sorts after the numbered keys that some operations put, so range reads of the backup's keys never include those keys.
+   * This prefix sorts after the numbered keys that some operations put, so range reads of the
+   * backup's keys never include those keys.
    */
   private static final String PREFIX = KeySpace.PREFIX + "b/";
 

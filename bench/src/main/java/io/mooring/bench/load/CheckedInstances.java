@@ -21,7 +21,8 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Instances with one HTTP health check each, and the in-process servers that respond to those
- * checks. Healthy instances share one server. Each instance that the benchmark will make unhealthy has its own server and service, so that it can fail independently.
+ * checks. Healthy instances share one server. Each instance that the benchmark will make unhealthy
+ * has its own server and service, so that it can fail independently.
  */
 public final class CheckedInstances implements AutoCloseable {
 

@@ -20,8 +20,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's connections to a cluster. A channel that imitates etcd's Go client has one connection per server. Any other channel has a single connection, and fails over to the next server if that connection is lost. Confined to
- * one event loop.
+ * One client's connections to a cluster. A channel that imitates etcd's Go client has one
+ * connection per server. Any other channel has a single connection, and fails over to the next
+ * server if that connection is lost. Confined to one event loop.
  */
 final class ClientChannel {
 
@@ -138,7 +139,8 @@ final class ClientChannel {
   }
 
   /**
-   * Returns the connection for the next call, or null if none is open. Starts reopening each lost connection that it finds along the way.
+   * Returns the connection for the next call, or null if none is open. Starts reopening each lost
+   * connection that it finds along the way.
    */
   @Nullable GrpcConnection nextConnection() {
     for (int i = 0; i < slots.size() && !closed; i++) {

@@ -7,7 +7,8 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 
 /**
- * Runs numbered asynchronous steps with bounded concurrency. Each unit of concurrency is a <i>lane</i>, which starts a new step when its previous one completes.
+ * Runs numbered asynchronous steps with bounded concurrency. Each unit of concurrency is a
+ * <i>lane</i>, which starts a new step when its previous one completes.
  */
 final class ConcurrentSteps {
 

@@ -38,7 +38,8 @@ public sealed interface Dataset permits GeneratedData, BackupData {
   void writeValue(ByteBuf out, int index, long random);
 
   /**
-   * Returns whether the value at the given offset in a response belongs to the key at the given offset.
+   * Returns whether the value at the given offset in a response belongs to the key at the given
+   * offset.
    *
    * @param index the index of the key that is expected there
    */

@@ -8,7 +8,10 @@ import io.vertx.core.http.HttpMethod;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
-/** Consul sessions that each hold a lock. They are all renewed once, at the same time, and then left to expire. */
+/**
+ * Consul sessions that each hold a lock. They are all renewed once, at the same time, and then left
+ * to expire.
+ */
 public final class ExpiringSessions {
 
   /** Consul's minimum TTL is 10 s, and it expires a session after twice the TTL. */

@@ -52,7 +52,8 @@ public record KeySpace(Dataset data, int leases, Distribution distribution, bool
   }
 
   /**
-   * Returns the request that deletes a prefix. The prefix must contain exactly one slash, at its end.
+   * Returns the request that deletes a prefix. The prefix must contain exactly one slash, at its
+   * end.
    */
   static DeleteRangeRequest delete(String prefix) {
     return DeleteRangeRequest.newBuilder()

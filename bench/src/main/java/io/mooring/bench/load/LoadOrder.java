@@ -26,7 +26,8 @@ public enum LoadOrder {
   }
 
   /**
-   * Maps a {@code bits}-bit number to another one. The mapping is a permutation, because every step is invertible.
+   * Maps a {@code bits}-bit number to another one. The mapping is a permutation, because every step
+   * is invertible.
    */
   private static int shuffle(int number, int bits) {
     int mask = (1 << bits) - 1;

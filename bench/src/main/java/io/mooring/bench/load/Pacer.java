@@ -9,7 +9,9 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * The arrival times of an open-loop workload. Arrivals never depend on responses, and callers measure latency from the scheduled arrival time, so a slow server cannot reduce its own load. Confined to one event loop.
+ * The arrival times of an open-loop workload. Arrivals never depend on responses, and callers
+ * measure latency from the scheduled arrival time, so a slow server cannot reduce its own load.
+ * Confined to one event loop.
  */
 final class Pacer {
 
@@ -21,7 +23,10 @@ final class Pacer {
   private final long lengthNs;
   private final DoubleSupplier gaps;
 
-  /** The time of the next arrival, measured from the start in units of the mean gap between arrivals. */
+  /**
+   * The time of the next arrival, measured from the start in units of the mean gap between
+   * arrivals.
+   */
   private double position;
 
   private Pacer(double perSecond, long startNs, long lengthNs, DoubleSupplier gaps) {

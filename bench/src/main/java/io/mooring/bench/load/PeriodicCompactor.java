@@ -38,7 +38,8 @@ public final class PeriodicCompactor {
   }
 
   /**
-   * Divides a phase into a whole number of periods, and wraps the phase's listener so that it compacts at the start of each period.
+   * Divides a phase into a whole number of periods, and wraps the phase's listener so that it
+   * compacts at the start of each period.
    */
   public ClientPool.PhaseListener during(
       double seconds, List<Endpoint> members, ClientPool.PhaseListener listener) {

@@ -369,7 +369,8 @@ public final class RegistryClients implements AutoCloseable {
   /**
    * Makes instances stop renewing without deregistering, while the others continue.
    *
-   * @param timeoutSeconds how long to wait beyond the TTL. For an instance that still exists after that, the delay so far is recorded
+   * @param timeoutSeconds how long to wait beyond the TTL. For an instance that still exists after
+   *     that, the delay so far is recorded
    * @return microseconds from the end of each TTL until the first watcher sees the delete
    */
   public CompletableFuture<Histogram> stopRenewing(int count, int timeoutSeconds) {

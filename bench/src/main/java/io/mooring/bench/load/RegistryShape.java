@@ -137,7 +137,9 @@ public record RegistryShape(
         256);
   }
 
-  /** Returns a quota that history fills quickly. The instances themselves use about a third of it. */
+  /**
+   * Returns a quota that history fills quickly. The instances themselves use about a third of it.
+   */
   public long smallQuotaBytes() {
     return Math.max(2 << 20, 7L * instances * valueBytes / 2);
   }

@@ -22,8 +22,8 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the leases of a {@link RegistryClients} alive, imitating the client {@link Style} of its shape. Runs on the
- * registry's event loop.
+ * Keeps the leases of a {@link RegistryClients} alive, imitating the client {@link Style} of its
+ * shape. Runs on the registry's event loop.
  */
 final class Renewals {
 

@@ -16,7 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 final class WatcherGroup implements ResumingWatcher.Observer {
 
   /**
-   * Receives a callback on the group's event loop when all of the group's watchers have received a change.
+   * Receives a callback on the group's event loop when all of the group's watchers have received a
+   * change.
    */
   @FunctionalInterface
   interface Observer {

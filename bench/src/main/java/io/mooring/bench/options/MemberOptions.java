@@ -27,7 +27,10 @@ public final class MemberOptions {
     return count == null ? defaultCount : count;
   }
 
-  /** Throws unless the cluster keeps its quorum when one member stops. Called by workloads that stop a member. */
+  /**
+   * Throws unless the cluster keeps its quorum when one member stops. Called by workloads that stop
+   * a member.
+   */
   public void requireCluster(String workload) {
     if (count() < 3) {
       throw new IllegalArgumentException(workload + " requires a cluster; use --members 3");

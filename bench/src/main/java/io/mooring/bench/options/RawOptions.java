@@ -20,7 +20,8 @@ import picocli.CommandLine.ParameterException;
 public final class RawOptions {
 
   /**
-   * Options that accept a list of values, to produce a growth curve. Only one option per run may have several values.
+   * Options that accept a list of values, to produce a growth curve. Only one option per run may
+   * have several values.
    */
   public static final List<String> MULTI_VALUE_OPTIONS =
       List.of(
@@ -120,8 +121,8 @@ public final class RawOptions {
   }
 
   /**
-   * Returns one set of options per value of the {@link #multiValueOption}, or just this set
-   * if there is no such option.
+   * Returns one set of options per value of the {@link #multiValueOption}, or just this set if
+   * there is no such option.
    */
   public List<RawOptions> steps() {
     @Nullable String name = multiValueOption();
@@ -142,7 +143,8 @@ public final class RawOptions {
   }
 
   /**
-   * Returns the value of one of the {@link #MULTI_VALUE_OPTIONS}. {@link #applyTo} must have parsed that option.
+   * Returns the value of one of the {@link #MULTI_VALUE_OPTIONS}. {@link #applyTo} must have parsed
+   * that option.
    */
   public int number(String name) {
     return (Integer) Objects.requireNonNull(converted.get(name), name);

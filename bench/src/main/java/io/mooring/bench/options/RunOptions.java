@@ -61,7 +61,9 @@ public final class RunOptions {
       description = "Benchmark a running cluster. The keys written are deleted at the end")
   private List<Endpoint> endpoints = new ArrayList<>();
 
-  /** The load generator shares the machine with the members, so one thread works best on two cores. */
+  /**
+   * The load generator shares the machine with the members, so one thread works best on two cores.
+   */
   @Option(
       names = "--threads",
       description = "Number of load generator threads [a quarter of the cores]")

@@ -12,7 +12,8 @@ public enum Criterion {
 
   /**
    * The ratio by which two processes of the same engine may differ for a whole run, because of JIT
-   * compilation, heap sizing or file layout. Such a difference is the same in every round, so more rounds cannot average it out.
+   * compilation, heap sizing or file layout. Such a difference is the same in every round, so more
+   * rounds cannot average it out.
    */
   final double margin;
 

@@ -22,8 +22,8 @@ record CriterionResult(
   static final String NO_DIFFERENCE = "no significant difference";
 
   /**
-   * If an engine uses less than this, saving space does not justify a switch to another engine: a few megabytes don't
-   * matter, and a small store is mostly buffers.
+   * If an engine uses less than this, saving space does not justify a switch to another engine: a
+   * few megabytes don't matter, and a small store is mostly buffers.
    */
   private static final double SMALL_BYTES = 256 << 20;
 

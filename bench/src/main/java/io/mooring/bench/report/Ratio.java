@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  * The ratio of two medians, with its confidence interval.
  *
  * <p>The 95% interval comes from Student's t on the logarithms of the per-round ratios, which
- * cancels out anything that slows the machine for a whole round. The interval is widened by the {@link Criterion}'s margin, and always extends at least that far on both sides of the value. Only two
- * of the four criteria are noisy, so all four intervals contain their true values in about 90% of runs.
+ * cancels out anything that slows the machine for a whole round. The interval is widened by the
+ * {@link Criterion}'s margin, and always extends at least that far on both sides of the value. Only
+ * two of the four criteria are noisy, so all four intervals contain their true values in about 90%
+ * of runs.
  */
 public record Ratio(double value, double low, double high) {
 

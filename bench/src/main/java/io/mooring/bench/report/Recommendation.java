@@ -36,7 +36,8 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
   }
 
   /**
-   * Appends a note on the criteria that the recommendation leaves out because their results are unreliable.
+   * Appends a note on the criteria that the recommendation leaves out because their results are
+   * unreliable.
    */
   Recommendation withCaveats(List<CriterionResult> results, ReliabilityIssues issues) {
     List<String> subjects =
@@ -143,7 +144,8 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
   }
 
   /**
-   * Returns the text that introduces the {@link #configYaml}. It includes instructions only if the recommendation is to switch engines.
+   * Returns the text that introduces the {@link #configYaml}. It includes instructions only if the
+   * recommendation is to switch engines.
    */
   String instructions() {
     return decided && !choice.isCurrent

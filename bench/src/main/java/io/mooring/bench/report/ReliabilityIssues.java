@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The issues found in a run. An issue makes a result unreliable only if it could change that result.
+ * The issues found in a run. An issue makes a result unreliable only if it could change that
+ * result.
  *
  * @param warmingUp the targets that caused {@link ReliabilityIssue#WARMING_UP}
  */

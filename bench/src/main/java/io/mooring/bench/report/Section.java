@@ -69,7 +69,8 @@ public record Section(
   }
 
   /**
-   * Returns a copy that later rounds do not modify. It omits metrics without values, and adds a warning that lists the metrics that cannot be measured on this system.
+   * Returns a copy that later rounds do not modify. It omits metrics without values, and adds a
+   * warning that lists the metrics that cannot be measured on this system.
    *
    * @param redact removes anything that the report must not show from a warning
    */

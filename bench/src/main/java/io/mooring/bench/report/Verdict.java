@@ -18,7 +18,8 @@ public record Verdict(
           + " its 95% confidence interval.";
 
   /**
-   * Compares the candidates. Returns null if there are fewer than two, if all have failed, or if no criterion was measured for every remaining candidate.
+   * Compares the candidates. Returns null if there are fewer than two, if all have failed, or if no
+   * criterion was measured for every remaining candidate.
    *
    * @param failedTargets the names of the targets that have failed
    * @param heapMib the heap that the {@code memory} engine needs for the data

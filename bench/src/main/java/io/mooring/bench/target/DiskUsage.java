@@ -45,7 +45,8 @@ public record DiskUsage(double totalBytes, double engineBytes, double logBytes) 
 
   /**
    * Counts the Raft log as part of the engine's files, for an engine that writes only periodic
-   * checkpoints. In steady state, such an engine keeps two checkpoints and the log between them, each as large as the data, so the result is at least 3 × {@code dataBytes}.
+   * checkpoints. In steady state, such an engine keeps two checkpoints and the log between them,
+   * each as large as the data, so the result is at least 3 × {@code dataBytes}.
    */
   DiskUsage withLogAsStore(long dataBytes) {
     double storeBytes = Math.max(engineBytes + logBytes, 3.0 * dataBytes);

@@ -124,7 +124,8 @@ public final class LocalServers implements Target {
   }
 
   /**
-   * If a member exited because its port was taken, restarts the affected members and returns true. Any connection on this machine can take a port before the member starts listening on it.
+   * If a member exited because its port was taken, restarts the affected members and returns true.
+   * Any connection on this machine can take a port before the member starts listening on it.
    *
    * @param isEmpty whether the cluster has no data yet, and so can move to other ports
    */
@@ -147,14 +148,16 @@ public final class LocalServers implements Target {
   }
 
   /**
-   * Returns a member's name, which is the target's name plus a number. Engine settings are stripped, because a member name cannot contain them.
+   * Returns a member's name, which is the target's name plus a number. Engine settings are
+   * stripped, because a member name cannot contain them.
    */
   private String memberName(int index) {
     return name.replaceFirst(":.*", "") + (index + 1);
   }
 
   /**
-   * Returns another cluster with the same command, without starting it. Closing this cluster also closes the variant.
+   * Returns another cluster with the same command, without starting it. Closing this cluster also
+   * closes the variant.
    *
    * @param suffix used in its name and as its directory
    */

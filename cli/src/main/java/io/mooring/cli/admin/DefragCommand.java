@@ -57,7 +57,10 @@ public final class DefragCommand extends ClientCommand {
     return failed ? 1 : 0;
   }
 
-  /** Returns one client URL per member. A member that has never started has no client URL and no data, so it is skipped. */
+  /**
+   * Returns one client URL per member. A member that has never started has no client URL and no
+   * data, so it is skipped.
+   */
   private static List<String> memberUrls(RemoteCluster cluster) {
     return MemberList.readLocal(cluster).members().stream()
         .flatMap(member -> member.getClientURLsList().stream().limit(1))

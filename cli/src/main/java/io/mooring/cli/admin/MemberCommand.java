@@ -286,7 +286,8 @@ public final class MemberCommand {
   }
 
   /**
-   * The {@code mooring move-leader} command. Unlike the etcdctl command, it locates the leader automatically.
+   * The {@code mooring move-leader} command. Unlike the etcdctl command, it locates the leader
+   * automatically.
    */
   @CommandLine.Command(name = "move-leader", description = "Transfer leadership to another member.")
   public static final class MoveLeader extends Action {

@@ -20,7 +20,8 @@ import java.util.stream.IntStream;
 
 /**
  * The demo's services, registered through the Java client. Every 10 s, the oldest instance is
- * replaced by a new instance of the same service. The exceptions, which never change, are one drained instance and a few instances that use other frameworks' key layouts.
+ * replaced by a new instance of the same service. The exceptions, which never change, are one
+ * drained instance and a few instances that use other frameworks' key layouts.
  */
 final class DemoServices implements AutoCloseable {
 

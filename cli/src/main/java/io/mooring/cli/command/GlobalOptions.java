@@ -13,9 +13,7 @@ public final class GlobalOptions {
   /** The only global option that is also a server flag. */
   private static final String CERTS_DIR = "certs-dir";
 
-  /**
-   * The only global option that takes no value. The launcher script special-cases it too.
-   */
+  /** The only global option that takes no value. The launcher script special-cases it too. */
   private static final String SKIP_TLS_VERIFY = "insecure-skip-tls-verify";
 
   private static final Set<String> WITH_VALUE =

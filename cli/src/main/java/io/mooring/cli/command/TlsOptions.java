@@ -133,7 +133,9 @@ public class TlsOptions {
     }
   }
 
-  /** Adds an option's value from its flag or, if the flag is unset, from its environment variable. */
+  /**
+   * Adds an option's value from its flag or, if the flag is unset, from its environment variable.
+   */
   public static void put(
       Map<String, String> values,
       String name,

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Mirrors the source's leases on the target. A lease must never expire on the target, because
- * expiry deletes keys, and only the source may decide when they are deleted. All leases are therefore
- * renewed, and each is revoked only once it is gone from the source and has no keys left.
+ * expiry deletes keys, and only the source may decide when they are deleted. All leases are
+ * therefore renewed, and each is revoked only once it is gone from the source and has no keys left.
  *
  * <p>Watches do not report leases, so a lease is fetched when a key first needs it, and the full
  * list is reconciled periodically.

@@ -21,7 +21,9 @@ import java.util.Set;
 final class RevisionRequest {
 
   /**
-   * The maximum number of top-level operations. A server limits the sum of the operation counts along each path of nested transactions to 128, which allows 32 at the top level plus six nested levels of 16.
+   * The maximum number of top-level operations. A server limits the sum of the operation counts
+   * along each path of nested transactions to 128, which allows 32 at the top level plus six nested
+   * levels of 16.
    */
   static final int MAX_OPS = 32;
 

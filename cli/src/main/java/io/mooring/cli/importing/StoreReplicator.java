@@ -44,7 +44,10 @@ final class StoreReplicator {
   /** The last revision confirmed on the target, or -1 before the first comparison. */
   private long revision = -1;
 
-  /** The last revision sent. Any revision up to this one may have been applied, even if no response arrived. */
+  /**
+   * The last revision sent. Any revision up to this one may have been applied, even if no response
+   * arrived.
+   */
   private long lastSentRevision;
 
   StoreReplicator(RemoteCluster source, RemoteCluster target, PrintStream out) {
@@ -86,7 +89,9 @@ final class StoreReplicator {
   }
 
   /**
-   * Returns the target's revision after all requests sent so far. A read could miss a write that is in the leader's Raft log but not yet committed. This method therefore sends a no-op write, which is applied after any such write.
+   * Returns the target's revision after all requests sent so far. A read could miss a write that is
+   * in the leader's Raft log but not yet committed. This method therefore sends a no-op write,
+   * which is applied after any such write.
    */
   private long revisionAfterPendingWrites() {
     TxnRequest noOp =

@@ -25,10 +25,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each revision must get its original number, but a server may process requests out of order.
  * Each request is therefore a transaction with two conditions: the preceding change has been
- * applied, and its own change has not. A request that arrives too early has no effect, and is resent once it is the oldest unconfirmed request.
+ * applied, and its own change has not. A request that arrives too early has no effect, and is
+ * resent once it is the oldest unconfirmed request.
  *
- * <p>The pipeline accepts only revisions with a single small change, which covers almost all of them. Used by
- * a single thread.
+ * <p>The pipeline accepts only revisions with a single small change, which covers almost all of
+ * them. Used by a single thread.
  */
 final class WritePipeline {
 
@@ -59,7 +60,10 @@ final class WritePipeline {
   }
 
   /**
-   * Returns whether the oldest request must be confirmed before the next revision is sent. That is the case if too many requests are in flight, or if the last one is a delete. A condition cannot check that a delete has been applied, because a deleted key looks like one that has not been written yet.
+   * Returns whether the oldest request must be confirmed before the next revision is sent. That is
+   * the case if too many requests are in flight, or if the last one is a delete. A condition cannot
+   * check that a delete has been applied, because a deleted key looks like one that has not been
+   * written yet.
    */
   boolean mustWait() {
     Write last = writes.peekLast();

@@ -128,7 +128,9 @@ record PublicPages(RemoteCluster cluster, String url) {
   }
 
   /**
-   * Returns the state of a member that has no leader. An operator needs it to compare the surviving members, but with authentication enabled the status call fails: it requires credentials, and password authentication requires a leader.
+   * Returns the state of a member that has no leader. An operator needs it to compare the surviving
+   * members, but with authentication enabled the status call fails: it requires credentials, and
+   * password authentication requires a leader.
    *
    * @return null if the member has a leader, or the pages cannot be read
    */

@@ -182,7 +182,9 @@ public final class StatusCommand extends ClientCommand {
     return responses;
   }
 
-  /** Rewrites an alarm to show its member's name and hexadecimal ID. Returns other errors unchanged. */
+  /**
+   * Rewrites an alarm to show its member's name and hexadecimal ID. Returns other errors unchanged.
+   */
   private static String describe(String error, List<Member> members) {
     Matcher alarm = ALARM.matcher(error);
     if (!alarm.find()) {

@@ -12,7 +12,8 @@ import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The steps that {@code lock} and {@code elect} share. Closing the client revokes the session, so neither command leaves a key behind if it fails or is interrupted.
+ * The steps that {@code lock} and {@code elect} share. Closing the client revokes the session, so
+ * neither command leaves a key behind if it fails or is interrupted.
  */
 abstract class HoldCommand extends ClientCommand {
 
@@ -44,7 +45,8 @@ abstract class HoldCommand extends ClientCommand {
   /**
    * Prints the holder's key, and releases the lock or leadership when a signal arrives.
    *
-   * @param lostMessage the error message prefix if the lock or leadership is lost before a signal arrives
+   * @param lostMessage the error message prefix if the lock or leadership is lost before a signal
+   *     arrives
    */
   final int holdUntilInterrupted(
       RemoteCluster cluster, Hold hold, String lostMessage, Invocation invocation) {

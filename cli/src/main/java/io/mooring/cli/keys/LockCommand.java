@@ -83,7 +83,8 @@ public final class LockCommand extends HoldCommand {
    * Starts the command.
    *
    * @param revision the store revision after the lock was acquired. Like etcdctl, we pass this
-   *     rather than the token in {@code ETCD_LOCK_REV}, so the value keeps increasing even if some holders use etcdctl.
+   *     rather than the token in {@code ETCD_LOCK_REV}, so the value keeps increasing even if some
+   *     holders use etcdctl.
    */
   private Process start(Hold hold, long revision) {
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();

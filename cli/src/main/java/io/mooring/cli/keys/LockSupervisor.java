@@ -13,9 +13,11 @@ import java.util.concurrent.TimeUnit;
 /**
  * Lets a process and its descendants run only while a lock is held.
  *
- * <p>If the lease cannot be renewed, the processes get SIGTERM two grace periods before its earliest possible expiry, and SIGKILL one grace period before. A grace period is 1/10 of the TTL. If the lock is already lost, they get SIGKILL
- * immediately. After a signal, the lock is held until every process that received it has exited,
- * because a shell exits without waiting for its children.
+ * <p>If the lease cannot be renewed, the processes get SIGTERM two grace periods before its
+ * earliest possible expiry, and SIGKILL one grace period before. A grace period is 1/10 of the TTL.
+ * If the lock is already lost, they get SIGKILL immediately. After a signal, the lock is held until
+ * every process that received it has exited, because a shell exits without waiting for its
+ * children.
  */
 final class LockSupervisor {
 

@@ -30,9 +30,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * The {@code mooring ls} command. It reads keys in pages at one revision, and starts each page after the last child printed, skipping the rest of that child's keys. The page size adapts to the number
- * of children in the previous page, so the cost depends on the number of children rather than on
- * the keys under them.
+ * The {@code mooring ls} command. It reads keys in pages at one revision, and starts each page
+ * after the last child printed, skipping the rest of that child's keys. The page size adapts to the
+ * number of children in the previous page, so the cost depends on the number of children rather
+ * than on the keys under them.
  */
 @CommandLine.Command(
     name = "ls",

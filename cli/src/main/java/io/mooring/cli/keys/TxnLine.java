@@ -157,7 +157,10 @@ final class TxnLine {
     }
   }
 
-  /** Consumes the pattern at the current position, or throws a {@link UsageException} with the message {@code error}. */
+  /**
+   * Consumes the pattern at the current position, or throws a {@link UsageException} with the
+   * message {@code error}.
+   */
   private Matcher expect(Pattern pattern, String error) {
     Matcher matcher = pattern.matcher(line).region(position, line.length());
     if (!matcher.lookingAt()) {

@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  * writes alone would fill a quarter of the machine's memory with garbage.
  *
  * <p>A full collection pauses the member for a time that grows with the live data. A {@link Budget}
- * therefore limits these collections, and a heap whose live data exceeds the budget is left to the JVM.
+ * therefore limits these collections, and a heap whose live data exceeds the budget is left to the
+ * JVM.
  */
 final class HeapGrowthLimiter {
 
@@ -28,8 +29,8 @@ final class HeapGrowthLimiter {
     /** Keeps each pause much shorter than an election timeout. */
     USUAL(96, 384, 200),
     /**
-     * For the {@code memory} engine when -Xmx is not set. The stored values are large objects, which are
-     * fast to collect.
+     * For the {@code memory} engine when -Xmx is not set. The stored values are large objects,
+     * which are fast to collect.
      */
     STORE_ON_HEAP(768, 1_536, 15);
 
@@ -102,7 +103,8 @@ final class HeapGrowthLimiter {
   /** Monitors this process's heap until it exits, if the JVM's garbage collector needs limiting. */
   static void install(boolean storeOnHeap, BooleanSupplier deleting, FatalHandler fatal) {
     if (Runtime.version().feature() >= FIRST_JAVA_RELEASE) {
-      // Look up the memory pool on the new thread, because loading the management classes would delay
+      // Look up the memory pool on the new thread, because loading the management classes would
+      // delay
       // startup.
       Loop loop = new ThreadLoop("heap-growth", fatal);
       loop.execute(() -> monitor(loop, storeOnHeap, deleting));

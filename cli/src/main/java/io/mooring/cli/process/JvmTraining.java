@@ -33,8 +33,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Runs a representative workload so that the JVM can record what it needs to start faster. The launcher runs it
- * once after each build, and keeps the file that the JVM writes on exit:
+ * Runs a representative workload so that the JVM can record what it needs to start faster. The
+ * launcher runs it once after each build, and keeps the file that the JVM writes on exit:
  *
  * <ul>
  *   <li>Java 17 writes a class archive, which later JVMs map instead of loading classes

@@ -19,7 +19,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Lines are counted per origin: the logger, level and message template. An origin may log
  * {@value #LINES} lines per one-minute window. Additional lines are dropped, and their number is
- * logged at the start of the next window. After each window in which an origin exceeds the limit, its window length doubles, up to an hour. After a window within the limit, the length resets to one minute.
+ * logged at the start of the next window. After each window in which an origin exceeds the limit,
+ * its window length doubles, up to an hour. After a window within the limit, the length resets to
+ * one minute.
  *
  * <p>Startup lines are exempt, as are lines about the process itself, such as why it exits.
  * Thread-safe.

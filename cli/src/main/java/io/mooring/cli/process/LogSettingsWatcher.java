@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reloads {@code log-level} from the configuration file at run time, so that an operator can
- * investigate a problem without a restart, which could make the problem disappear. Other settings in the file take
- * effect at the next startup. A dedicated thread polls the file every few seconds.
+ * investigate a problem without a restart, which could make the problem disappear. Other settings
+ * in the file take effect at the next startup. A dedicated thread polls the file every few seconds.
  */
 public final class LogSettingsWatcher {
 

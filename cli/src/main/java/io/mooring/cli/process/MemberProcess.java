@@ -57,7 +57,8 @@ public final class MemberProcess {
   }
 
   /**
-   * Starts the member and returns once it is serving clients. The member runs until the process exits.
+   * Starts the member and returns once it is serving clients. The member runs until the process
+   * exits.
    *
    * @param notes messages to log once the settings and the data directory have been validated
    * @throws StartupException if the member cannot start

@@ -35,7 +35,10 @@ final class QueuedAppender extends AbstractAppender {
   /** Extra queue capacity for process-level messages, such as the reason for an exit. */
   private static final int RESERVED_LINES = 16;
 
-  /** Limits each wait for the output, so that the process can start and exit even if the output hangs. */
+  /**
+   * Limits each wait for the output, so that the process can start and exit even if the output
+   * hangs.
+   */
   private static final long WAIT_SECONDS = 5;
 
   private final Appender output;

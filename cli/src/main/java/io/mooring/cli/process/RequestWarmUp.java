@@ -34,9 +34,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   /** The name prefix of the temporary member's threads. */
   static final String THREAD_PREFIX = "mooring-" + MEMBER + "-";
 
-  /**
-   * The size of a warm-up. The time limit cuts the warm-up short on a slow machine.
-   */
+  /** The size of a warm-up. The time limit cuts the warm-up short on a slow machine. */
   enum Length {
     SHORT(1_500, 300, 3),
 

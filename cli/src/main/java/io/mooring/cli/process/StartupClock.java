@@ -5,8 +5,10 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures the time since JVM startup, for the "ready to serve" message. Some of that time passes before any class is loaded, so this class reads the main thread's age from the kernel. Without /proc, the clock starts when this class is loaded. The process's age would be wrong, because the process begins as
- * the launcher script, which may have spent time training the class archive.
+ * Measures the time since JVM startup, for the "ready to serve" message. Some of that time passes
+ * before any class is loaded, so this class reads the main thread's age from the kernel. Without
+ * /proc, the clock starts when this class is loaded. The process's age would be wrong, because the
+ * process begins as the launcher script, which may have spent time training the class archive.
  */
 public final class StartupClock {
 

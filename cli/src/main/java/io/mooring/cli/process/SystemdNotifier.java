@@ -38,8 +38,8 @@ final class SystemdNotifier {
   }
 
   /**
-   * Sends a state. A failure is only logged; systemd then waits until its own timeout. May be called
-   * on any thread.
+   * Sends a state. A failure is only logged; systemd then waits until its own timeout. May be
+   * called on any thread.
    */
   void send(String state) {
     if (address == null) {

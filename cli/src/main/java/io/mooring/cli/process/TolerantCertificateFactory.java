@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * subject. It tries the JDK's parser first, and falls back to Bouncy Castle.
  *
  * <p>A TLS handshake parses certificates with the process's first security provider and offers no
- * other hook, so {@link #install} registers this factory in that position. The factory determines only which certificates are well-formed, not which are trusted.
+ * other hook, so {@link #install} registers this factory in that position. The factory determines
+ * only which certificates are well-formed, not which are trusted.
  */
 public final class TolerantCertificateFactory extends CertificateFactorySpi {
 

@@ -28,7 +28,8 @@ final class CatalogueHttp {
   private static final Duration LOCAL_TIMEOUT = Duration.ofSeconds(3);
 
   /**
-   * The default timeout for requests that need a leader. A member responds within 15 s, even if only with an error.
+   * The default timeout for requests that need a leader. A member responds within 15 s, even if
+   * only with an error.
    */
   static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(20);
 
@@ -38,8 +39,8 @@ final class CatalogueHttp {
    * Returns the {@code catalogue-prefixes} of the first endpoint that responds. The list is empty
    * for a server without a catalog.
    *
-   * @return an empty {@code Optional} if the prefixes cannot be determined, such as over a Unix socket or
-   *     when the only credential is a client certificate
+   * @return an empty {@code Optional} if the prefixes cannot be determined, such as over a Unix
+   *     socket or when the only credential is a client certificate
    */
   static Optional<List<String>> prefixes(RemoteCluster cluster) {
     try {

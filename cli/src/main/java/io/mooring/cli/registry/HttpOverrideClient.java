@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes an instance's override through the catalog API, which covers instances from every registration
- * protocol.
+ * Changes an instance's override through the catalog API, which covers instances from every
+ * registration protocol.
  */
 record HttpOverrideClient(RemoteCluster cluster, InstanceName name, Duration timeout)
     implements OverrideClient {

@@ -26,9 +26,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes an instance's override by reading and writing keys over gRPC, which accepts client certificates as
- * credentials. It reads only the default prefixes, and cannot clear a drain that is stored in the
- * instance's own key.
+ * Changes an instance's override by reading and writing keys over gRPC, which accepts client
+ * certificates as credentials. It reads only the default prefixes, and cannot clear a drain that is
+ * stored in the instance's own key.
  *
  * @param user the user that the certificate identifies
  * @param now the time to record in a drain

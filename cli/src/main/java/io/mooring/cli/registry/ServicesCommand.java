@@ -113,7 +113,8 @@ public final class ServicesCommand extends ClientCommand {
                   + " own; see --catalogue-prefixes");
     }
     print(rows, invocation);
-    // Fetch the notes only if the catalog API has just responded, so that they cannot add a timeout.
+    // Fetch the notes only if the catalog API has just responded, so that they cannot add a
+    // timeout.
     if (name != null && !json() && prefixes == null && extraPrefixes.isPresent()) {
       noteDepartures(cluster, name, rows, invocation);
     }

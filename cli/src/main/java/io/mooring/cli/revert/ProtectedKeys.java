@@ -77,7 +77,10 @@ final class ProtectedKeys {
         .anyMatch(text::startsWith);
   }
 
-  /** If the key is protected, returns the difference with a skip action. Otherwise returns it unchanged. */
+  /**
+   * If the key is protected, returns the difference with a skip action. Otherwise returns it
+   * unchanged.
+   */
   KeyDifference protect(KeyDifference difference) {
     Bytes key = difference.key();
     if (isInternalRecord(key)) {

@@ -44,7 +44,8 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
    * Which backups to keep. The counts include the new backup.
    *
    * @param newest the number of most recent backups to keep
-   * @param days the number of daily backups to keep as well. A daily backup is the last one of its day; days without a backup do not count.
+   * @param days the number of daily backups to keep as well. A daily backup is the last one of its
+   *     day; days without a backup do not count.
    */
   record Retention(long newest, long days) {}
 
@@ -73,9 +74,9 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
   }
 
   /**
-   * Selects which backups to delete so that the new one fits: first those that exceed the
-   * retention policy, then the oldest. The newest intact backup is always kept, because the new one
-   * may still fail.
+   * Selects which backups to delete so that the new one fits: first those that exceed the retention
+   * policy, then the oldest. The newest intact backup is always kept, because the new one may still
+   * fail.
    *
    * @return an empty list if deleting all candidates would not free enough space
    */

@@ -13,7 +13,9 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * The member from which a backup is taken. Neither etcd nor the snapshot stream reports whether the member was up to date, so a linearizable read is sent to the member first. If the read succeeds, the member has caught up.
+ * The member from which a backup is taken. Neither etcd nor the snapshot stream reports whether the
+ * member was up to date, so a linearizable read is sent to the member first. If the read succeeds,
+ * the member has caught up.
  *
  * @param revision a lower bound on the backup's revision
  * @param upToDate whether the member has every write that was acknowledged before it was chosen

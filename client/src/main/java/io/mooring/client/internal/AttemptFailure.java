@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
 
 /**
- * Classifies a failed attempt. A write counts as possibly applied unless the error is known to occur before the write is proposed to Raft.
+ * Classifies a failed attempt. A write counts as possibly applied unless the error is known to
+ * occur before the write is proposed to Raft.
  *
  * @param reason the reason reported to the caller if this is the last attempt of a read
  * @param mayBeApplied whether a write may have taken effect despite the failure

@@ -20,7 +20,10 @@ final class Authenticator {
     this.token = settings.user == null ? "" : null;
   }
 
-  /** Returns the token: null if the client must authenticate first, or "" if there is no user or authentication is disabled. */
+  /**
+   * Returns the token: null if the client must authenticate first, or "" if there is no user or
+   * authentication is disabled.
+   */
   @Nullable String token() {
     return token;
   }
@@ -29,7 +32,10 @@ final class Authenticator {
     return loggingIn;
   }
 
-  /** Discards a rejected token unless it has already been replaced. Returns whether a new token can be obtained, which requires a configured user. */
+  /**
+   * Discards a rejected token unless it has already been replaced. Returns whether a new token can
+   * be obtained, which requires a configured user.
+   */
   boolean discardToken(String rejected) {
     if (settings.user != null && rejected.equals(token)) {
       token = null;
@@ -37,7 +43,10 @@ final class Authenticator {
     return settings.user != null;
   }
 
-  /** Sends an authentication request unless one is in progress. Its result resumes or fails the waiting calls. */
+  /**
+   * Sends an authentication request unless one is in progress. Its result resumes or fails the
+   * waiting calls.
+   */
   void logIn() {
     if (loggingIn || settings.user == null) {
       return;

@@ -93,8 +93,8 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   }
 
   /**
-   * Makes a write fail with an unknown outcome as soon as the member is found to be unresponsive, instead of at
-   * the deadline.
+   * Makes a write fail with an unknown outcome as soon as the member is found to be unresponsive,
+   * instead of at the deadline.
    */
   public Call<Q, R, T> failIfUnresponsive() {
     failIfUnresponsive = true;
@@ -102,7 +102,8 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   }
 
   /**
-   * Sends the call to one specific member on a dedicated connection, and fails immediately if the connection cannot be opened.
+   * Sends the call to one specific member on a dedicated connection, and fails immediately if the
+   * connection cannot be opened.
    */
   public Call<Q, R, T> at(String endpoint) {
     Endpoint.parse(endpoint, false);
@@ -171,7 +172,8 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   }
 
   /**
-   * Withdraws the call if the caller cancels it. Otherwise it would keep counting against {@link ClientSettings#maxPendingCalls} until its deadline.
+   * Withdraws the call if the caller cancels it. Otherwise it would keep counting against {@link
+   * ClientSettings#maxPendingCalls} until its deadline.
    */
   @Override
   void onWaiting() {

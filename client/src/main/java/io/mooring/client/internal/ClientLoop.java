@@ -40,7 +40,10 @@ public final class ClientLoop {
                 .setClassPathResolvingEnabled(false));
   }
 
-  /** Throws if called on an event loop, because it may be the loop that must complete the call, and blocking that loop would deadlock. */
+  /**
+   * Throws if called on an event loop, because it may be the loop that must complete the call, and
+   * blocking that loop would deadlock.
+   */
   public static void checkMayBlock() {
     if (Context.isOnEventLoopThread()) {
       throw new IllegalStateException(

@@ -64,9 +64,7 @@ public final class ClientSettings implements Cloneable {
    */
   public long slotReviewNs = TimeUnit.SECONDS.toNanos(10);
 
-  /**
-   * The size limit for the events queued for one watch's listener.
-   */
+  /** The size limit for the events queued for one watch's listener. */
   public long watchBufferBytes = 4 << 20;
 
   /** The size limit for the events queued for all listeners together. */

@@ -34,10 +34,16 @@ final class Connection {
   private static final int TICKS_TO_PROBE_BUSY = 2;
   private static final int TICKS_TO_PROBE_IDLE = 10;
 
-  /** The connection's flow control window. It is much larger than a stream's window, so that a paused stream does not stall the others. */
+  /**
+   * The connection's flow control window. It is much larger than a stream's window, so that a
+   * paused stream does not stall the others.
+   */
   private static final int WINDOW_BYTES = 64 << 20;
 
-  /** The connection is retired after this many exchanges, because an HTTP/2 client has only 2^30 stream IDs per connection. */
+  /**
+   * The connection is retired after this many exchanges, because an HTTP/2 client has only 2^30
+   * stream IDs per connection.
+   */
   private static final int MAX_EXCHANGES = 1 << 29;
 
   /** A watch that every member rejects, because its range is empty. */
@@ -108,7 +114,9 @@ final class Connection {
   }
 
   /**
-   * Fetches the {@link #clusterId}. The response to an invalid watch request contains the ID and needs neither credentials nor a leader, so the client can check the cluster before it sends a write or the password.
+   * Fetches the {@link #clusterId}. The response to an invalid watch request contains the ID and
+   * needs neither credentials nor a leader, so the client can check the cluster before it sends a
+   * write or the password.
    */
   Future<Void> fetchClusterId() {
     Promise<Void> identified = Promise.promise();

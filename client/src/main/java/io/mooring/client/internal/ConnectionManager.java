@@ -18,13 +18,14 @@ import org.jspecify.annotations.Nullable;
  * Tracks the known members and the single connection that all calls use. Confined to the event
  * loop.
  *
- * <p>After a member fails, the client backs off from it and tries the others. A member that is slow to connect
- * does not delay the attempt on the next one. A connection that is only suspected of failure stays
- * in use until another one is open.
+ * <p>After a member fails, the client backs off from it and tries the others. A member that is slow
+ * to connect does not delay the attempt on the next one. A connection that is only suspected of
+ * failure stays in use until another one is open.
  *
- * <p>The client never leaves a healthy member to rebalance, because any switch can have visible effects: a
- * watch may resume behind a compaction, and a serializable read may go backward. Instead, each
- * failover tries the members in a new random order, so clients that fail over together spread out.
+ * <p>The client never leaves a healthy member to rebalance, because any switch can have visible
+ * effects: a watch may resume behind a compaction, and a serializable read may go backward.
+ * Instead, each failover tries the members in a new random order, so clients that fail over
+ * together spread out.
  *
  * <p>The client stays with the cluster that it first reached. An endpoint may lead to a different
  * cluster by mistake, but also after a restore, which changes the cluster ID. The two cases differ
@@ -42,7 +43,9 @@ final class ConnectionManager {
   private static final int FAILOVERS_TO_GIVE_UP = 15;
 
   /**
-   * An endpoint counts as gone after this many connections to it have reached a different cluster. One is not enough because, behind a load balancer, another connection may still reach the client's cluster.
+   * An endpoint counts as gone after this many connections to it have reached a different cluster.
+   * One is not enough because, behind a load balancer, another connection may still reach the
+   * client's cluster.
    */
   private static final int MISMATCHES_TO_GIVE_UP = 5;
 
@@ -258,7 +261,8 @@ final class ConnectionManager {
   }
 
   /**
-   * Counts the delay in ticks, so that a busy event loop stretches it. If a handshake is slow because this JVM is busy, starting a second handshake would only make it slower.
+   * Counts the delay in ticks, so that a busy event loop stretches it. If a handshake is slow
+   * because this JVM is busy, starting a second handshake would only make it slower.
    */
   private void dialNextAfter(int ticks) {
     if (ticks == 0) {

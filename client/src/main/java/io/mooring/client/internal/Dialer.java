@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
 final class Dialer {
 
   /**
-   * The timeout that {@link #withTimeout} applies to a connection step, as a multiple of the failover timeout. It is long because handshakes are slow on a cold JVM; other members are tried in the meantime.
-   * The TCP connect itself gets only one failover timeout.
+   * The timeout that {@link #withTimeout} applies to a connection step, as a multiple of the
+   * failover timeout. It is long because handshakes are slow on a cold JVM; other members are tried
+   * in the meantime. The TCP connect itself gets only one failover timeout.
    */
   private static final int STEP_TIMEOUT_MULTIPLIER = 4;
 

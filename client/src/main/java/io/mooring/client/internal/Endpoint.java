@@ -57,7 +57,8 @@ public record Endpoint(boolean secure, String host, int port, @Nullable String s
   }
 
   /**
-   * Returns whether the host is localhost or a loopback address, and so means something different on each machine.
+   * Returns whether the host is localhost or a loopback address, and so means something different
+   * on each machine.
    */
   boolean isLocal() {
     InetAddress literal = literal();

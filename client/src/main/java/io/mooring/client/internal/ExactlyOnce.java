@@ -34,8 +34,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>At most one copy of this request can succeed. If the else branch returns the write's number,
  * an earlier copy was applied at the slot's mod revision. To abandon a write, the client fences it
- * by advancing only the slot under the same comparison, after which no copy can succeed. When the lease expires, the slot and its record of the outcome are lost, but no copy can succeed then either, because
- * its put refers to that lease.
+ * by advancing only the slot under the same comparison, after which no copy can succeed. When the
+ * lease expires, the slot and its record of the outcome are lost, but no copy can succeed then
+ * either, because its put refers to that lease.
  */
 public final class ExactlyOnce {
 

@@ -26,8 +26,10 @@ import java.util.Objects;
  * </pre>
  *
  * <p>Three parties determine the status, in increasing order of precedence: the instance's owner,
- * its health checks and its override. A record is either in the <i>own</i> form, as the owner registered it, or in the <i>stored</i> form, with checks and override applied. {@link
- * #toStoredForm} and {@link #toOwnForm} convert between the two. The {@code byChecks} and {@code overridden} fields let a member convert a record even while the owner is unresponsive.
+ * its health checks and its override. A record is either in the <i>own</i> form, as the owner
+ * registered it, or in the <i>stored</i> form, with checks and override applied. {@link
+ * #toStoredForm} and {@link #toOwnForm} convert between the two. The {@code byChecks} and {@code
+ * overridden} fields let a member convert a record even while the owner is unresponsive.
  *
  * <p>Any client may have written a value, so a field of an unexpected type is treated as absent,
  * and unknown fields keep their content and position. Not thread-safe.
@@ -340,8 +342,9 @@ public final class InstanceRecord {
   // Conversion between the own form and the stored form.
 
   /**
-   * Converts this record from the <i>own</i> form to the <i>stored</i> form by applying its checks and then the override. The two
-   * records share their details, which make up most of a record and are the same in both forms.
+   * Converts this record from the <i>own</i> form to the <i>stored</i> form by applying its checks
+   * and then the override. The two records share their details, which make up most of a record and
+   * are the same in both forms.
    */
   public InstanceRecord toStoredForm(OverrideValue override) {
     JsonObject shallow = new JsonObject(new LinkedHashMap<>(json.getMap()));
@@ -356,13 +359,17 @@ public final class InstanceRecord {
   /** Returns a copy with the override applied, for readers of another framework's record. */
   public InstanceRecord withOverride(OverrideValue override) {
     InstanceRecord copy = new InstanceRecord(json.copy(), serving);
-    // Another framework may capitalize the field's name differently. Copy its entries first, so that a new field with only the weight does not hide them.
+    // Another framework may capitalize the field's name differently. Copy its entries first, so
+    // that a new field with only the weight does not hide them.
     copy.json.put(METADATA, new JsonObject(new LinkedHashMap<>(metadata())));
     copy.applyOverride(override);
     return copy;
   }
 
-  /** Converts this record from the <i>stored</i> form back to the <i>own</i> form, regardless of which override was applied. */
+  /**
+   * Converts this record from the <i>stored</i> form back to the <i>own</i> form, regardless of
+   * which override was applied.
+   */
   public InstanceRecord toOwnForm() {
     InstanceRecord own = new InstanceRecord(json.copy(), serving);
     own.undoOverride();
@@ -371,7 +378,8 @@ public final class InstanceRecord {
   }
 
   /**
-   * Returns false only if no override has changed the stored value. This is cheap, because it does not parse the value.
+   * Returns false only if no override has changed the stored value. This is cheap, because it does
+   * not parse the value.
    */
   public static boolean mayBeOverridden(String value) {
     return value.contains(OVERRIDDEN);

@@ -5,7 +5,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call or stream that needs a connection and a token, which the {@link Transport} must obtain before the operation's deadline. Once submitted, it is confined to the event loop.
+ * A call or stream that needs a connection and a token, which the {@link Transport} must obtain
+ * before the operation's deadline. Once submitted, it is confined to the event loop.
  */
 abstract class Operation {
 

@@ -62,7 +62,8 @@ final class PartFile {
   }
 
   /**
-   * Deletes the abandoned part files of this target, and of any other {@code .db} target in its directory, because backup names usually contain a timestamp.
+   * Deletes the abandoned part files of this target, and of any other {@code .db} target in its
+   * directory, because backup names usually contain a timestamp.
    */
   private static void deleteAbandoned(Path target) {
     String quotedName = Pattern.quote(String.valueOf(target.getFileName()));

@@ -50,7 +50,8 @@ final class ResponseReconstructor {
   private final long deadlineNs;
 
   /**
-   * The ranges of the write's puts and deletes, in order. {@link #replayedWrites} counts those that have been replayed so far.
+   * The ranges of the write's puts and deletes, in order. {@link #replayedWrites} counts those that
+   * have been replayed so far.
    */
   private final List<Span> writes = new ArrayList<>();
 

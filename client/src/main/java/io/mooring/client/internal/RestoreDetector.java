@@ -22,10 +22,11 @@ import org.jspecify.annotations.Nullable;
  * Detects that the store has lost history that this client has seen, as after a restore, and
  * notifies everything that depends on that history. Confined to the event loop.
  *
- * <p>Response headers do not reveal this: a restored store may keep its cluster ID and term, and its revision soon passes the old one. However, a store cannot be replaced without interrupting the
- * client's connection or stream. After each interruption, this class looks for the client's last
- * write, because a restore that undid any of the client's writes also undid the last one. Each watch verifies
- * its own range and reports the result here.
+ * <p>Response headers do not reveal this: a restored store may keep its cluster ID and term, and
+ * its revision soon passes the old one. However, a store cannot be replaced without interrupting
+ * the client's connection or stream. After each interruption, this class looks for the client's
+ * last write, because a restore that undid any of the client's writes also undid the last one. Each
+ * watch verifies its own range and reports the result here.
  */
 final class RestoreDetector {
 

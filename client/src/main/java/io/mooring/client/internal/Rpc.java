@@ -232,8 +232,8 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
 
   /**
    * The stream used by {@link WatchMultiplexer}. It has no response size limit, because an
-   * oversized response could not be attributed to its watch and would end all watches. Instead, each
-   * watch limits the size of its own events.
+   * oversized response could not be attributed to its watch and would end all watches. Instead,
+   * each watch limits the size of its own events.
    */
   static final Rpc<WatchRequest, WatchResponse> SHARED_WATCH = WATCH.as(Kind.READ);
 

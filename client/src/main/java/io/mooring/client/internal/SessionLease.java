@@ -31,9 +31,7 @@ public final class SessionLease {
     }
   }
 
-  /**
-   * Report the session as lost 1/50 of the TTL early, to allow for late timers and clock drift.
-   */
+  /** Report the session as lost 1/50 of the TTL early, to allow for late timers and clock drift. */
   private static final int MARGIN_DIVISOR = 50;
 
   private static final int MAX_PENDING_STATES = 16;
@@ -171,7 +169,8 @@ public final class SessionLease {
   }
 
   /**
-   * If the lease is lost, lets it expire instead of revoking it. This is for an owner that moves its keys to a new lease.
+   * If the lease is lost, lets it expire instead of revoking it. This is for an owner that moves
+   * its keys to a new lease.
    */
   public SessionLease expiringWhenLost() {
     revokesWhenLost = false;

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A slot must not be deleted while its lease exists: its first write is conditional on the key
  * being absent, so a late copy of that write would succeed again. For that reason only a few slots
- * are attached to the shared session. A burst of writes gets its own lease, which is revoked once at least half of its slots have stayed idle for a review interval.
+ * are attached to the shared session. A burst of writes gets its own lease, which is revoked once
+ * at least half of its slots have stayed idle for a review interval.
  */
 final class SlotPool {
 

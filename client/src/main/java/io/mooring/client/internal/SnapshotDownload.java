@@ -94,7 +94,9 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
   /**
    * Creates the temporary file and then requests the backup.
    *
-   * @return a future for the file size. It fails with an {@link UncheckedIOException} or a {@link MooringException}. A checksum mismatch is a {@code MooringException} caused by a {@link DigestException}.
+   * @return a future for the file size. It fails with an {@link UncheckedIOException} or a {@link
+   *     MooringException}. A checksum mismatch is a {@code MooringException} caused by a {@link
+   *     DigestException}.
    */
   public CompletableFuture<Long> start() {
     perform(

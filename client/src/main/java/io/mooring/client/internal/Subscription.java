@@ -17,8 +17,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * methods may be called on any thread, and the others only on the event loop.
  *
  * <p>The watch is attached to the stream except while it is reading its range, waiting for a
- * lagging listener, or backing off. Each of those states ends with a call to {@link #proceed}. If events
- * are no longer available, a watch with a listing lists the range again, and any other watch fails.
+ * lagging listener, or backing off. Each of those states ends with a call to {@link #proceed}. If
+ * events are no longer available, a watch with a listing lists the range again, and any other watch
+ * fails.
  */
 public final class Subscription {
 
@@ -215,7 +216,8 @@ public final class Subscription {
     reachedRevision = Math.max(reachedRevision, Math.min(revision, nextRevision - 1));
     verifiedAtInterruptions = transport.restoreDetector.interruptions();
     if (reachedRevision < nextRevision - 1 && !startedEarly) {
-      // A watch that starts at a future revision stops progress responses for its whole stream, so recreate it at the member's next revision.
+      // A watch that starts at a future revision stops progress responses for its whole stream, so
+      // recreate it at the member's next revision.
       earlyStartRevision = revision + 1;
       watches.detach(this);
       watches.attach(this);
@@ -321,7 +323,8 @@ public final class Subscription {
   }
 
   /**
-   * Queues an update for the listener. Returns false if the listener is lagging, in which case {@link #proceed} is called once it has caught up.
+   * Queues an update for the listener. Returns false if the listener is lagging, in which case
+   * {@link #proceed} is called once it has caught up.
    */
   private boolean deliver(List<Event> events, long revision, boolean listing) {
     nextRevision = revision + 1;
@@ -394,7 +397,8 @@ public final class Subscription {
   }
 
   /**
-   * Reads the range as of {@link #reachedRevision}, and compares it with what the listener has seen.
+   * Reads the range as of {@link #reachedRevision}, and compares it with what the listener has
+   * seen.
    */
   private void verify() {
     long interruptions = transport.restoreDetector.interruptions();

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * The source of a client's certificates: PEM files or the application's SSL context.
  *
  * @param caFile the CA file, or null for the JVM's default CAs
- * @param certFile the client certificate, or null for none, in which case {@code keyFile} is also null
+ * @param certFile the client certificate, or null for none, in which case {@code keyFile} is also
+ *     null
  */
 public record TlsSource(
     @Nullable SSLContext context,

@@ -36,7 +36,9 @@ final class VertxInternals {
     return () -> ((VertxInternal) vertx).removeCloseHook(hook);
   }
 
-  /** Creates a gRPC client on a connection. No public factory takes both a connection and options. */
+  /**
+   * Creates a gRPC client on a connection. No public factory takes both a connection and options.
+   */
   static GrpcClient grpc(Vertx vertx, HttpClientConnection http, int maxMessageBytes) {
     GrpcClientOptions options = new GrpcClientOptions().setMaxMessageSize(maxMessageBytes);
     return new GrpcClientImpl(vertx, options, http, false) {};
@@ -44,7 +46,8 @@ final class VertxInternals {
 
   /**
    * Consolidates the writes of one event loop iteration into a single system call, where Vert.x
-   * would make three per gRPC call. Also calls {@code onRead} for every read, and {@code onClose} when the channel closes or if it is already closed.
+   * would make three per gRPC call. Also calls {@code onRead} for every read, and {@code onClose}
+   * when the channel closes or if it is already closed.
    */
   static void instrument(HttpClientConnection http, Runnable onRead, Runnable onClose) {
     ChannelPipeline pipeline =

@@ -13,7 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Multiplexes all of a client's watches on one stream, and recreates them on a new stream when the stream ends. The stream is never paused; if a listener lags, only its watch is canceled on the
+ * Multiplexes all of a client's watches on one stream, and recreates them on a new stream when the
+ * stream ends. The stream is never paused; if a listener lags, only its watch is canceled on the
  * stream. Confined to the event loop.
  */
 public final class WatchMultiplexer {

@@ -206,7 +206,11 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
   }
 
   /**
-   * Applies a progress response to the watches that it covers. A member drops the progress requests that it cannot satisfy, so the nth response belongs to the nth request or a later one. The nth response therefore covers every watch that was confirmed before the nth request was sent. Each dropped request makes that rule exclude new watches for longer, so a response also covers every watch that was confirmed at a lower revision than the response's.
+   * Applies a progress response to the watches that it covers. A member drops the progress requests
+   * that it cannot satisfy, so the nth response belongs to the nth request or a later one. The nth
+   * response therefore covers every watch that was confirmed before the nth request was sent. Each
+   * dropped request makes that rule exclude new watches for longer, so a response also covers every
+   * watch that was confirmed at a lower revision than the response's.
    */
   private void onProgress(long revision) {
     progressResponses++;

@@ -112,7 +112,10 @@ final class WatchedRange {
     return delivered != null && delivered.modRevision == kv.getModRevision();
   }
 
-  /** A listing in progress. It does not modify the enclosing {@link WatchedRange} until {@link #finish}. */
+  /**
+   * A listing in progress. It does not modify the enclosing {@link WatchedRange} until {@link
+   * #finish}.
+   */
   final class Listing {
     private final Map<ByteString, Version> found = new HashMap<>(2);
     private final List<Event> changes = new ArrayList<>();

@@ -64,7 +64,8 @@ public final class ChunkPool {
   }
 
   /**
-   * Abandons a lent chunk. The pool may allocate a replacement once the chunk has been garbage collected.
+   * Abandons a lent chunk. The pool may allocate a replacement once the chunk has been garbage
+   * collected.
    */
   void abandon(ByteBuffer chunk) {
     abandoned.add(new PhantomReference<>(chunk, collected));

@@ -28,7 +28,10 @@ public final class Limits {
    */
   public static final int RESERVED_FILES = 100;
 
-  /** Time allowed for a new connection to send its first request or HTTP/2 settings before it is closed. */
+  /**
+   * Time allowed for a new connection to send its first request or HTTP/2 settings before it is
+   * closed.
+   */
   public static final int FIRST_REQUEST_SECONDS = 10;
 
   /** Idle timeout for HTTP/1.1 connections. */
@@ -133,7 +136,8 @@ public final class Limits {
   // Responses
 
   /**
-   * Time allowed for a client to read a response, or its next MiB, while other clients need that memory.
+   * Time allowed for a client to read a response, or its next MiB, while other clients need that
+   * memory.
    */
   public static final int SLOW_READER_SECONDS = 5;
 
@@ -141,8 +145,8 @@ public final class Limits {
   public static final long REPLY_POOL_BYTES = 64L << 20;
 
   /**
-   * Time allowed for a client to read a large response, or its next MiB. After that, the call is reset to
-   * free the response's memory.
+   * Time allowed for a client to read a large response, or its next MiB. After that, the call is
+   * reset to free the response's memory.
    */
   public static final int UNREAD_REPLY_SECONDS = 30;
 
@@ -159,8 +163,8 @@ public final class Limits {
   public static final int STORE_SCAN_BYTES_HEAP_PART = 32;
 
   /**
-   * Time allowed for a client to download a backup, during which the store's history is retained. The
-   * deadline is extended as the client reads.
+   * Time allowed for a client to download a backup, during which the store's history is retained.
+   * The deadline is extended as the client reads.
    */
   public static final int SNAPSHOT_SECONDS = 600;
 
@@ -219,7 +223,9 @@ public final class Limits {
   public static final int LEADERLESS_SECONDS = 3;
 
   /**
-   * A member is treated as leaderless once its state is this old, or two election timeouts old if that is longer. This constant plus {@link #LEADERLESS_SECONDS} is less than the minimum TTL of a Consul session.
+   * A member is treated as leaderless once its state is this old, or two election timeouts old if
+   * that is longer. This constant plus {@link #LEADERLESS_SECONDS} is less than the minimum TTL of
+   * a Consul session.
    */
   public static final int STALE_STATE_SECONDS = 5;
 
@@ -242,7 +248,8 @@ public final class Limits {
   public static final int PROBES = 1_000;
 
   /**
-   * Maximum length of the leader's list of leases whose expiry is deferred by the expiry guard. The rest are omitted.
+   * Maximum length of the leader's list of leases whose expiry is deferred by the expiry guard. The
+   * rest are omitted.
    */
   public static final int LISTED_HELD_LEASES = 50_000;
 

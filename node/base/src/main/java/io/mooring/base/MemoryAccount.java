@@ -142,7 +142,8 @@ public final class MemoryAccount {
   // Queries.
 
   /**
-   * Returns whether the bytes would fit, shrinking caches if necessary, but does not acquire them. For callers that wait when memory is short.
+   * Returns whether the bytes would fit, shrinking caches if necessary, but does not acquire them.
+   * For callers that wait when memory is short.
    */
   public boolean requestCapacity(long bytes) {
     long heldBytes = usedBytes.get();
@@ -246,7 +247,8 @@ public final class MemoryAccount {
   }
 
   /**
-   * Makes a cache release half of its borrowed memory, or all of it if {@code borrowedBytes <= guaranteedBytes}. Returns whether anything was freed.
+   * Makes a cache release half of its borrowed memory, or all of it if {@code borrowedBytes <=
+   * guaranteedBytes}. Returns whether anything was freed.
    */
   boolean shrink() {
     LongConsumer cache = evictTo;

@@ -37,15 +37,12 @@ public final class MemoryLedger {
   private static final int ESSENTIAL_POOL_DIVISOR = 16;
 
   /**
-   * The pool is at least 1/32 of the heap. Otherwise, clients could not delete keys from
-   * a store that is over its limit.
+   * The pool is at least 1/32 of the heap. Otherwise, clients could not delete keys from a store
+   * that is over its limit.
    */
   private static final int MIN_POOL_HEAP_DIVISOR = 32;
 
-  /**
-   * A lender keeps 1/16 of its limit as headroom, so that it can grow while caches
-   * shrink.
-   */
+  /** A lender keeps 1/16 of its limit as headroom, so that it can grow while caches shrink. */
   private static final int HEADROOM_DIVISOR = 16;
 
   /** Long-lived client state may use at most half of the heap. */
@@ -61,10 +58,7 @@ public final class MemoryLedger {
    */
   private static final double CLIENT_HEADROOM_FACTOR = 8.0 / 7;
 
-  /**
-   * A single client can always use the whole pool or 1/4 of the heap, whichever is
-   * smaller.
-   */
+  /** A single client can always use the whole pool or 1/4 of the heap, whichever is smaller. */
   private static final int SINGLE_CLIENT_HEAP_DIVISOR = 4;
 
   /**
@@ -89,7 +83,9 @@ public final class MemoryLedger {
   /** The part of the revision account that clients can never borrow. */
   private volatile long minRevisionBytes = Long.MAX_VALUE;
 
-  /** The clients' long-lived memory plus headroom, and the floor for {@link #lastingCapacityBytes}. */
+  /**
+   * The clients' long-lived memory plus headroom, and the floor for {@link #lastingCapacityBytes}.
+   */
   private volatile long promisedBytes;
 
   private volatile boolean lendingEnabled = true;
@@ -209,7 +205,9 @@ public final class MemoryLedger {
     return Math.min(bytes, heapBytes / LASTING_HEAP_DIVISOR);
   }
 
-  /** Returns how much of a lender's limit is unavailable because clients hold that memory long-term. */
+  /**
+   * Returns how much of a lender's limit is unavailable because clients hold that memory long-term.
+   */
   public long lentBytes(MemoryUse use) {
     long othersBytes = poolBytes;
     for (Lender lender : lenders) {
@@ -243,8 +241,8 @@ public final class MemoryLedger {
    *
    * @param caughtUp false while the member has a large backlog of committed writes. After a grace
    *     period the ledger stops lending more, because the store may need the memory as it catches
-   *     up. Having no leader does not count as a backlog, because the survivor of an outage receives the clients
-   *     of all members
+   *     up. Having no leader does not count as a backlog, because the survivor of an outage
+   *     receives the clients of all members
    */
   public void reclaim(boolean caughtUp, long nowNs) {
     if (caughtUp || lastCaughtUpNs == NEVER) {

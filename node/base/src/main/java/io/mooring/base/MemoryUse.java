@@ -66,7 +66,9 @@ public enum MemoryUse {
   NODE_INDEX(Kind.LASTING, 1024, 8, 0),
 
   /**
-   * Request messages over 16 KiB, in both raw and parsed form. The requests that fit in this account total less than {@link Limits#UNCOMMITTED_BYTES}, so large writes wait instead of being rejected.
+   * Request messages over 16 KiB, in both raw and parsed form. The requests that fit in this
+   * account total less than {@link Limits#UNCOMMITTED_BYTES}, so large writes wait instead of being
+   * rejected.
    */
   LARGE_REQUESTS(Kind.TRANSIENT, 1024, 12, 96),
 

@@ -69,8 +69,9 @@ public final class ParseFailure {
   private ParseFailure() {}
 
   /**
-   * Returns a single line such as {@code line 3, column 7: duplicate key}, which never quotes the input. It recognizes failures to parse JSON, YAML, URLs, regular expressions, numbers,
-   * UTF-8 and HTTP, including wrapped ones. Any other failure is described by its class name.
+   * Returns a single line such as {@code line 3, column 7: duplicate key}, which never quotes the
+   * input. It recognizes failures to parse JSON, YAML, URLs, regular expressions, numbers, UTF-8
+   * and HTTP, including wrapped ones. Any other failure is described by its class name.
    */
   public static String describe(Throwable failure) {
     Throwable cause = failure;

@@ -10,7 +10,8 @@ package io.mooring.base;
 public record Resources(long heapBytes, int processors) {
 
   /**
-   * The whole heap and all processors. The processor count is reduced if that many event loops would need too many file descriptors.
+   * The whole heap and all processors. The processor count is reduced if that many event loops
+   * would need too many file descriptors.
    */
   public static final Resources PROCESS =
       new Resources(

@@ -46,7 +46,8 @@ public final class ClientShares {
           MemoryUse.CONNECTIONS, MemoryUse.CALLS, MemoryUse.WATCHERS, MemoryUse.WAITING_QUERIES);
 
   /**
-   * A reader leaves 1/4 of its headroom for other reads. This is the largest fraction that still lets a single address get its full share.
+   * A reader leaves 1/4 of its headroom for other reads. This is the largest fraction that still
+   * lets a single address get its full share.
    */
   private static final int READS_HEADROOM_DIVISOR = 4;
 

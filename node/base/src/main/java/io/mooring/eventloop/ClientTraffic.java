@@ -22,7 +22,8 @@ public final class ClientTraffic {
   static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * Maximum counters per period, which is higher than the connection limit. A full set takes about 4 MiB.
+   * Maximum counters per period, which is higher than the connection limit. A full set takes about
+   * 4 MiB.
    */
   static final int MAX_COUNTERS = 32_768;
 

@@ -8,8 +8,9 @@ import java.util.function.LongPredicate;
 /**
  * Divides one resource among clients using dynamic thresholds, as network switches do with their
  * buffers. Each client that holds some of the resource (a <i>holder</i>) may grow while its usage
- * is less than a multiple of the free capacity. Its <i>headroom</i> is the amount that it must leave free: {@code usage / multiple}. A large holder is thus rejected before the
- * resource runs out, small holders still find room, and nothing is ever revoked.
+ * is less than a multiple of the free capacity. Its <i>headroom</i> is the amount that it must
+ * leave free: {@code usage / multiple}. A large holder is thus rejected before the resource runs
+ * out, small holders still find room, and nothing is ever revoked.
  *
  * <p>A request counts against each of its {@link Scope scopes}. Wider scopes have larger multiples,
  * so a leaking connection is stopped before its address is, leaving room for other connections from
@@ -32,7 +33,8 @@ final class FairShares {
   private static final int SMALL_HOST_MULTIPLE = 16;
 
   /**
-   * Even a host that holds nothing must leave 1/4 of its team's headroom free for other teams. A <i>team</i> is a user or a namespace.
+   * Even a host that holds nothing must leave 1/4 of its team's headroom free for other teams. A
+   * <i>team</i> is a user or a namespace.
    */
   private static final int OTHER_TEAMS_DIVISOR = 4;
 
@@ -91,7 +93,8 @@ final class FairShares {
   /**
    * Adds an amount to a client's usage, or returns false if it is rejected.
    *
-   * @param tryTake receives the client's headroom, and acquires the amount if the free capacity exceeds that headroom
+   * @param tryTake receives the client's headroom, and acquires the amount if the free capacity
+   *     exceeds that headroom
    */
   synchronized boolean tryAdd(ClientIdentity holder, long amount, LongPredicate tryTake) {
     if (!tryTake.test(headroomOf(holder))) {

@@ -19,7 +19,8 @@ public interface Loop {
   Timer timer(long delayNs, Runnable task);
 
   /**
-   * Runs a task when the clock reaches the next multiple of a period. Aligned timers share a single wakeup, which matters because waking the loop costs more than running a small task.
+   * Runs a task when the clock reaches the next multiple of a period. Aligned timers share a single
+   * wakeup, which matters because waking the loop costs more than running a small task.
    *
    * @param periodNs the period, which must be positive
    */

@@ -4,8 +4,8 @@
  * ClientShares}).
  *
  * <p>A {@link Loop} is either a Vert.x event loop or a thread that may block. Some other packages
- * have their own threads, such as the reader threads; docs/internals/architecture.md lists them all. This
- * package does not know what its tasks do.
+ * have their own threads, such as the reader threads; docs/internals/architecture.md lists them
+ * all. This package does not know what its tasks do.
  *
  * <p>Internal: not a supported API.
  */

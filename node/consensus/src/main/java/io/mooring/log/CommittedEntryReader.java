@@ -197,7 +197,9 @@ final class CommittedEntryReader {
       return newScanner;
     }
 
-    /** If this cursor's segment has been removed from the log, closes the cursor and returns true. */
+    /**
+     * If this cursor's segment has been removed from the log, closes the cursor and returns true.
+     */
     boolean closeIfDeleted(List<Segment> segments) {
       boolean deleted = !segments.contains(segment);
       if (deleted) {

@@ -9,7 +9,8 @@ import java.util.function.LongSupplier;
  * @param clusterId stored in each segment and verified at startup
  * @param memberId stored in each segment and verified at startup
  * @param segmentBytes the size of a preallocated segment
- * @param firstSegmentBytes the size of the first segment, which is smaller because creating it delays the first startup
+ * @param firstSegmentBytes the size of the first segment, which is smaller because creating it
+ *     delays the first startup
  * @param segmentIds a source of random IDs that clients cannot guess, so that no stored value can
  *     contain bytes that look like a valid record
  */

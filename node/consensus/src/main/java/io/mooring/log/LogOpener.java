@@ -144,8 +144,8 @@ final class LogOpener {
   }
 
   /**
-   * Deletes the segments from before the log was last reset to a snapshot, in case {@link SegmentLog#restart} was
-   * interrupted before it could delete them.
+   * Deletes the segments from before the log was last reset to a snapshot, in case {@link
+   * SegmentLog#restart} was interrupted before it could delete them.
    */
   private void deleteSegmentsBeforeRestart(List<Segment> segments) throws IOException {
     int begin = segments.size() - 1;

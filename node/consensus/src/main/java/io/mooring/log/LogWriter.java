@@ -16,7 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs log operations on the log thread and reports their completion on the Raft event loop. The Raft core has at most one append in flight, which bounds the queue between the two threads.
+ * Runs log operations on the log thread and reports their completion on the Raft event loop. The
+ * Raft core has at most one append in flight, which bounds the queue between the two threads.
  *
  * <p>A failed operation reaches the log thread's fatal handler, which stops the member. Its future
  * never completes.
@@ -65,7 +66,8 @@ public final class LogWriter {
    *
    * @param index the first index that this member needs; see {@link SegmentLog#truncateBefore}
    * @param retainIndex the first index that other members may need
-   * @param minRetainedBytes how many of the log's most recent bytes to retain regardless of {@code retainIndex}
+   * @param minRetainedBytes how many of the log's most recent bytes to retain regardless of {@code
+   *     retainIndex}
    * @param maxRetainedBytes the log size above which entries are no longer retained for other
    *     members
    * @param done runs on the Raft event loop with the index before the oldest remaining entry

@@ -117,7 +117,8 @@ public final class SegmentLog {
   }
 
   /**
-   * Rejects a log that belongs to another member. {@link #open} does the same check, but too late: it needs the engine's applied index, and opening the engine already writes to the directory.
+   * Rejects a log that belongs to another member. {@link #open} does the same check, but too late:
+   * it needs the engine's applied index, and opening the engine already writes to the directory.
    *
    * @throws LogException with the IDs of both members
    */
@@ -126,9 +127,11 @@ public final class SegmentLog {
   }
 
   /**
-   * Returns the snapshot's last entry from the most recent {@link #restart}. Reads only the segment headers, and makes that reset durable so that the caller can rely on it.
+   * Returns the snapshot's last entry from the most recent {@link #restart}. Reads only the segment
+   * headers, and makes that reset durable so that the caller can rely on it.
    *
-   * @return {@link EntryId#ZERO} if the log was never reset, or the segment that the reset created has since been deleted
+   * @return {@link EntryId#ZERO} if the log was never reset, or the segment that the reset created
+   *     has since been deleted
    */
   public static EntryId lastRestartPoint(FileStore store, LogConfig config) throws IOException {
     return new LogOpener(store, config, 0).lastRestartPoint();

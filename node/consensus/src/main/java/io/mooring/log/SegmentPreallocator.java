@@ -25,8 +25,9 @@ final class SegmentPreallocator {
   private static final int SLICE_BYTES = 1 << 20;
 
   /**
-   * The size of each write. Linux caches a file in folios (runs of pages) as large as the writes that created them,
-   * and then processes the whole folio whenever a few of its bytes are written and synced.
+   * The size of each write. Linux caches a file in folios (runs of pages) as large as the writes
+   * that created them, and then processes the whole folio whenever a few of its bytes are written
+   * and synced.
    */
   private static final int WRITE_BYTES = 64 << 10;
 

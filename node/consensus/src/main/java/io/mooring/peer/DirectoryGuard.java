@@ -32,7 +32,9 @@ public final class DirectoryGuard {
   /** Returned by {@link #findConflict} if there is no conflict. */
   public static final long NO_CONFLICT = 0;
 
-  /** Bounds what a faulty peer can send. No cluster has nearly this many members in its lifetime. */
+  /**
+   * Bounds what a faulty peer can send. No cluster has nearly this many members in its lifetime.
+   */
   private static final int MAX_BINDINGS = 4_096;
 
   /** Receives the guard's findings on the Raft event loop. Must not block. */
@@ -82,7 +84,8 @@ public final class DirectoryGuard {
   /**
    * Compares a peer's directory IDs with this member's. Thread-safe.
    *
-   * @return the ID of a member that the two sides bind to different directories, or {@link #NO_CONFLICT}
+   * @return the ID of a member that the two sides bind to different directories, or {@link
+   *     #NO_CONFLICT}
    */
   public long findConflict(long otherId, DirectoryIds peerIds) {
     DirectoryIds ownIds = ids;

@@ -37,8 +37,9 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>The upgrade detaches the connection from its listener's event loop, so that it can move to the
- * Raft event loop. A client write passes between the network and Raft several times, and this way none of those hops has to wake another thread. All other traffic on a peer URL (handshakes, Raft snapshots and
- * gRPC calls) stays off the Raft thread.
+ * Raft event loop. A client write passes between the network and Raft several times, and this way
+ * none of those hops has to wake another thread. All other traffic on a peer URL (handshakes, Raft
+ * snapshots and gRPC calls) stays off the Raft thread.
  *
  * <p>Confined to the Raft event loop once open.
  */
@@ -189,7 +190,9 @@ final class FrameChannel {
   }
 
   /**
-   * Closes the connection after giving the peer time to read the last frames. Closing immediately with unread input would reset the connection, which could discard those frames. The listener receives no further events.
+   * Closes the connection after giving the peer time to read the last frames. Closing immediately
+   * with unread input would reset the connection, which could discard those frames. The listener
+   * receives no further events.
    */
   void closeAfter(long lingerNs) {
     listener = null;

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The peer transport of a member that has not yet joined a cluster and therefore has no {@link
- * PeerNetwork}. It calls other members' peer URLs, and serves requests on this member's. Running members and {@code
- * mooring init} also use it to call such a member. Confined to one event loop.
+ * PeerNetwork}. It calls other members' peer URLs, and serves requests on this member's. Running
+ * members and {@code mooring init} also use it to call such a member. Confined to one event loop.
  */
 public final class JoiningMemberNetwork {
 

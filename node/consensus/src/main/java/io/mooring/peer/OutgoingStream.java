@@ -169,7 +169,8 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   /**
-   * Pings immediately if the directory IDs have changed, or the client ports have opened or closed, since the last ping.
+   * Pings immediately if the directory IDs have changed, or the client ports have opened or closed,
+   * since the last ping.
    */
   void pingIfChanged() {
     if (!sentDirectoryIds.equals(network.directories())

@@ -28,7 +28,8 @@ final class PeerClient {
   private static final int SWITCHING_PROTOCOLS = 101;
 
   /**
-   * Half the listener's idle timeout, so that the listener never closes a connection just as a call starts.
+   * Half the listener's idle timeout, so that the listener never closes a connection just as a call
+   * starts.
    */
   private static final int IDLE_SECONDS = 60;
 
@@ -136,7 +137,10 @@ final class PeerClient {
     return secure ? tls.enableTls(options) : options;
   }
 
-  /** Logs TLS and upgrade failures immediately, because they won't clear when the peer finishes starting. */
+  /**
+   * Logs TLS and upgrade failures immediately, because they won't clear when the peer finishes
+   * starting.
+   */
   private void reportMisconfiguration(URI url, Throwable cause) {
     if (TlsFailures.isTlsError(cause)) {
       warnings.warn("TLS connection to " + url + " failed: " + TlsFailures.reason(cause));

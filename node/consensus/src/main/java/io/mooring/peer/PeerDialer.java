@@ -44,7 +44,8 @@ final class PeerDialer {
     WAITING,
     CONNECTING,
     /**
-     * The DNS lookup has exceeded the connect timeout. The lookup is not canceled, because a name that is slow to resolve would otherwise never resolve.
+     * The DNS lookup has exceeded the connect timeout. The lookup is not canceled, because a name
+     * that is slow to resolve would otherwise never resolve.
      */
     SLOW_LOOKUP
   }
@@ -269,8 +270,9 @@ final class PeerDialer {
 
   /**
    * Tracks how long this process has been rejected as a duplicate. A restarted member is rejected
-   * too, until its previous process's stream has been inactive for a link timeout, so only a much longer run of rejections shows that two processes are running. A gap between rejections counts for at
-   * most one link timeout, because either end may have been paused.
+   * too, until its previous process's stream has been inactive for a link timeout, so only a much
+   * longer run of rejections shows that two processes are running. A gap between rejections counts
+   * for at most one link timeout, because either end may have been paused.
    */
   private void rejectedAsDuplicate() {
     long nowNs = loop.nowNs();

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param version the Mooring version, for log messages
  * @param process a random nonzero number that distinguishes processes with the same member ID, such
  *     as one started on a copied data directory
- * @param peerUrls this member's peer URLs, which peers use until their member table lists this member
+ * @param peerUrls this member's peer URLs, which peers use until their member table lists this
+ *     member
  * @param tls authenticates this member to its peers and verifies their certificates
  */
 public record PeerIdentity(

@@ -54,7 +54,8 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   private volatile long openSinceNs;
 
   /**
-   * The dialed stream's URL, if the member table does not list that URL; otherwise null. Read by any thread.
+   * The dialed stream's URL, if the member table does not list that URL; otherwise null. Read by
+   * any thread.
    */
   private volatile @Nullable List<URI> movedTo;
 
@@ -92,8 +93,8 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   }
 
   /**
-   * If the member responds at a URL that the member table does not list, returns that URL. Otherwise returns null.
-   * Thread-safe.
+   * If the member responds at a URL that the member table does not list, returns that URL.
+   * Otherwise returns null. Thread-safe.
    */
   @Nullable List<URI> movedTo() {
     return movedTo;

@@ -38,10 +38,11 @@ import org.jspecify.annotations.Nullable;
  * based on the replicated member table passed to {@link #update}: links are created for new members
  * and closed for removed ones.
  *
- * <p>A joining member is a special case. Its member table does not yet list the leader when the leader first contacts it, and it cannot respond without a link. Any member that sends a valid greeting therefore
- * gets a link too, and is a <em>guest</em> until the table lists it as removed. Guests are kept
- * even when the table is not empty, because a joining member's table starts with the cluster's
- * initial members, which may not include the current leader.
+ * <p>A joining member is a special case. Its member table does not yet list the leader when the
+ * leader first contacts it, and it cannot respond without a link. Any member that sends a valid
+ * greeting therefore gets a link too, and is a <em>guest</em> until the table lists it as removed.
+ * Guests are kept even when the table is not empty, because a joining member's table starts with
+ * the cluster's initial members, which may not include the current leader.
  */
 public final class PeerNetwork {
 
@@ -52,7 +53,10 @@ public final class PeerNetwork {
     Future<ByteString> handle(Loop loop, long memberId, ByteString request);
   }
 
-  /** The term of a repair snapshot. Raft never accepts this term, so the sender need not be the leader. */
+  /**
+   * The term of a repair snapshot. Raft never accepts this term, so the sender need not be the
+   * leader.
+   */
   static final long REPAIR_TERM = 0;
 
   /**
@@ -181,7 +185,8 @@ public final class PeerNetwork {
   }
 
   /**
-   * Switches to repair mode, for a member with corrupt data. The member can make calls and receive snapshots, but has no links, so no peer counts it as connected. Must be called before any
+   * Switches to repair mode, for a member with corrupt data. The member can make calls and receive
+   * snapshots, but has no links, so no peer counts it as connected. Must be called before any
    * listener is bound.
    */
   public void restrictToRepair() {
@@ -476,7 +481,9 @@ public final class PeerNetwork {
     return random;
   }
 
-  /** Creates a link to a member that sent a valid greeting, even if it is not in the member table. */
+  /**
+   * Creates a link to a member that sent a valid greeting, even if it is not in the member table.
+   */
   void addGuest(PeerGreeting greeting) {
     long memberId = greeting.getFrom();
     List<URI> urls = PeerAddresses.reachable(greeting.getPeerUrlsList());

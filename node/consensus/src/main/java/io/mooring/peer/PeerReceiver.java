@@ -215,7 +215,8 @@ final class PeerReceiver implements FrameChannel.Listener {
   }
 
   /**
-   * Returns true if the sender has sent its greeting and has not been removed. Otherwise, closes the stream and returns false.
+   * Returns true if the sender has sent its greeting and has not been removed. Otherwise, closes
+   * the stream and returns false.
    */
   private boolean admitSender() {
     if (!greeted) {

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which process may send Raft messages as each member, allowing only one at a time. A
- * second process with the same ID is running on a copied data directory, so it is missing the votes and
- * entries that the first one promised to keep. A greeting from a different process is handled as
- * follows:
+ * second process with the same ID is running on a copied data directory, so it is missing the votes
+ * and entries that the first one promised to keep. A greeting from a different process is handled
+ * as follows:
  *
  * <pre>
  *   the current process announced      the new process

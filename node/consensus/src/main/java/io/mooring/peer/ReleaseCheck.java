@@ -12,7 +12,8 @@ import io.mooring.base.Version;
  * direction.
  *
  * <p>That release and all earlier ones announce protocol version 1, and several share a version
- * string. That release differs from the earlier ones only in supporting requests on the Raft stream.
+ * string. That release differs from the earlier ones only in supporting requests on the Raft
+ * stream.
  */
 final class ReleaseCheck {
 

@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a connection opened by a peer's {@link ReverseDialer} may carry this member's
- * messages. The connection's greeting must pass the usual checks and come from the peer's current sender process. The TLS handshake must authenticate the peer as strongly as a connection to the peer's URL would. Confined to the Raft event loop.
+ * messages. The connection's greeting must pass the usual checks and come from the peer's current
+ * sender process. The TLS handshake must authenticate the peer as strongly as a connection to the
+ * peer's URL would. Confined to the Raft event loop.
  */
 final class ReverseAcceptor implements FrameChannel.Listener {
 

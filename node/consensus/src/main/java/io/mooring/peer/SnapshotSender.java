@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
  * Sends Raft snapshots to other members: at most one per member and {@link #MAX_RUNNING}
  * concurrently, with the rest queued. Confined to the peer event loop.
  *
- * <p>When a transfer ends, Raft requests a new snapshot on the next heartbeat. A failure is therefore reported to Raft only after a delay, which doubles each time. Otherwise a member with a full disk
- * would be sent snapshots continuously.
+ * <p>When a transfer ends, Raft requests a new snapshot on the next heartbeat. A failure is
+ * therefore reported to Raft only after a delay, which doubles each time. Otherwise a member with a
+ * full disk would be sent snapshots continuously.
  */
 final class SnapshotSender {
 

@@ -25,7 +25,8 @@ public interface SnapshotSink {
    * Starts or resumes receiving a snapshot. Resuming invalidates the snapshot's previous stream.
    *
    * @param caller the event loop on which the futures complete
-   * @return null if another snapshot is being received or installed, or this member has discarded the partial snapshot to be resumed
+   * @return null if another snapshot is being received or installed, or this member has discarded
+   *     the partial snapshot to be resumed
    */
   @Nullable Incoming begin(Loop caller, Header header);
 

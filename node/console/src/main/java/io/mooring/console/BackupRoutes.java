@@ -67,7 +67,8 @@ final class BackupRoutes {
     if (credentials == null) {
       throw NO_TICKET.exception();
     }
-    // The service opens its read view in this same event loop task, so the backup is at this revision or
+    // The service opens its read view in this same event loop task, so the backup is at this
+    // revision or
     // a later one.
     String name = "mooring-revision-" + parts.consensus().view().revision() + ".db";
     parts

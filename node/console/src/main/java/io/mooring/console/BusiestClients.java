@@ -26,7 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Lists the busiest clients of the cluster. Each member reports its own busiest clients, and the member that received the request sums the reports. Thread-safe.
+ * Lists the busiest clients of the cluster. Each member reports its own busiest clients, and the
+ * member that received the request sums the reports. Thread-safe.
  */
 public final class BusiestClients {
 

@@ -70,8 +70,8 @@ final class ConsoleSessionRoutes {
   }
 
   /**
-   * Returns a hash that changes when the user's permissions change. Lists silently omit unreadable keys, so a page has no
-   * other way to notice.
+   * Returns a hash that changes when the user's permissions change. Lists silently omit unreadable
+   * keys, so a page has no other way to notice.
    */
   private static String permissionsHash(AuthTable auth, String name) {
     CRC32 hash = new CRC32();

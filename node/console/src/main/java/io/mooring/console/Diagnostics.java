@@ -15,9 +15,9 @@ import io.vertx.ext.web.Router;
 import java.util.function.Supplier;
 
 /**
- * The routes that the console shares with the CLI. The CLI calls them under
- * {@code /diagnostics/}, which is served even if the console is disabled. That path also accepts a
- * password, because a member without a leader cannot issue tokens. One instance per client loop.
+ * The routes that the console shares with the CLI. The CLI calls them under {@code /diagnostics/},
+ * which is served even if the console is disabled. That path also accepts a password, because a
+ * member without a leader cannot issue tokens. One instance per client loop.
  */
 public final class Diagnostics {
 

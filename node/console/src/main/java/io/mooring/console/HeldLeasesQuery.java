@@ -13,7 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 
 /**
- * The peer query for the leases whose expiry is being deferred by the expiry guard. Only the leader knows which they are.
+ * The peer query for the leases whose expiry is being deferred by the expiry guard. Only the leader
+ * knows which they are.
  */
 public final class HeldLeasesQuery {
 

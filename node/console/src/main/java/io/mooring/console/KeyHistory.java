@@ -22,7 +22,8 @@ final class KeyHistory {
   private static final int MAX_REVISIONS = 5_000;
 
   /**
-   * The number of changes between time budget checks. A shorter scan is never interrupted, so it completes even on a busy machine.
+   * The number of changes between time budget checks. A shorter scan is never interrupted, so it
+   * completes even on a busy machine.
    */
   private static final int CHANGES_PER_CHECK = 512;
 

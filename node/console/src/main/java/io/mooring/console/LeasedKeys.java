@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class LeasedKeys {
 
   /**
-   * Scanning this many rows takes about 0.2 s on a reader thread. A row limit, unlike a time limit, keeps the page's content
-   * stable.
+   * Scanning this many rows takes about 0.2 s on a reader thread. A row limit, unlike a time limit,
+   * keeps the page's content stable.
    */
   private static final int MAX_SCANNED = 500_000;
 

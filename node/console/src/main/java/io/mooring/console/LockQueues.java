@@ -54,8 +54,9 @@ final class LockQueues {
    * Lists the queues under a prefix, longest first.
    *
    * @param numbered whether a number before the lease ID is the Java client's sequence number
-   *     rather than the last segment of the name, which the keys alone don't reveal. If the prefix extends into the number, the number always counts as part of the name, because the queue would
-   *     otherwise list keys outside the prefix.
+   *     rather than the last segment of the name, which the keys alone don't reveal. If the prefix
+   *     extends into the number, the number always counts as part of the name, because the queue
+   *     would otherwise list keys outside the prefix.
    */
   static JsonObject list(ReadableKeys keys, ByteString prefix, boolean numbered) {
     Map<ByteString, Integer> lengths = new HashMap<>();

@@ -34,8 +34,11 @@ import org.jspecify.annotations.Nullable;
  * for the last few minutes of traffic, and {@code members/activity} for slow requests and lagging
  * watches.
  *
- * <p>A member that is down or hung must neither delay the page nor be flooded with queries. Only members with a live Raft connection are queried. For {@code members}, each event loop has at most one query in flight per member, regardless of how many pages are open. A request waits only briefly, and a result that arrives late serves
- * the next request. Confined to one client event loop.
+ * <p>A member that is down or hung must neither delay the page nor be flooded with queries. Only
+ * members with a live Raft connection are queried. For {@code members}, each event loop has at most
+ * one query in flight per member, regardless of how many pages are open. A request waits only
+ * briefly, and a result that arrives late serves the next request. Confined to one client event
+ * loop.
  */
 final class MemberRoutes {
 

@@ -118,7 +118,8 @@ final class ReadableKeys {
   }
 
   /**
-   * Returns the newest readable revision. This is the view's revision, or the compact revision if that is higher.
+   * Returns the newest readable revision. This is the view's revision, or the compact revision if
+   * that is higher.
    */
   long newestRevision() {
     return Math.max(view.revision(), oldestRevision());

@@ -63,7 +63,10 @@ public final class SharedClusterState {
     return peerQueries;
   }
 
-  /** Returns the query that asks the leader for the leases whose expiry is being deferred by the expiry guard. */
+  /**
+   * Returns the query that asks the leader for the leases whose expiry is being deferred by the
+   * expiry guard.
+   */
   public HeldLeasesQuery heldLeases() {
     return heldLeases;
   }

@@ -70,9 +70,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    */
   private static final int REFILL_PAUSE_FACTOR = 20;
 
-  /**
-   * To sort keys, a reload may temporarily exceed the memory limit by 1/16.
-   */
+  /** To sort keys, a reload may temporarily exceed the memory limit by 1/16. */
   private static final int SORT_MEMORY_DIVISOR = 16;
 
   /**
@@ -469,7 +467,8 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   /**
-   * Stops the catalog thread. Blocks until that thread has stopped reading the engine, or until the wait times out.
+   * Stops the catalog thread. Blocks until that thread has stopped reading the engine, or until the
+   * wait times out.
    */
   @Override
   public void close() {

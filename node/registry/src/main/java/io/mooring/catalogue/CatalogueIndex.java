@@ -35,7 +35,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A single namespace can use the pool plus half of the reserve, which is 25/32 of the limit.
- * When full, the change history and the list of vanished services drop their oldest entries. The departure log first drops entries older than an hour, then the oldest entries of the service with the most departures. Once orphaned overrides exceed their limit, the oldest are no longer listed but still apply. Skipped keys beyond their limit are not listed.
+ * When full, the change history and the list of vanished services drop their oldest entries. The
+ * departure log first drops entries older than an hour, then the oldest entries of the service with
+ * the most departures. Once orphaned overrides exceed their limit, the oldest are no longer listed
+ * but still apply. Skipped keys beyond their limit are not listed.
  */
 public final class CatalogueIndex {
 
@@ -329,8 +332,8 @@ public final class CatalogueIndex {
   }
 
   /**
-   * Sets or removes an override. The override's drain and weight always apply, even if the namespace's share
-   * is used up.
+   * Sets or removes an override. The override's drain and weight always apply, even if the
+   * namespace's share is used up.
    */
   private void setOverride(
       ServiceName service, byte[] key, @Nullable InstanceOverride next, long revision) {

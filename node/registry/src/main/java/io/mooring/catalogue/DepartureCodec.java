@@ -13,8 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.stream.Stream;
 
 /**
- * The JSON format that members use to exchange and save {@link DepartureLog} entries. Members
- * of different releases read it, so fields may only be added.
+ * The JSON format that members use to exchange and save {@link DepartureLog} entries. Members of
+ * different releases read it, so fields may only be added.
  */
 public final class DepartureCodec {
 

@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the last hour of a {@link DepartureLog} across a clean shutdown, because at the next startup there may be no other member to copy it from. Departures are only diagnostics, so a failure is
- * logged and never prevents a startup or shutdown. All methods block.
+ * Persists the last hour of a {@link DepartureLog} across a clean shutdown, because at the next
+ * startup there may be no other member to copy it from. Departures are only diagnostics, so a
+ * failure is logged and never prevents a startup or shutdown. All methods block.
  *
  * <p>The file is gzip-compressed text, which gives it a checksum. The first line names the format,
  * and each subsequent line is a departure encoded by {@link DepartureCodec}, newest first.

@@ -20,10 +20,13 @@ import java.util.function.LongSupplier;
 
 /**
  * The deletions of instances that this member has applied or copied from other members, with their
- * causes. The departure log is separate from the {@link ChangeHistory}, because the history fills up quickly with other changes and cannot accept earlier revisions. Each entry includes the instance, so entries survive compaction.
+ * causes. The departure log is separate from the {@link ChangeHistory}, because the history fills
+ * up quickly with other changes and cannot accept earlier revisions. Each entry includes the
+ * instance, so entries survive compaction.
  *
- * <p>When full, the departure log first evicts departures that are more than an hour old, and then the oldest departures of the service that has the most. A mass expiry or a crash loop in one service therefore does not
- * displace the departures of the others.
+ * <p>When full, the departure log first evicts departures that are more than an hour old, and then
+ * the oldest departures of the service that has the most. A mass expiry or a crash loop in one
+ * service therefore does not displace the departures of the others.
  *
  * <p>Once the catalog has started, only its thread writes. The public methods are thread-safe.
  */
@@ -70,7 +73,10 @@ public final class DepartureLog {
     return ByteBuffer.allocate(Long.BYTES + key.length).putLong(revision).put(key).array();
   }
 
-  /** Returns a page of departures starting at a position, oldest first. The page ends once its size reaches {@code pageBytes}. */
+  /**
+   * Returns a page of departures starting at a position, oldest first. The page ends once its size
+   * reaches {@code pageBytes}.
+   */
   public List<Change> from(byte[] position, long pageBytes) {
     List<Change> page = new ArrayList<>();
     long usedBytes = 0;

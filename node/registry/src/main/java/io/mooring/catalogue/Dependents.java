@@ -62,7 +62,8 @@ public final class Dependents {
   public record NodeCheck(InstanceName node, String id) {}
 
   /**
-   * The checks that sessions depend on, valid while {@link Format#sessionsMarkerKey} has the given mod revision.
+   * The checks that sessions depend on, valid while {@link Format#sessionsMarkerKey} has the given
+   * mod revision.
    */
   private record SessionChecks(long revision, Set<NodeCheck> checks) {}
 

@@ -107,7 +107,8 @@ public record HealthCheck(
   }
 
   /**
-   * Returns {@link #failedAtRevision}, or 0 if that revision cannot belong to this store, for example because the value was copied from another cluster.
+   * Returns {@link #failedAtRevision}, or 0 if that revision cannot belong to this store, for
+   * example because the value was copied from another cluster.
    *
    * @param modRevision the mod revision of the key that contains the check
    */

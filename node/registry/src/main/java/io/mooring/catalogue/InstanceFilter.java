@@ -12,9 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Selects the instances that match a query and whose keys the user may read. Immutable.
- */
+/** Selects the instances that match a query and whose keys the user may read. Immutable. */
 public final class InstanceFilter {
 
   private final Predicate<KeyRange> readable;

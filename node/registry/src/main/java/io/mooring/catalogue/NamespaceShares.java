@@ -11,7 +11,8 @@ import java.util.Map;
  *  |◄──────────── pool: first come, first served ────────────►|◄─ reserve ─►|
  * </pre>
  *
- * <p>Once the pool is exhausted, a namespace grows by <i>borrowing</i> from the reserve. Its total debt is limited to a multiple of the memory that remains free. A runaway namespace is therefore
+ * <p>Once the pool is exhausted, a namespace grows by <i>borrowing</i> from the reserve. Its total
+ * debt is limited to a multiple of the memory that remains free. A runaway namespace is therefore
  * stopped after taking part of the reserve, and every other namespace can still grow, however large
  * it is. All debts are cleared when the pool has free memory again.
  *

@@ -113,7 +113,8 @@ public record Probe(
   /**
    * Adapts a probe that the host at {@code address} would normally run itself. If the URL refers to
    * the local host, as {@code localhost} does, the member connects to {@code address} instead. The
-   * server still receives the URL's original host name, and the server's certificate must match that name.
+   * server still receives the URL's original host name, and the server's certificate must match
+   * that name.
    */
   public Probe onBehalfOf(String address) {
     Endpoint named = target();

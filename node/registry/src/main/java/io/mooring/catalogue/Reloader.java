@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * scan is corrected by its event, which the catalog applies afterward.
  *
  * <p>If not all instances fit, the insertion order determines which are omitted. The namespace that
- * needs the least memory goes first, and within a namespace, the oldest key goes first. As a result, only the newest instances of the largest namespaces are omitted.
+ * needs the least memory goes first, and within a namespace, the oldest key goes first. As a
+ * result, only the newest instances of the largest namespaces are omitted.
  */
 final class Reloader {
 

@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
  * when it first observed the mark's revision.
  *
  * <p>The stored time matters only for marks that predate the first observation, so that a restart
- * does not begin the period again. That time is compared with this member's wall clock, ignoring any forward jumps after the first observation. As a safeguard against a wrong time, such marks last for at least 1/7 of the period after the first observation.
+ * does not begin the period again. That time is compared with this member's wall clock, ignoring
+ * any forward jumps after the first observation. As a safeguard against a wrong time, such marks
+ * last for at least 1/7 of the period after the first observation.
  *
  * <p>Not thread-safe.
  */

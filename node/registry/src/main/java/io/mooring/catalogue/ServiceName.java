@@ -17,7 +17,8 @@ import java.util.Locale;
 public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
 
   /**
-   * Delimits the namespace in a {@link #key}. Names cannot contain control characters, so all keys of the default namespace sort after this delimiter.
+   * Delimits the namespace in a {@link #key}. Names cannot contain control characters, so all keys
+   * of the default namespace sort after this delimiter.
    */
   private static final String NAMESPACE_DELIMITER = "\1";
 
@@ -83,7 +84,8 @@ public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
   }
 
   /**
-   * Returns the prefixes under which a source may store this service's keys. The first prefix covers all of the keys. A narrower prefix may follow, for users who may not read the first.
+   * Returns the prefixes under which a source may store this service's keys. The first prefix
+   * covers all of the keys. A narrower prefix may follow, for users who may not read the first.
    */
   public List<String> prefixesIn(Source source) {
     return KeyNames.prefixesOf(source, name).stream().map(namespace.root()::concat).toList();

@@ -140,7 +140,8 @@ public final class Subscriptions {
     final Set<Subscription> affected = new LinkedHashSet<>();
 
     /**
-     * Ensures that each subject's subscriptions are visited once, even if the subject changed many times.
+     * Ensures that each subject's subscriptions are visited once, even if the subject changed many
+     * times.
      */
     private final Set<Object> seen = new HashSet<>();
 

@@ -12,7 +12,8 @@
  * <ul>
  *   <li>The stored value, and the precedence of reported status, checks and overrides: {@code
  *       client/internal/InstanceRecord}
- *   <li>Which API may replace, remove or change an instance: {@code catalogue/control/InstanceOwnership}
+ *   <li>Which API may replace, remove or change an instance: {@code
+ *       catalogue/control/InstanceOwnership}
  *   <li>How much of the catalog a namespace may use: {@code catalogue/NamespaceShares}
  *   <li>How nodes are stored, and how they take their instances out of service: {@code
  *       catalogue/Nodes}; {@code agent/NodeEffects} in {@code node/dialect-consul}

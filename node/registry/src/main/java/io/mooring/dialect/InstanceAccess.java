@@ -54,9 +54,10 @@ public final class InstanceAccess {
 
   /**
    * Returns the name under which to find or register an instance, for an API with case-insensitive
-   * service names. That API's clients treat all spellings as one service, so the other APIs must also see only one service: a new instance adopts the spelling that a compatibility API already uses. An
-   * existing instance keeps its key. If the requester may not write the other spelling, the given
-   * name is returned unchanged.
+   * service names. That API's clients treat all spellings as one service, so the other APIs must
+   * also see only one service: a new instance adopts the spelling that a compatibility API already
+   * uses. An existing instance keeps its key. If the requester may not write the other spelling,
+   * the given name is returned unchanged.
    */
   public Future<InstanceName> resolve(Requester requester, InstanceName name) {
     InstanceName respelled = resolveSpelling(catalogue.view(), name);

@@ -65,7 +65,8 @@ public final class NodeIndex {
   }
 
   /**
-   * A node that has at least one instance. {@code instances} maps each instance's key to its service.
+   * A node that has at least one instance. {@code instances} maps each instance's key to its
+   * service.
    */
   private record Node(NodeName name, PersistentTree<ServiceName> instances, long revision) {}
 

@@ -220,7 +220,10 @@ public final class RegistryAccess {
     return Availability.leaderIdForReads(member.consensus);
   }
 
-  /** Returns how long this member has been without a leader or how far it lags, whichever is greater. */
+  /**
+   * Returns how long this member has been without a leader or how far it lags, whichever is
+   * greater.
+   */
   public long leaderlessNs() {
     return Availability.leaderlessForReadsNs(member.consensus);
   }

@@ -51,7 +51,8 @@ import org.jspecify.annotations.Nullable;
 final class HealthChecker implements LeaderTask.Duty {
 
   /**
-   * Once a check is critical, additional failures have no effect until the instance is due for removal. Until then, another member confirms only every third failure.
+   * Once a check is critical, additional failures have no effect until the instance is due for
+   * removal. Until then, another member confirms only every third failure.
    */
   private static final int CONFIRM_EVERY = 3;
 
@@ -336,8 +337,8 @@ final class HealthChecker implements LeaderTask.Duty {
   // Test support.
 
   /**
-   * Returns the largest number of probe rounds that any status change needs, plus one for the change to take
-   * effect.
+   * Returns the largest number of probe rounds that any status change needs, plus one for the
+   * change to take effect.
    */
   int roundsToChangeStatus() {
     return schedule.isEmpty() ? 1 : schedule.maxConsecutiveResults() + 1;

@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  * faulty network could mark every instance down.
  *
  * <p>Any response from the instance, healthy or not, outweighs the lack of one. If the instance
- * responded to this member, one other member is asked, and the next is asked only if that member is slow, fails or gets no response. If the instance was unresponsive, all members are asked concurrently, and the first that
- * gets a response decides. The result therefore does not depend on which member is next in the
- * rotation. Confined to the health checks' event loop.
+ * responded to this member, one other member is asked, and the next is asked only if that member is
+ * slow, fails or gets no response. If the instance was unresponsive, all members are asked
+ * concurrently, and the first that gets a response decides. The result therefore does not depend on
+ * which member is next in the rotation. Confined to the health checks' event loop.
  */
 final class IndirectProbes {
 
@@ -98,9 +99,7 @@ final class IndirectProbes {
       }
     }
 
-    /**
-     * Handles a member's result, which is null if that member did not provide one.
-     */
+    /** Handles a member's result, which is null if that member did not provide one. */
     private void responded(@Nullable ProbeResult verdict) {
       pending--;
       if (verdict != null && !verdict.isUnresponsive()) {

@@ -16,8 +16,9 @@ import java.util.Set;
  *
  * <p>Each service has a lane, and lanes are served round-robin. That alone is not enough, because a
  * hanging probe keeps its slot for seconds, so some slots must always stay free. As with the
- * dynamic buffer thresholds in a network switch, a namespace may use up to {@link #FACTOR} × the free slots, and a lane up to {@link #FACTOR} × its namespace's remaining allowance. Of
- * 1,000 slots, one namespace gets at most 800, and one lane 762.
+ * dynamic buffer thresholds in a network switch, a namespace may use up to {@link #FACTOR} × the
+ * free slots, and a lane up to {@link #FACTOR} × its namespace's remaining allowance. Of 1,000
+ * slots, one namespace gets at most 800, and one lane 762.
  *
  * <p>A namespace's checks that are known to be unresponsive share one lane, regardless of service,
  * because their instances are already down. Confined to the health checks' event loop.

@@ -3,7 +3,9 @@ package io.mooring.health;
 import io.mooring.catalogue.HealthCheck;
 
 /**
- * The result of a probe. The reason never contains text from the probed server. Reasons are stored and sent to other members, so the reasons that {@link #isUnresponsive} recognizes must not change.
+ * The result of a probe. The reason never contains text from the probed server. Reasons are stored
+ * and sent to other members, so the reasons that {@link #isUnresponsive} recognizes must not
+ * change.
  */
 record ProbeResult(HealthCheck.State state, String reason) {
 
@@ -26,7 +28,8 @@ record ProbeResult(HealthCheck.State state, String reason) {
   }
 
   /**
-   * Returns whether the instance did not respond at all. The probing member's own network could cause a missing response, but not a refused connection or a 503.
+   * Returns whether the instance did not respond at all. The probing member's own network could
+   * cause a missing response, but not a refused connection or a 503.
    */
   boolean isUnresponsive() {
     return equals(UNRESOLVED) || equals(UNREACHABLE) || reason.startsWith(TIMED_OUT);

@@ -56,8 +56,9 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs probes, each on its own connection. While this member is paused it cannot see a response, so pauses do not count toward the timeout (G2); see {@link PauseDetector}. Confined
- * to one event loop.
+ * Runs probes, each on its own connection. While this member is paused it cannot see a response, so
+ * pauses do not count toward the timeout (G2); see {@link PauseDetector}. Confined to one event
+ * loop.
  */
 final class Prober {
 

@@ -50,9 +50,8 @@ final class Redirects {
       if (probe.isOnBehalfOfTarget()) {
         next =
             next.onBehalfOf(
-                from
-                    .host()); // A server that is addressed as localhost may also redirect to
-                              // localhost.
+                from.host()); // A server that is addressed as localhost may also redirect to
+        // localhost.
       }
       return next.target().equals(from) ? next.withUrl(next.url(), probe.options()) : next;
     } catch (URISyntaxException | IllegalArgumentException malformed) {

@@ -33,8 +33,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the registry's background tasks: {@link Reconciler}, {@link OrphanedOverrideSweeper}, {@link HealthChecker} and {@link MemberSurvey}. It has a dedicated event loop if probes
- * are enabled.
+ * Runs the registry's background tasks: {@link Reconciler}, {@link OrphanedOverrideSweeper}, {@link
+ * HealthChecker} and {@link MemberSurvey}. It has a dedicated event loop if probes are enabled.
  */
 public final class RegistryVerticle extends VerticleBase {
 

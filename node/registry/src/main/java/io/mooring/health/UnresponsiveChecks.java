@@ -50,7 +50,8 @@ final class UnresponsiveChecks {
     boolean deferred;
 
     /**
-     * Whether the failure has been deferred before. A failure is deferred only once per period of unresponsiveness.
+     * Whether the failure has been deferred before. A failure is deferred only once per period of
+     * unresponsiveness.
      */
     boolean wasDeferred;
 
@@ -288,7 +289,8 @@ final class UnresponsiveChecks {
   }
 
   /**
-   * Returns whether the check must not remove its instance, because the check is unresponsive and some failure in the same service is being deferred.
+   * Returns whether the check must not remove its instance, because the check is unresponsive and
+   * some failure in the same service is being deferred.
    */
   boolean protectsFromRemoval(CheckTask task) {
     Group group = groups.get(task.instance.service());

@@ -150,7 +150,8 @@ public final class AuditChanges {
   }
 
   /**
-   * Selects the keys for which a put with a lease is recorded: those that previously had no lease, or may have had none. Such a put overwrites a permanent key, which is then deleted with the
+   * Selects the keys for which a put with a lease is recorded: those that previously had no lease,
+   * or may have had none. Such a put overwrites a permanent key, which is then deleted with the
    * lease.
    */
   private Predicate<ByteString> recordedLeasedPuts(@Nullable Outcome applied, boolean rejected) {

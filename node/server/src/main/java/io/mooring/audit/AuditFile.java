@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends lines to the audit log on a dedicated thread. Any thread may add a line without blocking: a line that does not fit in the queue, or cannot be written, is dropped and counted. The
- * next successful write includes a line that reports how many were dropped.
+ * Appends lines to the audit log on a dedicated thread. Any thread may add a line without blocking:
+ * a line that does not fit in the queue, or cannot be written, is dropped and counted. The next
+ * successful write includes a line that reports how many were dropped.
  *
  * <p>The file is reopened for each batch, so logrotate may rename, delete or truncate it at any
  * time without sending a signal.

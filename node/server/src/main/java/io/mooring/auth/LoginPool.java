@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>There are fewer threads than cores (one thread on a single core), which leaves a core free
  *       for the event loops.
- *   <li>Equal pending tasks for the same user run only once. 10,000 clients that share a user name and password cost one or two hashes.
+ *   <li>Equal pending tasks for the same user run only once. 10,000 clients that share a user name
+ *       and password cost one or two hashes.
  *   <li>Users are served round-robin, one task per user at a time. Guessing one user's password
  *       therefore delays other users by only a single hash.
  *   <li>Callers whose deadline has passed are dropped before their task runs.
@@ -119,7 +120,8 @@ public final class LoginPool implements AutoCloseable {
    * Creates a pool.
    *
    * @param threadCount the number of tasks that run concurrently, at least 1
-   * @param memory the account that waiting callers are charged to; callers that do not fit are rejected
+   * @param memory the account that waiting callers are charged to; callers that do not fit are
+   *     rejected
    */
   LoginPool(int threadCount, MemoryAccount memory, FatalHandler fatal) {
     this.threadCount = threadCount;

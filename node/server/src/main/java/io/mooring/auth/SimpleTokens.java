@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * etcd's simple tokens: a secret of random letters, a dot, and the Raft log index at which the token was
- * issued. Tokens are issued through Raft, so every member knows them. Only the client has the
- * secret. The Raft log and the members store its SHA-256 hash, which is also the lookup key, so
+ * etcd's simple tokens: a secret of random letters, a dot, and the Raft log index at which the
+ * token was issued. Tokens are issued through Raft, so every member knows them. Only the client has
+ * the secret. The Raft log and the members store its SHA-256 hash, which is also the lookup key, so
  * comparison timing reveals nothing about the secret.
  *
  * <p>A token becomes invalid when its user is deleted, the user's password changes, or

@@ -90,7 +90,8 @@ final class ConfigFile {
   private static final String EXPERIMENTAL = "experimental-";
 
   /**
-   * The search for misplaced settings does not descend into key paths longer than this, because every nested key repeats the path.
+   * The search for misplaced settings does not descend into key paths longer than this, because
+   * every nested key repeats the path.
    */
   private static final int MAX_NESTED_KEY_LENGTH = 200;
 
@@ -253,7 +254,8 @@ final class ConfigFile {
   }
 
   /**
-   * If any key nested under an unknown key resembles a setting, returns all of the nested keys. Otherwise returns an empty list.
+   * If any key nested under an unknown key resembles a setting, returns all of the nested keys.
+   * Otherwise returns an empty list.
    */
   private List<UnknownSetting> misplacedSettings(String key, Node value) {
     List<UnknownSetting> found = new ArrayList<>();

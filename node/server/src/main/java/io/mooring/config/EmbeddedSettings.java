@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a member embedded in an application. The flags and validation are the same as for
- * the server, but environment variables are ignored and the defaults differ: an embedded member uses well-known ports and a permanent data directory only if they are configured, and it advertises its listen URLs. Immutable.
+ * the server, but environment variables are ignored and the defaults differ: an embedded member
+ * uses well-known ports and a permanent data directory only if they are configured, and it
+ * advertises its listen URLs. Immutable.
  */
 public final class EmbeddedSettings {
 

@@ -166,11 +166,12 @@ public record NodeConfig(
       List<URI> listenMetrics) {}
 
   /**
-   * The initial cluster, used at this member's first startup. After a restart, these settings are needed only to
-   * admit joining members.
+   * The initial cluster, used at this member's first startup. After a restart, these settings are
+   * needed only to admit joining members.
    *
    * @param members peer URLs by member name
-   * @param token distinguishes clusters that have the same URLs, because IDs are hashes of the token and the URLs
+   * @param token distinguishes clusters that have the same URLs, because IDs are hashes of the
+   *     token and the URLs
    * @param srv the DNS records that list the members, replacing {@code members}; null if unused
    */
   public record Cluster(
@@ -306,7 +307,8 @@ public record NodeConfig(
   /**
    * Client limits.
    *
-   * @param quotaBytes the store's live size at which writes are rejected; 0 or negative for no quota. An engine's own heap limit applies regardless
+   * @param quotaBytes the store's live size at which writes are rejected; 0 or negative for no
+   *     quota. An engine's own heap limit applies regardless
    * @param maxRequestBytes the maximum request size
    * @param maxTxnOps the maximum number of operations in a transaction
    * @param maxConcurrentStreams the maximum number of streams per connection
@@ -330,7 +332,9 @@ public record NodeConfig(
       int leaseExpiryGuard,
       List<GuardedPrefix> guardedPrefixes) {
 
-    /** The upper bound of {@link #maxRequestBytes} on any member, and therefore of a Raft log entry. */
+    /**
+     * The upper bound of {@link #maxRequestBytes} on any member, and therefore of a Raft log entry.
+     */
     public static final int MAX_REQUEST_BYTES = 64 << 20;
 
     private static final long MAX_QUOTA_BYTES = 1L << 50;

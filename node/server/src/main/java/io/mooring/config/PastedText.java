@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds text that a user clearly did not mean literally: characters substituted by a word
- * processor, and syntax meant for a shell or a template engine. The descriptions never quote the text, which may be a secret.
+ * processor, and syntax meant for a shell or a template engine. The descriptions never quote the
+ * text, which may be a secret.
  */
 final class PastedText {
 

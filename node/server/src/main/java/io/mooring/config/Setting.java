@@ -11,7 +11,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A flag's value and its source. If the value is invalid, the methods that parse it as a number, duration or keyword throw a {@link ConfigException} that names the flag, the value and the violated rule.
+ * A flag's value and its source. If the value is invalid, the methods that parse it as a number,
+ * duration or keyword throw a {@link ConfigException} that names the flag, the value and the
+ * violated rule.
  *
  * @param flag the flag being set
  * @param value the text as the user wrote it

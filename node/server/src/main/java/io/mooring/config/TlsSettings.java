@@ -249,8 +249,8 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     }
 
     /**
-     * Returns the key pair for outgoing connections. The client side makes no such connections, but its files are
-     * still validated, as in etcd.
+     * Returns the key pair for outgoing connections. The client side makes no such connections, but
+     * its files are still validated, as in etcd.
      */
     private @Nullable KeyFiles outgoingKeyFiles(boolean hasCertificate) {
       Setting certificate = settings.get(prefix + "client-cert-file");

@@ -18,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs each slow request and its cause. A fast request costs only a comparison. The server log rate-limits these lines. Thread-safe.
+ * Logs each slow request and its cause. A fast request costs only a comparison. The server log
+ * rate-limits these lines. Thread-safe.
  */
 public final class SlowRequestLog {
 

@@ -35,7 +35,9 @@ final class InstanceTransactions {
   }
 
   /**
-   * Returns how much of the store's space reserve a transaction may use. Moving an instance between its serving and standby keys must succeed even when the store is full. Any other transaction gets {@code NONE}.
+   * Returns how much of the store's space reserve a transaction may use. Moving an instance between
+   * its serving and standby keys must succeed even when the store is full. Any other transaction
+   * gets {@code NONE}.
    */
   static Claim claimOf(TxnRequest txn) {
     if (txn.getSuccessCount() != 2
@@ -62,7 +64,8 @@ final class InstanceTransactions {
   }
 
   /**
-   * Returns whether the transaction requires the key to exist. Without that condition, the transaction could add an instance.
+   * Returns whether the transaction requires the key to exist. Without that condition, the
+   * transaction could add an instance.
    */
   private static boolean requiresKey(TxnRequest txn, ByteString key) {
     return txn.getCompareList().stream()

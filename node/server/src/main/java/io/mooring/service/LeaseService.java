@@ -156,7 +156,8 @@ public final class LeaseService {
   }
 
   /**
-   * Returns a view that contains the lease if it exists. A follower catches up first, because it may not yet have applied the grant that the leader knows about.
+   * Returns a view that contains the lease if it exists. A follower catches up first, because it
+   * may not yet have applied the grant that the leader knows about.
    */
   private Future<View> viewWithLease(CallContext context) {
     return forwarder.isLeader()

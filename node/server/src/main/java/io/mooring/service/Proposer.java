@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 public final class Proposer {
 
   // Fractions of the response memory above which a write with a large response is rejected. The
-  // first applies to clients that already use response memory, and the second to all clients. A single client address cannot use enough memory to reach the second.
+  // first applies to clients that already use response memory, and the second to all clients. A
+  // single client address cannot use enough memory to reach the second.
   static final double SCARCE_FRACTION = 0.75;
   private static final double FULL_FRACTION = 0.93;
 
@@ -229,7 +230,8 @@ public final class Proposer {
     Outcome outcome = result.result();
     if (outcome == null) {
       stats.proposalsFailed.increment();
-      // Record the rejection here, because callers may retry or translate the error. The caller gets "too many requests" without the specific reason.
+      // Record the rejection here, because callers may retry or translate the error. The caller
+      // gets "too many requests" without the specific reason.
       boolean rejected = call.clientIdentity().recordIfRejected(result.cause());
       return Future.failedFuture(
           rejected ? EtcdError.TOO_MANY_REQUESTS.exception() : result.cause());

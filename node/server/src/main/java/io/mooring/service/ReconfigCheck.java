@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * cluster has added a second voting member, it cannot add a third while the second is down.
  *
  * <p>A member counts as <em>started</em> once it has a name, which it publishes at its first
- * startup. It counts as <em>connected</em> once its connection has been up for 5 s. The local member always counts as connected. The rules follow etcd's server/etcdserver/server.go (mayAddMember, mayRemoveMember,
- * mayPromoteMember). Thread-safe.
+ * startup. It counts as <em>connected</em> once its connection has been up for 5 s. The local
+ * member always counts as connected. The rules follow etcd's server/etcdserver/server.go
+ * (mayAddMember, mayRemoveMember, mayPromoteMember). Thread-safe.
  */
 public final class ReconfigCheck {
 

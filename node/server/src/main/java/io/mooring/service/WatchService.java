@@ -229,7 +229,8 @@ public final class WatchService {
     }
 
     /**
-     * If a retry can succeed, fails the stream so that the client reopens it. Otherwise, or if reopening would lose an existing watcher to compaction, rejects only the new watcher.
+     * If a retry can succeed, fails the stream so that the client reopens it. Otherwise, or if
+     * reopening would lose an existing watcher to compaction, rejects only the new watcher.
      */
     private void rejectOrRetry(Throwable cause) {
       WireError retry = retryError(cause);

@@ -152,7 +152,8 @@ public final class AutoBootstrap {
   }
 
   /**
-   * Persists the discovered cluster. If the disk is full, the member keeps this information only in memory.
+   * Persists the discovered cluster. If the disk is full, the member keeps this information only in
+   * memory.
    */
   private void remember(EmptyDirectory directory, KnownCluster knownCluster) {
     files.execute(

@@ -51,10 +51,10 @@ import org.jspecify.annotations.Nullable;
  * receives the restored state as a snapshot.
  *
  * <p>Everything is written to a staging directory, which a final rename puts into place. If the
- * data directory doesn't exist, the staging directory is created as its sibling and then takes its name. An
- * existing data directory may be a mount point or have its own owner, so it is kept: the staging
- * directory is inside it, and {@code member} is moved up. If a restore is killed, the next one
- * removes its leftovers.
+ * data directory doesn't exist, the staging directory is created as its sibling and then takes its
+ * name. An existing data directory may be a mount point or have its own owner, so it is kept: the
+ * staging directory is inside it, and {@code member} is moved up. If a restore is killed, the next
+ * one removes its leftovers.
  */
 public final class BackupRestore {
 
@@ -108,7 +108,8 @@ public final class BackupRestore {
    *
    * @param snapshot the backup file, whose hash, if any, has already been verified
    * @param digest the backup's digest, which distinguishes the new cluster from the old one
-   * @throws StartupException if a file or setting is unusable; the message names it, and the data directory is unchanged
+   * @throws StartupException if a file or setting is unusable; the message names it, and the data
+   *     directory is unchanged
    */
   public Restored run(Path snapshot, byte[] digest) {
     Path target = config.dataDir().toAbsolutePath().normalize();

@@ -211,7 +211,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   }
 
   /**
-   * Checks an initial member's advertised URLs. A joining member needs no such check, because "member add" registered its URLs.
+   * Checks an initial member's advertised URLs. A joining member needs no such check, because
+   * "member add" registered its URLs.
    */
   private static void checkAdvertised(NodeConfig config, List<URI> own) {
     List<URI> advertised = config.urls().advertisePeer();

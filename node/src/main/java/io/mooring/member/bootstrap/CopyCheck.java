@@ -26,7 +26,8 @@ public final class CopyCheck {
   /**
    * Checks a restarting member before it connects to its peers. Blocks.
    *
-   * @throws io.mooring.base.StartupException if the directory is a copy; the message says how to proceed
+   * @throws io.mooring.base.StartupException if the directory is a copy; the message says how to
+   *     proceed
    */
   public static void check(
       NodeConfig config, long memberId, DirectoryFile file, SegmentLog log, MvccEngine engine) {

@@ -29,7 +29,8 @@ public final class EtcdDirectory {
    * Looks for etcd data where this member is about to store its own. Modifies nothing.
    *
    * @param firstStart whether the directory contains no Mooring member yet
-   * @throws io.mooring.base.StartupException if a first startup finds etcd data; the message includes the command that converts it
+   * @throws io.mooring.base.StartupException if a first startup finds etcd data; the message
+   *     includes the command that converts it
    */
   public static void check(NodeConfig config, boolean firstStart) {
     Path root = config.dataDir().toAbsolutePath().normalize();

@@ -77,7 +77,8 @@ public final class SrvDiscovery {
       if (!own.contains(url) && isDuplicate(url, found, own)) {
         continue;
       }
-      // Peers are numbered until they publish their names. Skip a number that is this member's name.
+      // Peers are numbered until they publish their names. Skip a number that is this member's
+      // name.
       if (config.name().equals(String.valueOf(nextPeerNumber))) {
         nextPeerNumber++;
       }

@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The data directory of a stopped member, for {@code mooring recover} and {@code mooring verify}.
- * Opening it verifies the store. The directory's existing engine and Raft log location are used regardless of the settings; {@code wal-dir} matters only if the log has moved. The directory
+ * Opening it verifies the store. The directory's existing engine and Raft log location are used
+ * regardless of the settings; {@code wal-dir} matters only if the log has moved. The directory
  * stays locked until {@link #close}. Only {@link #recover} and {@link #clearDisprovedMarker} modify
  * files. Not thread-safe; all methods block.
  */
@@ -240,7 +241,10 @@ public final class StoppedMember implements AutoCloseable {
     }
   }
 
-  /** Rejects running as root in another user's directory, because files owned by root would prevent the member from starting. */
+  /**
+   * Rejects running as root in another user's directory, because files owned by root would prevent
+   * the member from starting.
+   */
   private static void checkUser(Path root) {
     Path member = DataFile.MEMBER.in(root);
     try {

@@ -57,7 +57,8 @@ public final class ControlledMember implements AutoCloseable {
    * @param flags values by flag name, with the defaults from {@link EmbeddedSettings}
    * @param tag see {@link #currentTag}
    * @param onFatal called when the member stops on its own, after a fatal error or its removal
-   * @throws IllegalArgumentException if a setting is invalid; the message names the setting and the rule
+   * @throws IllegalArgumentException if a setting is invalid; the message names the setting and the
+   *     rule
    */
   public ControlledMember(
       Map<String, String> flags,

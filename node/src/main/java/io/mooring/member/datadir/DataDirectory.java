@@ -104,7 +104,8 @@ public final class DataDirectory implements AutoCloseable {
    * {@link #clearCorruptionMarker} is the only write method that the caller may use.
    *
    * @param walDir where to look for the Raft log if {@code member/log} doesn't lead to one
-   * @throws StartupException if the directory is unusable; the message names the path and the remedy
+   * @throws StartupException if the directory is unusable; the message names the path and the
+   *     remedy
    */
   public static DataDirectory openReadOnly(Path path, FormatFile expected, @Nullable Path walDir) {
     Path root = path.toAbsolutePath().normalize();
@@ -130,7 +131,8 @@ public final class DataDirectory implements AutoCloseable {
    *
    * @param expected the format to write on first startup; on a restart, its engine must match the
    *     stored one
-   * @throws StartupException if the directory is unusable; the message names the path and the remedy
+   * @throws StartupException if the directory is unusable; the message names the path and the
+   *     remedy
    */
   public static DataDirectory open(Path path, FormatFile expected) {
     return open(path, expected, null);
@@ -143,7 +145,8 @@ public final class DataDirectory implements AutoCloseable {
    *     stored one
    * @param walDir the Raft log's location; see {@link LogDirectory}. Null leaves the log where it
    *     is, which on first startup is inside the data directory
-   * @throws StartupException if the directory is unusable; the message names the path and the remedy
+   * @throws StartupException if the directory is unusable; the message names the path and the
+   *     remedy
    */
   public static DataDirectory open(Path path, FormatFile expected, @Nullable Path walDir) {
     return open(path, expected, walDir, Syncs.ON);
@@ -206,7 +209,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Reads the directory IDs. A directory that is new or from an older release has no ID, and is assigned one. If the new ID cannot be saved, for example on a full disk, the member runs without an ID.
+   * Reads the directory IDs. A directory that is new or from an older release has no ID, and is
+   * assigned one. If the new ID cannot be saved, for example on a full disk, the member runs
+   * without an ID.
    */
   public DirectoryFile directoryFile() throws IOException {
     DirectoryFile stored = DirectoryFile.read(root);
@@ -271,7 +276,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Completes a startup whose Raft log and engine match the format. Once a first startup has completed, both must always exist.
+   * Completes a startup whose Raft log and engine match the format. Once a first startup has
+   * completed, both must always exist.
    */
   public void completeStartup() {
     try {

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  *   checksum=1c291ca3                            CRC-32C of the lines above
  * </pre>
  *
- * @param joining whether the member joined automatically and has never requested promotion. No quorum has depended on such a member, so it may start over if the leader removes it
+ * @param joining whether the member joined automatically and has never requested promotion. No
+ *     quorum has depended on such a member, so it may start over if the leader removes it
  * @param location the name and peer URLs at the previous startup or restore; null if not recorded
  * @param rejectedAsCopy whether a peer rejected that startup in favor of the original
  */

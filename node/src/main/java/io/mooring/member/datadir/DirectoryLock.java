@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class DirectoryLock implements Closeable {
 
   /**
-   * The files that this process has locked. The process must not even try to lock one again, because under POSIX, closing any descriptor for a file releases the process's lock on it.
+   * The files that this process has locked. The process must not even try to lock one again,
+   * because under POSIX, closing any descriptor for a file releases the process's lock on it.
    */
   private static final Map<Path, Object> LOCKED_FILES = new ConcurrentHashMap<>();
 

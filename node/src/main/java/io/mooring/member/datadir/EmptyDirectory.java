@@ -54,7 +54,8 @@ public final class EmptyDirectory implements AutoCloseable {
   /**
    * Locks a directory whose first startup has not completed, creating it if necessary.
    *
-   * @throws io.mooring.base.StartupException if the directory is unusable; the message names the path and the remedy
+   * @throws io.mooring.base.StartupException if the directory is unusable; the message names the
+   *     path and the remedy
    */
   public static EmptyDirectory open(Path path, @Nullable Path walDir, Syncs syncs) {
     Path root = path.toAbsolutePath().normalize();

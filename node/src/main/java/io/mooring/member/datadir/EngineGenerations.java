@@ -219,7 +219,10 @@ public final class EngineGenerations implements EngineDirectories {
     }
   }
 
-  /** Reads the index in INHERITED. If the index is unreadable, the store still counts as inherited until the next comparison. */
+  /**
+   * Reads the index in INHERITED. If the index is unreadable, the store still counts as inherited
+   * until the next comparison.
+   */
   private long readInherited() throws IOException {
     Path file = DataFile.INHERITED.in(root);
     if (!Files.exists(file)) {

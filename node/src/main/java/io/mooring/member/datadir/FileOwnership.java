@@ -54,7 +54,8 @@ public final class FileOwnership {
   }
 
   /**
-   * Gives the files that root wrote in a closed data directory, and in its log directory, back to each directory's owner.
+   * Gives the files that root wrote in a closed data directory, and in its log directory, back to
+   * each directory's owner.
    */
   public static void restore(Path root, @Nullable Path walDir) {
     try {

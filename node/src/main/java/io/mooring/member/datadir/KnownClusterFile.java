@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The files that list the peer URLs of a cluster's members. {@link #MET} and {@link #FORMER_PEERS} prevent a second cluster from being bootstrapped alongside the existing one. Older releases ignore these files. All methods block.
+ * The files that list the peer URLs of a cluster's members. {@link #MET} and {@link #FORMER_PEERS}
+ * prevent a second cluster from being bootstrapped alongside the existing one. Older releases
+ * ignore these files. All methods block.
  *
  * <pre>
  *   cluster=cdf818194e3a8c32

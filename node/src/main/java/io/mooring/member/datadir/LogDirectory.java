@@ -268,7 +268,8 @@ public final class LogDirectory implements Closeable {
   }
 
   /**
-   * Links {@code member/log} to a directory, first moving the log there if necessary. After a crash at any step, the next startup finds the complete log and continues.
+   * Links {@code member/log} to a directory, first moving the log there if necessary. After a crash
+   * at any step, the next startup finds the complete log and continues.
    */
   private void moveOrLink(Path logDir) throws IOException {
     if (logDir.startsWith(memberLog)) {

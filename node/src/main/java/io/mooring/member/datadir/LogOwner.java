@@ -116,7 +116,9 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
   }
 
   /**
-   * Whether the data directory was copied while the log stayed in place. The claimant was then either moved to another disk, or is a copy whose original is not visible, for example from another container.
+   * Whether the data directory was copied while the log stayed in place. The claimant was then
+   * either moved to another disk, or is a copy whose original is not visible, for example from
+   * another container.
    */
   boolean mayConflictWith(LogOwner claimant) {
     boolean logStayed =

@@ -82,7 +82,10 @@ public final class MemberFolder {
                 OWN_ENTRY.matcher(entry.getFileName().toString()).matches() && !isEmpty(entry));
   }
 
-  /** An empty directory isn't data, because an installer may have created the log directory in advance. */
+  /**
+   * An empty directory isn't data, because an installer may have created the log directory in
+   * advance.
+   */
   private static boolean isEmpty(Path entry) {
     String[] names = entry.toFile().list();
     return names != null && names.length == 0;

@@ -76,7 +76,10 @@ public final class OfflineDirectory {
     }
   }
 
-  /** Removes an empty directory. Links, mount points and directories with unrelated files stay in place. */
+  /**
+   * Removes an empty directory. Links, mount points and directories with unrelated files stay in
+   * place.
+   */
   static void removeIfEmpty(Path directory) {
     if (!Files.isSymbolicLink(directory) && !directory.toFile().delete()) {
       LOG.debug("failed to remove {}", directory);

@@ -68,7 +68,8 @@ public final class RepairRecords {
   }
 
   /**
-   * Preserves the member's store and log, unless an earlier startup already did, and returns the directory that contains them.
+   * Preserves the member's store and log, unless an earlier startup already did, and returns the
+   * directory that contains them.
    */
   public Path preserve(CorruptionMarker marker) throws IOException {
     Corruption corruption = marker.corruption();

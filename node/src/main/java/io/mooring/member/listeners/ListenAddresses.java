@@ -77,7 +77,8 @@ public final class ListenAddresses {
    * Checks that every listen address can be bound. If another process binds one before this member
    * does, startup fails later with the same message.
    *
-   * @throws StartupException if an address cannot be bound; the message names the flag and the address
+   * @throws StartupException if an address cannot be bound; the message names the flag and the
+   *     address
    */
   public static void checkFree(NodeConfig config) {
     Urls urls = config.urls();

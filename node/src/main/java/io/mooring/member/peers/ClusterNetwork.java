@@ -108,7 +108,8 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   private @Nullable MemberTable linkedMembers;
 
   /**
-   * Whether the transport has been told that this member has served. Confined like {@link #linkedMembers}.
+   * Whether the transport has been told that this member has served. Confined like {@link
+   * #linkedMembers}.
    */
   private boolean served;
 

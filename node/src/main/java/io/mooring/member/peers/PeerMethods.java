@@ -43,7 +43,8 @@ public final class PeerMethods {
               CompareRequest::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
 
   /**
-   * The response includes the reason for any rejection, because a corrupt member has no Raft stream from which to learn that reason.
+   * The response includes the reason for any rejection, because a corrupt member has no Raft stream
+   * from which to learn that reason.
    */
   public static final PeerMethod<RepairRequest, RepairAnswer> REPAIR =
       PeerMethod.of(

@@ -46,8 +46,10 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>A revoke or range delete that is far from every limit skips the first step, which would cost a
- * round trip. It is checked against the local view and half of each limit. The other half is reserved for the entries that the view is missing, and the leader enforces that bound as a {@link LagLimit}. A
- * command that doesn't fit the local view goes through all the steps before it is rejected.
+ * round trip. It is checked against the local view and half of each limit. The other half is
+ * reserved for the entries that the view is missing, and the leader enforces that bound as a {@link
+ * LagLimit}. A command that doesn't fit the local view goes through all the steps before it is
+ * rejected.
  *
  * <p>Before these steps, the transaction memory account and the {@link LeaseWindow} limit bursts of
  * writes. A put that exceeds the default request size also reserves disk space, because the {@link
@@ -61,7 +63,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Admission implements Proposals {
 
-  /** Maximum number of times that the wait for a linearizable view is retried after a leader change. */
+  /**
+   * Maximum number of times that the wait for a linearizable view is retried after a leader change.
+   */
   private static final int MAX_LEADER_CHANGES = 3;
 
   /**

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the largest command that every member can apply. Members report their capacity to each
  * other in their pings, and the smallest heap and the fullest disk set the limits. An unreachable
- * member's heap size and quota still count, because it will apply the log when it returns. Its reported disk space and client memory usage expire.
+ * member's heap size and quota still count, because it will apply the log when it returns. Its
+ * reported disk space and client memory usage expire.
  *
  * <p>A command shows up in disk usage only after the engine has committed it. Until then the
  * command holds a reservation, so that several commands cannot count on the same space.
@@ -45,7 +46,9 @@ public final class ClusterCapacity {
       TimeUnit.SECONDS.toNanos(10) / DiskSpaceMonitor.CHECK_INTERVAL_NS;
 
   /**
-   * The capacity assumed for a member that has raised the NOSPACE alarm but has not reported since this member started. The disk space is a quarter of what a disk has left when the alarm is raised.
+   * The capacity assumed for a member that has raised the NOSPACE alarm but has not reported since
+   * this member started. The disk space is a quarter of what a disk has left when the alarm is
+   * raised.
    */
   private static final MemberCapacity UNREPORTED =
       MemberCapacity.newBuilder()
@@ -84,7 +87,8 @@ public final class ClusterCapacity {
    * @param deleteBytes the heap that one revision may use now
    * @param deleteMemberId the member with the least heap left for a revision
    * @param diskMemberId the member with the fullest disk
-   * @param diskIndex the last log index included in the measurements of both the fullest disk and this member's disk
+   * @param diskIndex the last log index included in the measurements of both the fullest disk and
+   *     this member's disk
    */
   record ClusterLimits(
       long revisionBytes,

@@ -92,7 +92,8 @@ public final class CostEstimate {
 
   /**
    * Returns the heap to withhold from clients so that all keys can be deleted. Values and history
-   * need none. A command that needs more is checked against the memory that clients are not using. Reads nothing.
+   * need none. A command that needs more is checked against the memory that clients are not using.
+   * Reads nothing.
    */
   public static long reservedHeapBytes(EngineState state) {
     long keyBytes = Math.min(state.logicalBytes(), state.keyCount() * RESERVED_KEY_BYTES);
@@ -113,7 +114,9 @@ public final class CostEstimate {
   }
 
   /**
-   * Returns the largest amount of log data, in bytes, that cannot raise any heap or disk estimate by more than {@code bytes}. The worst case is a transaction of tiny puts, each of which creates a key to delete.
+   * Returns the largest amount of log data, in bytes, that cannot raise any heap or disk estimate
+   * by more than {@code bytes}. The worst case is a transaction of tiny puts, each of which creates
+   * a key to delete.
    */
   static long logBytesWithin(long bytes) {
     long perPut =

@@ -38,9 +38,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A member that needs a Raft snapshot receives no entries, so rejecting writes would not help
  * it, and it could not see its alarm in order to clear it. Its disk therefore raises no alarm until
- * the snapshot has replaced its state. The temporary copy that defragmentation writes raises no alarm either. Nor does a learner's disk, because the cluster doesn't depend on a learner.
+ * the snapshot has replaced its state. The temporary copy that defragmentation writes raises no
+ * alarm either. Nor does a learner's disk, because the cluster doesn't depend on a learner.
  *
- * <p>A full disk recovers as soon as its free space is 25% above the floor, or once it has stayed above the floor for {@link #RECOVERY_CHECKS} checks. Without the second rule, a temporary file
+ * <p>A full disk recovers as soon as its free space is 25% above the floor, or once it has stayed
+ * above the floor for {@link #RECOVERY_CHECKS} checks. Without the second rule, a temporary file
  * could leave the alarm raised on a disk that accepted writes before.
  *
  * <p>Runs on a thread that may block, because a system call can hang on a network disk.
@@ -78,14 +80,10 @@ public final class DiskSpaceMonitor extends Periodic {
   /** Placeholder statistics for an engine that is being closed or replaced. */
   private static final EngineStats NO_ENGINE = new EngineStats(0, 0, 0, 0, 0, 0, 0, 0);
 
-  /**
-   * Deletes always leave 1/8 of the floor free for the compaction that follows them.
-   */
+  /** Deletes always leave 1/8 of the floor free for the compaction that follows them. */
   private static final int COMPACTION_RESERVE_DIVISOR = 8;
 
-  /**
-   * Deletes may always use 1/8 of the free space, even if the engine expects to need it.
-   */
+  /** Deletes may always use 1/8 of the free space, even if the engine expects to need it. */
   private static final int MIN_DELETE_DIVISOR = 8;
 
   /**

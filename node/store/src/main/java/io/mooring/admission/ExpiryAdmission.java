@@ -26,7 +26,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Proposes the expiry of only those leases whose key deletions fit. The others are postponed and
- * come due again, so one large lease does not keep the rest alive. Heap usage is checked only while free heap is low, because {@link LeaseSizeLimit} otherwise keeps each lease small enough to expire.
+ * come due again, so one large lease does not keep the rest alive. Heap usage is checked only while
+ * free heap is low, because {@link LeaseSizeLimit} otherwise keeps each lease small enough to
+ * expire.
  *
  * <p>Only a leader proposes an expiry, and it must not wait for an additional round trip (P22).
  * This class therefore uses the member's local view rather than a linearizable one. Confined to one

@@ -32,7 +32,8 @@ final class LeaseSizeLimit {
   private static final int SAMPLES = 64;
 
   /**
-   * All members' {@link LeaseWindow}s together hold at most 1/32 of the heap limit for one revision.
+   * All members' {@link LeaseWindow}s together hold at most 1/32 of the heap limit for one
+   * revision.
    */
   private static final int WINDOW_DIVISOR = 32;
 

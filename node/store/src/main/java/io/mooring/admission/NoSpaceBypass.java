@@ -43,14 +43,14 @@ public final class NoSpaceBypass {
     NONE,
 
     /**
-     * Half of the reserve, for a write that undoes a removal, such as when a failed instance recovers. Flapping
-     * instances thus leave the other half for instances that die.
+     * Half of the reserve, for a write that undoes a removal, such as when a failed instance
+     * recovers. Flapping instances thus leave the other half for instances that die.
      */
     RECOVERY,
 
     /**
-     * The whole reserve, for a write that takes an instance out of service, terminates a session or deletes a
-     * key.
+     * The whole reserve, for a write that takes an instance out of service, terminates a session or
+     * deletes a key.
      */
     REMOVAL
   }
@@ -61,7 +61,8 @@ public final class NoSpaceBypass {
   private static final long MIN_BYTES = 1 << 20;
 
   /**
-   * Several attempts may be needed, because other members can raise their alarms at any time, and concurrent commands can clear them.
+   * Several attempts may be needed, because other members can raise their alarms at any time, and
+   * concurrent commands can clear them.
    */
   private static final int ATTEMPTS = 5;
 

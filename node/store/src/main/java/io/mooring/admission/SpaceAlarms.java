@@ -30,8 +30,10 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>its own alarm, once its disks have space and part of its quota has been free for {@link
  *       #CLEAR_DELAY_NS};
- *   <li>while it is the leader, the alarms of members that were removed, or that have been unreachable or lagging for {@link #UNREACHABLE_NS}. A member is lagging if its log doesn't contain its own alarm yet. Such members cannot clear their alarms themselves, and will raise them again if they return with
- *       a full store.
+ *   <li>while it is the leader, the alarms of members that were removed, or that have been
+ *       unreachable or lagging for {@link #UNREACHABLE_NS}. A member is lagging if its log doesn't
+ *       contain its own alarm yet. Such members cannot clear their alarms themselves, and will
+ *       raise them again if they return with a full store.
  * </ul>
  *
  * <p>An alarm with any other member ID was raised by an operator, and stays until the operator
@@ -61,9 +63,10 @@ public final class SpaceAlarms extends Periodic {
   static final long UNREACHABLE_NS = 10_000_000_000L;
 
   /**
-   * At least 1/16 of the quota must be free before the alarm is cleared. A write that does not fit can raise the alarm while the free space is only just below the write's size, so a smaller margin
-   * would make the alarm flap. A small quota therefore needs a larger fraction: space for {@link
-   * Limits#REQUEST_BYTES}, up to half of the quota.
+   * At least 1/16 of the quota must be free before the alarm is cleared. A write that does not fit
+   * can raise the alarm while the free space is only just below the write's size, so a smaller
+   * margin would make the alarm flap. A small quota therefore needs a larger fraction: space for
+   * {@link Limits#REQUEST_BYTES}, up to half of the quota.
    */
   static final long CLEAR_MARGIN_DIVISOR = 16;
 
@@ -78,7 +81,9 @@ public final class SpaceAlarms extends Periodic {
   private final BooleanSupplier defragmenting;
 
   /**
-   * For each member with an alarm, when the alarm first appeared obsolete. This member's alarm appears obsolete once it has space again, and another member's while that member is unreachable or lagging.
+   * For each member with an alarm, when the alarm first appeared obsolete. This member's alarm
+   * appears obsolete once it has space again, and another member's while that member is unreachable
+   * or lagging.
    */
   private final Map<Long, Long> obsoleteSinceNs = new HashMap<>();
 

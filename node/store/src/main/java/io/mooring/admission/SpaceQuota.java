@@ -30,7 +30,8 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
   public static final SpaceQuota NONE = new SpaceQuota(0, 0);
 
   /**
-   * Added to both terms of {@code store size / heap usage}, because that ratio is otherwise meaningless for a nearly empty store.
+   * Added to both terms of {@code store size / heap usage}, because that ratio is otherwise
+   * meaningless for a nearly empty store.
    */
   private static final double PRIOR_BYTES = 1 << 20;
 

@@ -58,12 +58,13 @@ public final class TableLimits {
   /** The minimum for each limit, even if the revision limit is tiny. */
   private static final long MIN_BYTES = 1 << 20;
 
-  /**
-   * A grant with a {@link NoSpaceBypass.Claim} may exceed the lease limit by 1/16.
-   */
+  /** A grant with a {@link NoSpaceBypass.Claim} may exceed the lease limit by 1/16. */
   private static final int CLAIM_DIVISOR = 16;
 
-  /** A new password hash up to this size doesn't count as growth, because it replaces one of about the same size. bcrypt needs 80 bytes. */
+  /**
+   * A new password hash up to this size doesn't count as growth, because it replaces one of about
+   * the same size. bcrypt needs 80 bytes.
+   */
   private static final int PASSWORD_HASH_BYTES = 256;
 
   private final LogThrottle warnings = new LogThrottle(TimeUnit.MINUTES.toNanos(1));

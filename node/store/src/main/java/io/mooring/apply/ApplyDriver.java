@@ -178,8 +178,8 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Starts engine maintenance, which may, for example, resume a compaction that a crash interrupted.
-   * Any thread.
+   * Starts engine maintenance, which may, for example, resume a compaction that a crash
+   * interrupted. Any thread.
    */
   public void start() {
     loop.execute(() -> guarded(this::scheduleMaintenance));
@@ -240,7 +240,8 @@ public final class ApplyDriver implements Applier {
         () ->
             guarded(
                 () -> {
-                  // Run maintenance first, because it updates the engine's size. While that size marks the store as full, there are no writes, so nothing else would update it.
+                  // Run maintenance first, because it updates the engine's size. While that size
+                  // marks the store as full, there are no writes, so nothing else would update it.
                   if (engine.maintain()) {
                     scheduleMaintenance();
                   }

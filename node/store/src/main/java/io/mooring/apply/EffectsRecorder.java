@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects one engine batch's changes, as events for the watch hubs and as lease changes. Keys and
  * new values are already in memory, but previous values are not, so their total size is limited.
- * Watchers read any previous values beyond that limit from the engine. Confined to the apply thread.
+ * Watchers read any previous values beyond that limit from the engine. Confined to the apply
+ * thread.
  */
 final class EffectsRecorder implements Effects {
 

@@ -57,13 +57,14 @@ public final class AutoCompaction {
   private static final int SAMPLES_PER_INTERVAL = 10;
 
   /**
-   * Interval between space checks. It matches the check interval of the NOSPACE alarm, which these checks are meant to prevent.
+   * Interval between space checks. It matches the check interval of the NOSPACE alarm, which these
+   * checks are meant to prevent.
    */
   static final long SPACE_INTERVAL_NS = 100_000_000;
 
   /**
-   * The timeout for a space-based compaction. It is generous, because when disk space is low, admission control first reads all the history that
-   * the compaction retains.
+   * The timeout for a space-based compaction. It is generous, because when disk space is low,
+   * admission control first reads all the history that the compaction retains.
    */
   private static final long SPACE_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(10);
 

@@ -20,14 +20,10 @@ public final class DiskSpaceReclaimer extends Periodic {
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceReclaimer.class);
 
-  /**
-   * Disk space is low when the spare space is less than 4 times the size of the engine's files.
-   */
+  /** Disk space is low when the spare space is less than 4 times the size of the engine's files. */
   private static final int FILES_FACTOR = 4;
 
-  /**
-   * Defragment when the overhead exceeds 1/8 of the logical data size.
-   */
+  /** Defragment when the overhead exceeds 1/8 of the logical data size. */
   private static final int GARBAGE_DIVISOR = 8;
 
   private final Loop loop;

@@ -27,7 +27,8 @@ public final class HistoryAge extends Periodic {
   static final long RECONNECT_NS = TimeUnit.SECONDS.toNanos(15);
 
   /**
-   * The gap between two samples may be up to 1/32 of their age, so a year takes about a thousand samples.
+   * The gap between two samples may be up to 1/32 of their age, so a year takes about a thousand
+   * samples.
    */
   private static final int PRECISION = 32;
 

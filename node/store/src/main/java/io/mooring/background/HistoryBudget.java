@@ -53,14 +53,14 @@ public final class HistoryBudget {
   private static final long BURST_BYTES = 64 << 20;
 
   /**
-   * The history is measured only once the store size reaches 1/3 of the limit. That is
-   * early enough, because the margin always lies in the upper half of the limit.
+   * The history is measured only once the store size reaches 1/3 of the limit. That is early
+   * enough, because the margin always lies in the upper half of the limit.
    */
   private static final int MEASURE_THRESHOLD_DIVISOR = 3;
 
   /**
-   * Once the measured history reaches 1/4 of the store size, a decision need not wait for
-   * the rest to be measured.
+   * Once the measured history reaches 1/4 of the store size, a decision need not wait for the rest
+   * to be measured.
    */
   private static final int ENOUGH_HISTORY_DIVISOR = 4;
 

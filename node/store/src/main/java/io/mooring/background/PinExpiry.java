@@ -28,7 +28,9 @@ public final class PinExpiry {
   static final long CHECK_INTERVAL_NS = 1_000_000_000;
 
   /**
-   * Pins that delay a compaction are broken once the remaining space falls below 1/4 of what it was when the delay began. That quarter is for the writes that arrive while the engine reclaims the history.
+   * Pins that delay a compaction are broken once the remaining space falls below 1/4 of what it was
+   * when the delay began. That quarter is for the writes that arrive while the engine reclaims the
+   * history.
    */
   private static final int RESERVE_DIVISOR = 4;
 

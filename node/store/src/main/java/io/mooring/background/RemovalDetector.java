@@ -22,9 +22,7 @@ public final class RemovalDetector extends Periodic {
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * The last voter campaigns within two election timeouts, and the third is a safety margin.
-   */
+  /** The last voter campaigns within two election timeouts, and the third is a safety margin. */
   private static final int LAST_VOTER_TIMEOUTS = 3;
 
   private final Loop loop;

@@ -95,7 +95,8 @@ public final class DatabaseLoader {
    * Creates a loader.
    *
    * @param engine an empty engine, for which the calling thread acts as the apply thread
-   * @param progress called after each batch with the number of changes (puts and deletes) loaded so far
+   * @param progress called after each batch with the number of changes (puts and deletes) loaded so
+   *     far
    */
   public DatabaseLoader(BoltReader database, MvccEngine engine, LongConsumer progress) {
     this.database = database;

@@ -30,7 +30,8 @@ final class HistoryScan {
 
   /**
    * Starts a scan of the versions that were written before the compact revision and are still
-   * visible at it. Versions written at the compact revision itself are left to a {@link ChangeScan}.
+   * visible at it. Versions written at the compact revision itself are left to a {@link
+   * ChangeScan}.
    */
   VersionScan compactedVersions(VersionSink sink) {
     long compacted = history.view().compactRevision();

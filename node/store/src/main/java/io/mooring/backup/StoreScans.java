@@ -42,7 +42,8 @@ public final class StoreScans {
   private static final long CLOSE_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * The rejection for a call when no scan slot is free, or when a newer compaction has just made its view's history unreadable.
+   * The rejection for a call when no scan slot is free, or when a newer compaction has just made
+   * its view's history unreadable.
    */
   private static final BackPressure.Reason REJECTION = BackPressure.Reason.STORE_SCANS;
 

@@ -34,7 +34,8 @@ public final class ComparisonDecision {
      */
     UNOPPOSED,
     /**
-     * The hashes differ, and a pending verification or an unresponsive voter may still resolve the mismatch.
+     * The hashes differ, and a pending verification or an unresponsive voter may still resolve the
+     * mismatch.
      */
     DISPUTED,
     /** A majority has a different hash, so this member has diverged. */
@@ -107,8 +108,10 @@ public final class ComparisonDecision {
   }
 
   /**
-   * Drops the dissent of members that are no longer voters, and of those whose different hash is explained by their reported corruption. A voter that was marked as corrupt after it passed verification may have had the only
-   * correct state, so its dissent stands until the alarm has notified the operator.
+   * Drops the dissent of members that are no longer voters, and of those whose different hash is
+   * explained by their reported corruption. A voter that was marked as corrupt after it passed
+   * verification may have had the only correct state, so its dissent stands until the alarm has
+   * notified the operator.
    */
   public static HashMismatch withoutObsoleteDissent(Cluster cluster, HashMismatch hashMismatch) {
     Map<Long, Boolean> remainingDissenters = new HashMap<>(hashMismatch.dissenters());

@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeatedly asks the other members for the help that a corrupt member needs: a copy of the store, or confirmation that they have a quorum. In each round, one
- * member is asked to help, and the others are only notified of the corruption. If that member
- * cannot help, the next round asks the next one. Confined to one event loop, unless a method says
- * otherwise.
+ * Repeatedly asks the other members for the help that a corrupt member needs: a copy of the store,
+ * or confirmation that they have a quorum. In each round, one member is asked to help, and the
+ * others are only notified of the corruption. If that member cannot help, the next round asks the
+ * next one. Confined to one event loop, unless a method says otherwise.
  */
 public final class RepairSearch {
 

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves repair requests from corrupt members. It also remembers those members for status reports,
- * because a corrupt member cannot report its own status to clients. Sending a store does not require a leader.
- * Runs on the peer event loop.
+ * because a corrupt member cannot report its own status to clients. Sending a store does not
+ * require a leader. Runs on the peer event loop.
  */
 public final class RepairService {
 

@@ -48,7 +48,8 @@ public final class StateComparison extends Periodic {
   private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * A follower raises the alarm after this many rounds without a majority. The leader raises it immediately, but may be unaware of the mismatch.
+   * A follower raises the alarm after this many rounds without a majority. The leader raises it
+   * immediately, but may be unaware of the mismatch.
    */
   private static final int FOLLOWER_ALARM_DELAY_ROUNDS = 5;
 
@@ -165,7 +166,8 @@ public final class StateComparison extends Periodic {
   }
 
   /**
-   * Returns whether this member may send a Raft snapshot to a lagging member. If it may not, records that the receiver is lagging.
+   * Returns whether this member may send a Raft snapshot to a lagging member. If it may not,
+   * records that the receiver is lagging.
    */
   public boolean maySendSnapshot(long receiverId) {
     if (hashMismatch.isUnresolved()) {

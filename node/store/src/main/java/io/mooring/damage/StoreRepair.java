@@ -85,8 +85,8 @@ public final class StoreRepair implements ReplacementStoreReceiver.Installer {
   }
 
   /**
-   * Returns a future that completes with the new store's last entry once that store is live. A failure may prove a more
-   * severe corruption.
+   * Returns a future that completes with the new store's last entry once that store is live. A
+   * failure may prove a more severe corruption.
    */
   public Future<EntryId> installed() {
     return installed.future();

@@ -96,9 +96,11 @@ final class Checkpointer {
   }
 
   /**
-   * Returns whether a lease was granted or renewed in this term, recently enough that its client is probably alive. A checkpoint would then only turn the next renewal into a write.
+   * Returns whether a lease was granted or renewed in this term, recently enough that its client is
+   * probably alive. A checkpoint would then only turn the next renewal into a write.
    *
-   * <p>Clients renew after a third of the TTL. Shortly after an election, that is far longer than the checkpoint interval. Skipping these checkpoints cannot keep an abandoned lease alive,
+   * <p>Clients renew after a third of the TTL. Shortly after an election, that is far longer than
+   * the checkpoint interval. Skipping these checkpoints cannot keep an abandoned lease alive,
    * because the next leader inherits the lease, and inherited leases are never skipped.
    */
   private boolean expectsRenewal(int slot, long remainingNs, long intervalNs) {

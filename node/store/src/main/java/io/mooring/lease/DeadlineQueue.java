@@ -17,7 +17,8 @@ import java.util.concurrent.TimeUnit;
  * occupies a slot in parallel arrays. A map finds the slot by lease ID, and a binary heap orders
  * the slots by due time. A lease takes about 80 bytes and needs no object of its own.
  *
- * <p>The arrays are paged and the map is sharded, so that neither is ever copied as a whole. With a million leases, such a copy would block the event loop for 40 ms.
+ * <p>The arrays are paged and the map is sharded, so that neither is ever copied as a whole. With a
+ * million leases, such a copy would block the event loop for 40 ms.
  *
  * <p>A lease may be due before its deadline, for a checkpoint, but never after it. A renewal only
  * moves the deadline: the lease comes due at its old time, and is then rescheduled. A renewal

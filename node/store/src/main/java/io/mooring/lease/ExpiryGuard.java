@@ -43,10 +43,10 @@ import org.slf4j.LoggerFactory;
  * have less than 15 s left. A {@link FailureRatio} decides whether that is too many, either among
  * all leases or under a {@link GuardedPrefix}.
  *
- * <p>Any lease can be running out, but only regular ones count toward the failure ratios, because some
- * leases, such as those of Kubernetes Events, are meant to expire. A lease's {@link Kind} depends
- * on its keys, which are read when it starts running out and again while it is held. A lease whose
- * keys are unknown is not held.
+ * <p>Any lease can be running out, but only regular ones count toward the failure ratios, because
+ * some leases, such as those of Kubernetes Events, are meant to expire. A lease's {@link Kind}
+ * depends on its keys, which are read when it starts running out and again while it is held. A
+ * lease whose keys are unknown is not held.
  *
  * <p>Owned by {@link Lessor}, and confined to its event loop.
  */

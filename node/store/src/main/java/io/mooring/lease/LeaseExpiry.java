@@ -46,7 +46,8 @@ import org.jspecify.annotations.Nullable;
  * that arrived in time has been served, so none is missed.
  *
  * <p>A ReadIndex waits until the state machine has applied all committed entries, and deleting a
- * million keys keeps the state machine busy for seconds. After waiting for one tick, renewals therefore bypass the state machine; see {@link #bypassStateMachine}.
+ * million keys keeps the state machine busy for seconds. After waiting for one tick, renewals
+ * therefore bypass the state machine; see {@link #bypassStateMachine}.
  *
  * <p>Renewals forwarded by a follower usually {@linkplain #renewForwarded confirm the leadership
  * themselves}, and are served on arrival. The package comment has a diagram.
@@ -117,7 +118,8 @@ public final class LeaseExpiry implements LeaseSink {
   private volatile @Nullable OutageHistory outages;
   private volatile BooleanSupplier clientsCanRenew = () -> true;
 
-  // The last term in which this member, as the leader, waited for any member to open its client ports, and when that wait began.
+  // The last term in which this member, as the leader, waited for any member to open its client
+  // ports, and when that wait began.
   private long portWaitTerm;
   private long portWaitSinceNs;
 
@@ -701,8 +703,9 @@ public final class LeaseExpiry implements LeaseSink {
 
   /**
    * Serves renewals while the state machine is busy. A quorum confirms the leader as usual, and the
-   * unapplied commands are then searched for grants and revocations. For any lease that those commands do not affect, the current view is as good as a newer one (P20), because the lessor itself
-   * proposed this term's expiries and checkpoints, and has flagged the leases involved.
+   * unapplied commands are then searched for grants and revocations. For any lease that those
+   * commands do not affect, the current view is as good as a newer one (P20), because the lessor
+   * itself proposed this term's expiries and checkpoints, and has flagged the leases involved.
    */
   private void bypassStateMachine() {
     if (bypassInFlight || (confirming.isEmpty() && waiting.isEmpty())) {

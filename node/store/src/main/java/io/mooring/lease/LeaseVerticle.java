@@ -10,7 +10,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds lease expiry and a member's other periodic tasks to one event loop. That loop is separate from the Raft event loop, so that a new leader does not miss a heartbeat while loading a million leases.
+ * Binds lease expiry and a member's other periodic tasks to one event loop. That loop is separate
+ * from the Raft event loop, so that a new leader does not miss a heartbeat while loading a million
+ * leases.
  *
  * @param <T> the tasks, which are created on that event loop
  */

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * #processDue} proposes the revocation of expired leases, and passes other due leases to the {@link
  * Checkpointer}. This class owns the deadline queue and the flags of the leases in it.
  *
- * <p>Proposals are limited in size and number. Each proposal carries two values that prevent it from
- * revoking the wrong leases:
+ * <p>Proposals are limited in size and number. Each proposal carries two values that prevent it
+ * from revoking the wrong leases:
  *
  * <ul>
  *   <li>the term, because the state machine ignores a proposal that is committed in any other term
@@ -275,7 +275,10 @@ final class Lessor {
   }
 
   /**
-   * Returns a lease's slot, or {@link DeadlineQueue#NOT_FOUND} if the lease does not exist. Adds the lease if it is not in the queue yet, which can happen because the view is published before its deltas, and deltas may be lost. For the same reason, the queue may contain an older lease with the same ID.
+   * Returns a lease's slot, or {@link DeadlineQueue#NOT_FOUND} if the lease does not exist. Adds
+   * the lease if it is not in the queue yet, which can happen because the view is published before
+   * its deltas, and deltas may be lost. For the same reason, the queue may contain an older lease
+   * with the same ID.
    */
   private int slot(LeaseTable table, long leaseId) {
     Lease lease = table.get(leaseId);

@@ -318,7 +318,8 @@ final class AuthStore {
   }
 
   /**
-   * Validates a new token, which every member learns about through this command. The token is rejected if the user's credentials have changed since the proposer checked the password.
+   * Validates a new token, which every member learns about through this command. The token is
+   * rejected if the user's credentials have changed since the proposer checked the password.
    */
   private CommandResult issueToken(long index, IssueToken request) {
     if (!table.enabled()) {

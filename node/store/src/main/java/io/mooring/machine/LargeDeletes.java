@@ -27,8 +27,9 @@ final class LargeDeletes {
   private LargeDeletes() {}
 
   /**
-   * Returns the targets that make a command a large delete: all of its ranges if together they contain at least {@code minKeys} keys, or each of its leases that has at least that many. For most commands, this
-   * returns an empty list without reading anything.
+   * Returns the targets that make a command a large delete: all of its ranges if together they
+   * contain at least {@code minKeys} keys, or each of its leases that has at least that many. For
+   * most commands, this returns an empty list without reading anything.
    *
    * @param minKeys at least 1; also the maximum number of keys scanned across all ranges, and for
    *     each lease

@@ -256,7 +256,8 @@ public final class Machine {
   }
 
   /**
-   * Returns the ranges or leases through which the next command may delete a large number of keys. The list is usually empty. Does not change the state.
+   * Returns the ranges or leases through which the next command may delete a large number of keys.
+   * The list is usually empty. Does not change the state.
    *
    * @param newest a reader that reflects all applied commands
    * @param minKeys the number of keys at which a delete counts as large; at least 1

@@ -10,7 +10,8 @@ import io.mooring.machine.lease.LeaseTable;
 import java.util.List;
 
 /**
- * The state published after a batch. It is immutable, and shared by all readers. It contains no keys, but identifies a revision, which can be read from any engine snapshot that is at least as
+ * The state published after a batch. It is immutable, and shared by all readers. It contains no
+ * keys, but identifies a revision, which can be read from any engine snapshot that is at least as
  * new. The small tables are persistent trees, so the cost of a view does not grow with their size.
  *
  * @param appliedIndex the log index of the last entry that it reflects

@@ -17,15 +17,16 @@ import java.util.function.Supplier;
  * Tells empty members at the cluster's former addresses that the cluster still exists (R31).
  *
  * <p>Raft connects only to the members in its table. A recovery removes all other members from the
- * table, and the initial members may also have been removed one by one. If those removed members were started on empty disks, they would contact only each other and bootstrap a second cluster. A member
- * therefore keeps calling them, with a request that has no effect on a member with data. Confined
- * to one loop, unless a method says otherwise.
+ * table, and the initial members may also have been removed one by one. If those removed members
+ * were started on empty disks, they would contact only each other and bootstrap a second cluster. A
+ * member therefore keeps calling them, with a request that has no effect on a member with data.
+ * Confined to one loop, unless a method says otherwise.
  */
 public final class ClusterAnnouncer {
 
   /**
-   * The number of calls per election timeout, chosen so that several arrive while the first initial member is listening
-   * for an existing cluster. See {@link ClusterSearch}.
+   * The number of calls per election timeout, chosen so that several arrive while the first initial
+   * member is listening for an existing cluster. See {@link ClusterSearch}.
    */
   private static final int CALLS_PER_TIMEOUT = 2;
 

@@ -40,8 +40,9 @@ import org.slf4j.LoggerFactory;
  * they list, and any members that have called it, because the leader need not be an initial member.
  * It also queries its own peer URLs.
  *
- * <p>Once the member has seen a cluster, it remembers that cluster across restarts, and reports it in every request and response. A single contact with any one empty member therefore keeps all of them from
- * bootstrapping a second cluster. Confined to one loop, unless a method says otherwise.
+ * <p>Once the member has seen a cluster, it remembers that cluster across restarts, and reports it
+ * in every request and response. A single contact with any one empty member therefore keeps all of
+ * them from bootstrapping a second cluster. Confined to one loop, unless a method says otherwise.
  */
 public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHandler {
 
@@ -151,7 +152,8 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     if (result.future().isComplete()) {
       return Future.failedFuture("this member is starting");
     }
-    // A cluster with a different token may call because one of its former members had this address. The digest filters out such calls.
+    // A cluster with a different token may call because one of its former members had this address.
+    // The digest filters out such calls.
     KnownCluster announced = request.getKnown();
     if (request
         .getKnownDigest()

@@ -59,8 +59,8 @@ public final class CopyDecision {
    * cluster's only member, since no other member relies on its votes and acknowledgements.
    *
    * @param previous the location at the directory's previous startup
-   * @param rejectedAsCopy whether another member rejected this one in favor of the original during that
-   *     run
+   * @param rejectedAsCopy whether another member rejected this one in favor of the original during
+   *     that run
    * @param movedFrom the {@code moved-from} setting, or empty if it is not set
    */
   public static boolean isCopy(

@@ -5,7 +5,8 @@ package io.mooring.membership;
  *
  * <p>Under a supervisor, the flag has to be in the persistent configuration, where it is easily
  * forgotten. If it took effect at every startup, a reboot would remove all members that have joined
- * since the recovery. It therefore takes effect only if the data directory's previous startup did not have the flag.
+ * since the recovery. It therefore takes effect only if the data directory's previous startup did
+ * not have the flag.
  */
 public final class ForceDecision {
 

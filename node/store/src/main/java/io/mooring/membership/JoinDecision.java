@@ -65,9 +65,10 @@ public final class JoinDecision {
    *
    * @param responses the latest round's responses by peer URL, omitting unresponsive URLs
    * @param tlsFaults the TLS error for each URL whose call failed with one
-   * @param knownCluster the cluster that the member has seen or been told about, in this run or an earlier
-   *     one
-   * @param listenedLongEnough whether an existing cluster's running members have had time to call this member
+   * @param knownCluster the cluster that the member has seen or been told about, in this run or an
+   *     earlier one
+   * @param listenedLongEnough whether an existing cluster's running members have had time to call
+   *     this member
    * @param initRequested whether {@code mooring init} was requested for this round
    */
   public record Findings(
@@ -113,7 +114,8 @@ public final class JoinDecision {
     }
     for (Member member : newest.getMembersList()) {
       if (member.getID() == self.member().getID()) {
-        // A member has a name only once it has served. This one has served but is now empty, so its directory has lost everything but the ID.
+        // A member has a name only once it has served. This one has served but is now empty, so its
+        // directory has lost everything but the ID.
         if (self.isEmpty() && !member.getName().isEmpty()) {
           return new IdAlreadyUsed();
         }
@@ -147,7 +149,8 @@ public final class JoinDecision {
     if (addedLearner != null) {
       return startAsMember(self, leader.getValue(), addedLearner);
     }
-    // This member must respond at its own peer URLs. Otherwise a stray process with copied settings could get a voter removed while that voter restarts.
+    // This member must respond at its own peer URLs. Otherwise a stray process with copied settings
+    // could get a voter removed while that voter restarts.
     for (String url : self.member().getPeerURLsList()) {
       ClusterDescription own = responses.get(url);
       if (own == null || !own.getNewcomer().equals(self.member())) {

@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Handles join and promotion requests on the leader, one at a time. It gathers the facts and
- * carries out the steps that {@link LeaderDecision} returns. It acts only in response to a joining member, so a learner is removed only if it blocks another member. Confined to one loop.
+ * carries out the steps that {@link LeaderDecision} returns. It acts only in response to a joining
+ * member, so a learner is removed only if it blocks another member. Confined to one loop.
  */
 public final class JoinService {
 

@@ -22,10 +22,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides the leader's next step for a joining member. Pure functions.
  *
- * <p>A voter is removed only to make way for a joining member, and only if three conditions hold: the leader itself finds the joining member at the voter's peer URL, the voter is disconnected, and no learner blocks the joining member (R32). A joining member waits if its vote would raise the quorum size while a voter is
- * down. Members join one at a time. A joining member is recognized by {@linkplain
- * MemberIds#isAutomatic its ID}, so a learner that an operator added is neither promoted nor
- * removed.
+ * <p>A voter is removed only to make way for a joining member, and only if three conditions hold:
+ * the leader itself finds the joining member at the voter's peer URL, the voter is disconnected,
+ * and no learner blocks the joining member (R32). A joining member waits if its vote would raise
+ * the quorum size while a voter is down. Members join one at a time. A joining member is recognized
+ * by {@linkplain MemberIds#isAutomatic its ID}, so a learner that an operator added is neither
+ * promoted nor removed.
  */
 public final class LeaderDecision {
 

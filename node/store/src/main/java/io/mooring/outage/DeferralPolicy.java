@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
  *                                                      this leader has not seen it alive
  * </pre>
  *
- * <p>A leader change never restarts a deferral (L11). A deferral for a lost group depends on what only this leader has seen, so it lapses with the term. A deferral for an outage is measured from the outage, which every
- * member has recorded.
+ * <p>A leader change never restarts a deferral (L11). A deferral for a lost group depends on what
+ * only this leader has seen, so it lapses with the term. A deferral for an outage is measured from
+ * the outage, which every member has recorded.
  *
  * <p>The <i>grace period</i> treats the moment at which clients are expected back after the outage
  * as a heartbeat:
@@ -96,7 +97,8 @@ public final class DeferralPolicy {
 
     // Clients of other registries do not return as soon as an outage is over. They stick to one
     // member, wait minutes for its response, and double their backoff after each request that
-    // hangs. The expected delay therefore equals the outage's duration: after a 20 s outage, clients are expected back 20 s after its end.
+    // hangs. The expected delay therefore equals the outage's duration: after a 20 s outage,
+    // clients are expected back 20 s after its end.
 
     /**
      * Returns the outage of one unresponsive member. Its clients are expected back at most {@link

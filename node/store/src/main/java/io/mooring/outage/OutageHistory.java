@@ -17,7 +17,9 @@ import java.util.function.Supplier;
  * This member's record of recent periods in which the cluster left clients without responses. Every
  * member keeps its own record, so a new leader knows what happened before its election.
  *
- * <p>An outage is a period in which there is no leader, this process is paused, or another member is disconnected or has its client ports closed. {@link DeferralPolicy} determines when the affected clients are expected back.
+ * <p>An outage is a period in which there is no leader, this process is paused, or another member
+ * is disconnected or has its client ports closed. {@link DeferralPolicy} determines when the
+ * affected clients are expected back.
  *
  * <p>Updated by one loop, and readable from any thread.
  */
@@ -74,7 +76,8 @@ public final class OutageHistory {
   }
 
   /**
-   * Returns the time since the last clients were expected back from an outage. Outages shorter than {@code minLengthNs} are ignored.
+   * Returns the time since the last clients were expected back from an outage. Outages shorter than
+   * {@code minLengthNs} are ignored.
    *
    * @return 0 while some clients may still be away, or {@link Long#MAX_VALUE} if there has been no
    *     such outage recently

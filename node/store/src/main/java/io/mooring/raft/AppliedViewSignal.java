@@ -7,9 +7,9 @@ import io.mooring.machine.View;
 
 /**
  * Holds the state machine's latest view, and wakes the Raft event loop only if the loop is waiting
- * for a new one. For most puts the loop is not waiting: the apply thread responds to their callers directly, and
- * the loop sees the view in its next turn, at the latest on the next tick. Several views before one
- * turn cost a single wakeup.
+ * for a new one. For most puts the loop is not waiting: the apply thread responds to their callers
+ * directly, and the loop sees the view in its next turn, at the latest on the next tick. Several
+ * views before one turn cost a single wakeup.
  *
  * <p>No wakeup is lost, because the loop first declares that it is waiting and then reads the view,
  * while the apply thread first publishes the view and then checks whether the loop is waiting.

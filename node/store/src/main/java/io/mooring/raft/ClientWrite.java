@@ -2,7 +2,8 @@ package io.mooring.raft;
 
 /**
  * The per-call state of a client's write. Consensus records the write's timings here, and checks
- * whether the client is still waiting for it. Callers extend this class with their own state, so that timing and checking a write need no extra allocation.
+ * whether the client is still waiting for it. Callers extend this class with their own state, so
+ * that timing and checking a write need no extra allocation.
  */
 public abstract class ClientWrite extends WriteTimes {
 

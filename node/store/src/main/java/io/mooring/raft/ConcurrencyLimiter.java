@@ -8,15 +8,17 @@ import java.util.concurrent.TimeUnit;
  * longer than the clients' timeout, the member does all its work for calls that have already
  * failed, and their retries keep the queue that long.
  *
- * <p>A write is <i>slow</i> once it has used a quarter of its timeout, and <i>late</i> once it has used half. There
- * is no limit until three conditions hold: most of this class's writes in an interval are slow, the
- * queue is so long that a new write would be late, and either the queue is still growing or
- * deadlines are being missed. A steady queue whose writes finish in time is not overload. But
- * waiting for a growing queue to miss deadlines would be too late, because an overloaded member is
- * also slow to read requests and send responses, which the queue does not show.
+ * <p>A write is <i>slow</i> once it has used a quarter of its timeout, and <i>late</i> once it has
+ * used half. There is no limit until three conditions hold: most of this class's writes in an
+ * interval are slow, the queue is so long that a new write would be late, and either the queue is
+ * still growing or deadlines are being missed. A steady queue whose writes finish in time is not
+ * overload. But waiting for a growing queue to miss deadlines would be too late, because an
+ * overloaded member is also slow to read requests and send responses, which the queue does not
+ * show.
  *
  * <p>A timeout runs from when the member read the call. A client that gives up earlier must have
- * lost time in transit, so its write is measured against half of the timeout. A smaller fraction would let clients that cancel arbitrarily set the limit for the others.
+ * lost time in transit, so its write is measured against half of the timeout. A smaller fraction
+ * would let clients that cancel arbitrarily set the limit for the others.
  *
  * <p>Under overload, the limit is the number of writes that the member completes in a quarter of
  * the timeout (Little's law). The limit is lifted once no write has been rejected for a while.
@@ -50,8 +52,7 @@ final class ConcurrencyLimiter {
   private static final long STARVED_PROBE_NS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * A probe tolerates one missed deadline in 64 writes, because some clients cancel
-   * arbitrarily.
+   * A probe tolerates one missed deadline in 64 writes, because some clients cancel arbitrarily.
    */
   private static final int WRITES_PER_TOLERATED_MISS = 64;
 

@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 public interface Consensus extends Proposals {
 
   /**
-   * Proposes a client's command, and times its stages. If the client abandons the command before it has been appended or forwarded, the command is dropped and the future fails with "request canceled".
+   * Proposes a client's command, and times its stages. If the client abandons the command before it
+   * has been appended or forwarded, the command is dropped and the future fails with "request
+   * canceled".
    *
    * @param write receives the timings, which may be read once the future has completed
    */
@@ -74,8 +76,8 @@ public interface Consensus extends Proposals {
   RaftStatus status();
 
   /**
-   * Returns how long this member has been without a known leader. The result is 0 if and only if it knows one. Never
-   * blocks.
+   * Returns how long this member has been without a known leader. The result is 0 if and only if it
+   * knows one. Never blocks.
    */
   long leaderlessNs();
 

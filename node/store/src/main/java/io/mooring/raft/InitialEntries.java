@@ -61,9 +61,10 @@ public final class InitialEntries {
 
   /**
    * Whether a member must be sent a snapshot even though the log contains the entries that it
-   * needs. This applies if the member is new and the log may contain a forced entry. Replaying the entries before the forced one would make the member count voters that are gone, or reject its leader as a
-   * removed member (R21). The state does not record how members were removed, so any removal
-   * counts.
+   * needs. This applies if the member is new and the log may contain a forced entry. Replaying the
+   * entries before the forced one would make the member count voters that are gone, or reject its
+   * leader as a removed member (R21). The state does not record how members were removed, so any
+   * removal counts.
    *
    * @param previousIndex the index of the member's last entry
    */

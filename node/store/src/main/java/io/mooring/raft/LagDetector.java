@@ -5,12 +5,15 @@ import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects whether this member lags behind the leader. Each ReadIndex response reports the leader's applied index. The <i>age</i> of this member's state is the time since it sent the latest request whose reported index it has reached. A
- * backlog that it shares with the leader therefore does not count as lag. The member's own commit
- * index cannot reveal lag, because on a slow link that index is as stale as its entries.
+ * Detects whether this member lags behind the leader. Each ReadIndex response reports the leader's
+ * applied index. The <i>age</i> of this member's state is the time since it sent the latest request
+ * whose reported index it has reached. A backlog that it shares with the leader therefore does not
+ * count as lag. The member's own commit index cannot reveal lag, because on a slow link that index
+ * is as stale as its entries.
  *
- * <p>A member with a stale state has {@link Limits#LEADERLESS_SECONDS} to catch up, which is also the time allowed for an election. All times come from the Raft event loop's clock, so a test that advances the lease
- * clock causes no lag. Confined to that loop, except for {@link #lagNs}.
+ * <p>A member with a stale state has {@link Limits#LEADERLESS_SECONDS} to catch up, which is also
+ * the time allowed for an election. All times come from the Raft event loop's clock, so a test that
+ * advances the lease clock causes no lag. Confined to that loop, except for {@link #lagNs}.
  */
 final class LagDetector {
 

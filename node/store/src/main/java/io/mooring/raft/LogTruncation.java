@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which entries may be deleted from the on-disk log: those that the engine would still have
  * after a crash (R25, S11). Some of them are retained for other members. A fixed number are always
- * retained, and a leader also retains whatever another member is missing, so that the member can catch up
- * from the log. The log itself applies a byte limit to both.
+ * retained, and a leader also retains whatever another member is missing, so that the member can
+ * catch up from the log. The log itself applies a byte limit to both.
  */
 final class LogTruncation {
 
@@ -35,8 +35,8 @@ final class LogTruncation {
   /**
    * Truncates the log as far as currently possible. Nothing is truncated while a snapshot is being
    * installed, because the engine and the core disagree during that time. The engine can also be
-   * ahead of the core without a snapshot, since the apply thread continues while the Raft event loop is busy,
-   * so entries are kept until the core knows that they are applied.
+   * ahead of the core without a snapshot, since the apply thread continues while the Raft event
+   * loop is busy, so entries are kept until the core knows that they are applied.
    *
    * @param fallbackIndex the last index that the engine would have after a crash
    */

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the core's configuration in sync with the member table, which is the source of truth for
  * membership (R21). A joining member is the exception. Its own table is initially empty, so it uses
- * the configuration that the cluster reported until it has applied the entries that produced that configuration.
+ * the configuration that the cluster reported until it has applied the entries that produced that
+ * configuration.
  *
  * <p>Confined to the Raft event loop, except for {@link #configChangeApplied}.
  */
@@ -63,7 +64,10 @@ final class MembershipSync {
     changes.add(new Change(index, accepted, membership));
   }
 
-  /** Returns the configuration that the core must have, given the member table after log replay or a snapshot installation. */
+  /**
+   * Returns the configuration that the core must have, given the member table after log replay or a
+   * snapshot installation.
+   */
   Configuration afterReplay(Membership membership) {
     if (membership.voters().isEmpty()) {
       return Check.present(joining, "the member table is empty, and no cluster to join (R21)");
@@ -78,7 +82,8 @@ final class MembershipSync {
   }
 
   /**
-   * Discards the changes covered by an installed snapshot, because the core gets their result from the snapshot.
+   * Discards the changes covered by an installed snapshot, because the core gets their result from
+   * the snapshot.
    */
   void installed(long index) {
     changes.removeIf(change -> change.index <= index);

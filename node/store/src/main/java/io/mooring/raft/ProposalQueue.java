@@ -38,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Each caller gets exactly one response. A write that timed out may still be applied, in which
- * case its outcome is discarded. The number of uncommitted writes is limited, and there are separate byte
- * limits for the queued writes and for those that this member has forwarded to a leader.
+ * case its outcome is discarded. The number of uncommitted writes is limited, and there are
+ * separate byte limits for the queued writes and for those that this member has forwarded to a
+ * leader.
  *
  * <p><b>A queued write is dropped when its call closes</b>, whether by deadline, cancellation or a
  * closed connection. A client that has given up must not find its write applied hours later, when
@@ -49,8 +50,9 @@ import org.jspecify.annotations.Nullable;
  * in the network, in the leader, or in its log. Their callers need not wait for a timeout, because
  * the log shows which writes are certainly lost. A write that was proposed in term {@code t} is
  * appended only by that term's leader, and its entry has term {@code t}. Terms never decrease along
- * the log (R6). Therefore, once an entry of a later term is committed, a write from term {@code t} that is still uncommitted will never be committed. Such a write is
- * requeued, and cannot be applied twice.
+ * the log (R6). Therefore, once an entry of a later term is committed, a write from term {@code t}
+ * that is still uncommitted will never be committed. Such a write is requeued, and cannot be
+ * applied twice.
  *
  * <p>A leader may also reject forwarded writes, for example during a leadership transfer. It
  * reports that to the sender, which requeues those writes too.
@@ -191,7 +193,9 @@ final class ProposalQueue {
 
   /**
    * Numbers the queued writes and returns their entries, stopping at the first one whose call has
-   * closed. On a leader, proposed entries are in the log, which has its own size limit. On a follower, only this queue retains them, so it limits the bytes that it has forwarded but not yet seen committed.
+   * closed. On a leader, proposed entries are in the log, which has its own size limit. On a
+   * follower, only this queue retains them, so it limits the bytes that it has forwarded but not
+   * yet seen committed.
    */
   private List<ProposedEntry> nextEntries(boolean isLeader, long nowNs) {
     List<ProposedEntry> entries = new ArrayList<>(queued.size());
@@ -386,7 +390,8 @@ final class ProposalQueue {
    * Fails the writes whose deadline has passed, and the queued writes that were abandoned.
    *
    * @param hasLeader whether a leader is known
-   * @param reason returns the error for a timed-out write, given its arrival time. Used for proposed writes, and also for queued writes if there is a leader
+   * @param reason returns the error for a timed-out write, given its arrival time. Used for
+   *     proposed writes, and also for queued writes if there is a leader
    */
   void expire(long nowNs, boolean hasLeader, LongFunction<EtcdError> reason) {
     // As in etcd, a write that was never proposed because there was no leader fails with

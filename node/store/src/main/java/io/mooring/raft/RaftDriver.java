@@ -52,7 +52,8 @@ import org.slf4j.LoggerFactory;
  *   receive        → messageInbox                  ┘   Ready    └ RaftTransport → other members
  * </pre>
  *
- * <p>One <i>turn</i> on the Raft event loop takes everything that has arrived, processes {@code Ready} values until the core returns an empty one, and then sends the responses, as one task per
+ * <p>One <i>turn</i> on the Raft event loop takes everything that has arrived, processes {@code
+ * Ready} values until the core returns an empty one, and then sends the responses, as one task per
  * caller's loop. Methods marked "any thread" only enqueue work. All others run on the Raft event
  * loop and never block. An exception during a turn stops the member.
  */
@@ -133,7 +134,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private long snapshotSendTerm;
 
   /**
-   * The promises to complete when the driver has stopped. Nonempty from the first {@link #stop} call until then.
+   * The promises to complete when the driver has stopped. Nonempty from the first {@link #stop}
+   * call until then.
    */
   private final List<Promise<Void>> stopPromises = new ArrayList<>(1);
 
@@ -749,7 +751,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   private void truncateLog(long index, long retainIndex) {
-    // Unless this is the only member, retain some entries: a follower does not know what the others are missing, and may
+    // Unless this is the only member, retain some entries: a follower does not know what the others
+    // are missing, and may
     // become their leader.
     boolean singleMember = core().configuration().members().size() == 1;
     log.truncateBefore(
@@ -780,7 +783,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         () -> {
           long nowNs = loop.nowNs();
           long leaderId = softState.leaderId();
-          // The reason is computed only for a proposed write or while a leader is known. In both cases, the core exists.
+          // The reason is computed only for a proposed write or while a leader is known. In both
+          // cases, the core exists.
           proposals.expire(
               nowNs,
               leaderId != 0,

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs Raft and the peer connections on one event loop.
  *
- * <p>Raft and the connections share a thread because a write passes between them several times. The thread that
- * produces a message also sends it, and the thread that reads a message also hands it to Raft, so
- * no other thread has to be woken in between.
+ * <p>Raft and the connections share a thread because a write passes between them several times. The
+ * thread that produces a message also sends it, and the thread that reads a message also hands it
+ * to Raft, so no other thread has to be woken in between.
  *
- * <p>Deployment builds the components, starts listening for other members and begins log replay, and
- * then completes. The member is ready only once a quorum is reachable, which can take arbitrarily
- * long. {@link #serving} completes at that point, and {@link #abort} cancels the wait.
+ * <p>Deployment builds the components, starts listening for other members and begins log replay,
+ * and then completes. The member is ready only once a quorum is reachable, which can take
+ * arbitrarily long. {@link #serving} completes at that point, and {@link #abort} cancels the wait.
  *
  * @param <P> the components, which are built on that event loop
  */

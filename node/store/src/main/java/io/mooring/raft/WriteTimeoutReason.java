@@ -8,8 +8,10 @@ import io.mooring.raft.core.SoftState;
 
 /**
  * Determines the most likely reason why a write timed out, following etcd's rules ({@code
- * parseProposeCtxErr} in server/etcdserver/server.go). If this member was elected within two election timeouts after the write arrived, the reason is a failure of the previous leader. If a connection that the write needed was interrupted while the write waited, the reason is a lost connection. Confined to the Raft
- * event loop.
+ * parseProposeCtxErr} in server/etcdserver/server.go). If this member was elected within two
+ * election timeouts after the write arrived, the reason is a failure of the previous leader. If a
+ * connection that the write needed was interrupted while the write waited, the reason is a lost
+ * connection. Confined to the Raft event loop.
  */
 final class WriteTimeoutReason {
 

@@ -149,7 +149,8 @@ public final class LeaseReader {
   }
 
   /**
-   * Appends all leases to a {@code LeaseLeasesResponse}. The leases in {@code remaining} come first, ordered by remaining time. The rest follow in ascending ID order.
+   * Appends all leases to a {@code LeaseLeasesResponse}. The leases in {@code remaining} come
+   * first, ordered by remaining time. The rest follow in ascending ID order.
    *
    * @param remaining pairs of lease ID and remaining nanoseconds, for the leases whose remaining
    *     time this member knows

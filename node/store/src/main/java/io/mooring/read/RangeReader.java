@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>Compaction may pass a view's revision before the range is read. A request for the latest
- * revision is then retried on a newer view, which satisfies it equally well. A request that names the compacted revision fails with {@link EtcdError#COMPACTED}.
+ * revision is then retried on a newer view, which satisfies it equally well. A request that names
+ * the compacted revision fails with {@link EtcdError#COMPACTED}.
  */
 public final class RangeReader {
 
@@ -78,7 +79,9 @@ public final class RangeReader {
   private static final int POINT_CHUNK_BYTES = 512;
 
   /**
-   * Signals from a reader thread that the revision was compacted after the view was taken. It is compared by identity, so that only this failure is retried on a newer view. A transaction that explicitly requests a compacted revision is not retried.
+   * Signals from a reader thread that the revision was compacted after the view was taken. It is
+   * compared by identity, so that only this failure is retried on a newer view. A transaction that
+   * explicitly requests a compacted revision is not retried.
    */
   @SuppressWarnings("StaticAssignmentOfThrowable")
   private static final EtcdException COMPACTED_DURING_READ = EtcdError.COMPACTED.exception();

@@ -205,7 +205,8 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   }
 
   /**
-   * Charges the whole response even if that exceeds the budget, for a response that must not be rejected. The buffer must come from {@link #forWrite}.
+   * Charges the whole response even if that exceeds the budget, for a response that must not be
+   * rejected. The buffer must come from {@link #forWrite}.
    */
   public void reserveAlways() {
     Check.that(client == null, "the reply to a read can be refused");

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * A range whose response is streamed in chunks, all at the same revision.
  *
  * <p>Each chunk is read from its own engine snapshot, so a slow client holds no snapshot between
- * chunks. A pin keeps the revision readable for {@link #PIN_NS}. After that, compaction may remove the revision. As in etcd, the stream then fails with {@link EtcdError#COMPACTED} after the chunks already
- * sent.
+ * chunks. A pin keeps the revision readable for {@link #PIN_NS}. After that, compaction may remove
+ * the revision. As in etcd, the stream then fails with {@link EtcdError#COMPACTED} after the chunks
+ * already sent.
  *
  * <p>The first chunk has ten keys, and later chunks grow or shrink toward a target size in bytes.
  * Whatever the options, the chunks add up to the same response as a unary range, with the header,

@@ -9,7 +9,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Saves a new cluster from waiting for its first election timeout. The initial member with the
- * lowest ID requests pre-votes as soon as it is connected to a majority. No other member does so, which avoids a split vote.
+ * lowest ID requests pre-votes as soon as it is connected to a majority. No other member does so,
+ * which avoids a split vote.
  *
  * <p>A member that is still opening its log drops the request, so the request is retried with
  * increasing delays. The retries stop after an election timeout, because other members yield to a
@@ -22,7 +23,9 @@ final class FirstElection {
 
   private static final long MIN_RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /** The retry delay is 1/16 of the time since startup, but at least {@link #MIN_RETRY_DELAY_NS}. */
+  /**
+   * The retry delay is 1/16 of the time since startup, but at least {@link #MIN_RETRY_DELAY_NS}.
+   */
   private static final int RETRY_DELAY_DIVISOR = 16;
 
   private final RaftDriver raft;

@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A member's engine directories: the live one and, while a Raft snapshot is being installed or the store is being defragmented, the next one. All methods block. They are called on the transfer loop, except that defragmentation also calls them on the delete and apply threads.
+ * A member's engine directories: the live one and, while a Raft snapshot is being installed or the
+ * store is being defragmented, the next one. All methods block. They are called on the transfer
+ * loop, except that defragmentation also calls them on the delete and apply threads.
  */
 public interface EngineDirectories {
 

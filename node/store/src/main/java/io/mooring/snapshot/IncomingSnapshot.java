@@ -27,8 +27,9 @@ import org.slf4j.LoggerFactory;
  * load is aborted if there is not enough disk space; see {@link SnapshotSpace}.
  *
  * <p>If a stream breaks, the partially loaded engine is kept for {@link #RESUME_TIMEOUT_NS}, and a
- * stream with the same transfer ID resumes it. Any other snapshot replaces that engine immediately, because
- * another leader's state is from a different point in time and its chunks would not fit. A restart also deletes the engine.
+ * stream with the same transfer ID resumes it. Any other snapshot replaces that engine immediately,
+ * because another leader's state is from a different point in time and its chunks would not fit. A
+ * restart also deletes the engine.
  */
 final class IncomingSnapshot implements SnapshotSink {
 
@@ -171,8 +172,8 @@ final class IncomingSnapshot implements SnapshotSink {
     }
 
     /**
-     * Loads a chunk on the transfer loop. For the last chunk, this method reschedules itself for each
-     * verification step, so that shutdown does not have to wait.
+     * Loads a chunk on the transfer loop. For the last chunk, this method reschedules itself for
+     * each verification step, so that shutdown does not have to wait.
      */
     private void advance(long number, byte[] bytes, Promise<Boolean> promise) {
       try {

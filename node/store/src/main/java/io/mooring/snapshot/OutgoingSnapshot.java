@@ -39,7 +39,8 @@ final class OutgoingSnapshot implements SnapshotSource {
   static final long PIN_NS = TimeUnit.MINUTES.toNanos(10);
 
   /**
-   * The maximum idle time that the rate limit credits to later chunks. The credit is needed because timer resolution is coarser than the time per chunk.
+   * The maximum idle time that the rate limit credits to later chunks. The credit is needed because
+   * timer resolution is coarser than the time per chunk.
    */
   private static final long BURST_NS = TimeUnit.MILLISECONDS.toNanos(100);
 

@@ -140,7 +140,8 @@ final class ReadAhead {
     private long bufferedBytes;
 
     /**
-     * The original engine snapshot, which the first range needs until that range has been read. Null for all other ranges.
+     * The original engine snapshot, which the first range needs until that range has been read.
+     * Null for all other ranges.
      */
     private @Nullable Snapshot ownedSnapshot;
 

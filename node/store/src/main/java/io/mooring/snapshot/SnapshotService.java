@@ -165,7 +165,8 @@ public final class SnapshotService implements SnapshotTransport {
   }
 
   /**
-   * Returns whether this member is waiting for a snapshot, is loading one, or has installed one but not yet deleted the replaced engine. Never blocks.
+   * Returns whether this member is waiting for a snapshot, is loading one, or has installed one but
+   * not yet deleted the replaced engine. Never blocks.
    */
   public boolean isReplacingState() {
     // The order matters, because an installation sets the flag before it publishes its view.

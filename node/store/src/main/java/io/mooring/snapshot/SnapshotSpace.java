@@ -10,12 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether the disk and heap can hold a received Raft snapshot alongside the live engine. A
- * member without enough space, as computed by {@link StandbySpace}, cannot catch up, but the other members are unaffected.
+ * member without enough space, as computed by {@link StandbySpace}, cannot catch up, but the other
+ * members are unaffected.
  *
  * <p>The sender knows only the size of the keys and values, and an engine may need several times
- * that. A load that runs out of space therefore establishes a lower bound on the space needed. Later snapshots are
- * rejected at their first chunk until there is clearly more space, so that the leader does not send
- * its state in vain.
+ * that. A load that runs out of space therefore establishes a lower bound on the space needed.
+ * Later snapshots are rejected at their first chunk until there is clearly more space, so that the
+ * leader does not send its state in vain.
  *
  * <p>Confined to the transfer loop. Its methods block.
  */
@@ -121,7 +122,8 @@ final class SnapshotSpace {
   }
 
   /**
-   * Returns whether a load fits in the heap. The check leaves room for the live store, or at least for one more batch, because the engine does not count a batch until it is committed.
+   * Returns whether a load fits in the heap. The check leaves room for the live store, or at least
+   * for one more batch, because the engine does not count a batch until it is committed.
    */
   private boolean fitsInHeap(long loadBytes) {
     long maxBytes = HeapLimit.PROCESS.maxBytes();

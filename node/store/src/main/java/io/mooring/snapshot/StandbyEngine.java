@@ -9,7 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An engine other than the live one, together with its directory. It is either being loaded with a Raft snapshot or a defragmentation copy, or has been replaced by one. Confined to the transfer loop, except that defragmentation calls {@link #replace} on the apply thread. Its methods block.
+ * An engine other than the live one, together with its directory. It is either being loaded with a
+ * Raft snapshot or a defragmentation copy, or has been replaced by one. Confined to the transfer
+ * loop, except that defragmentation calls {@link #replace} on the apply thread. Its methods block.
  */
 final class StandbyEngine {
 

@@ -60,7 +60,9 @@ public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier margi
     return disk.freeBytes() - live.stats().diskGrowthBytes() < marginBytes.getAsLong();
   }
 
-  /** Returns the free space that will remain above the margin once the live engine has been deleted. */
+  /**
+   * Returns the free space that will remain above the margin once the live engine has been deleted.
+   */
   private long aboveMarginBytes(long freeBytes) {
     long bytes = freeBytes - marginBytes.getAsLong();
     return bytes + Math.min(liveBytes.getAsLong(), Long.MAX_VALUE - Math.max(0, bytes));

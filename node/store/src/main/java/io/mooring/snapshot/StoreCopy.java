@@ -136,16 +136,17 @@ final class StoreCopy implements AutoCloseable {
   }
 
   /**
-   * Returns whether the next step copies a large revision. The heap has room for only one such revision, so the
-   * live store must not run a large delete during that step.
+   * Returns whether the next step copies a large revision. The heap has room for only one such
+   * revision, so the live store must not run a large delete during that step.
    */
   boolean isAtLargeRevision() {
     return atLargeRevision;
   }
 
   /**
-   * Runs a step that copies changes. An engine keeps a whole revision on the heap until the revision has been merged into its files. For a large revision, {@code defragment} therefore forces that merge
-   * in the source before the step, and in the copy after it.
+   * Runs a step that copies changes. An engine keeps a whole revision on the heap until the
+   * revision has been merged into its files. For a large revision, {@code defragment} therefore
+   * forces that merge in the source before the step, and in the copy after it.
    */
   private boolean readChanges(Predicate<Snapshot> copyStep) {
     if (!atLargeRevision) {

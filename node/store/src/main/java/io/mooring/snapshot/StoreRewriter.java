@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Defragments the store by replacing the live engine with a {@link StoreCopy}. {@link
- * SnapshotService} owns the engines. May be called on any thread; most of the work runs on the transfer loop.
+ * SnapshotService} owns the engines. May be called on any thread; most of the work runs on the
+ * transfer loop.
  */
 public final class StoreRewriter {
 
@@ -213,7 +214,8 @@ public final class StoreRewriter {
   }
 
   /**
-   * Fails a rewrite. Corruption may be in either store, so the live store is verified rather than assumed to be corrupt.
+   * Fails a rewrite. Corruption may be in either store, so the live store is verified rather than
+   * assumed to be corrupt.
    */
   private void failRewrite(Promise<Void> promise, Exception cause) {
     LOG.warn("defragmentation failed: {}", cause.getMessage());

@@ -85,7 +85,8 @@ final class ContentCheck {
   private final List<Put> puts = new ArrayList<>();
 
   /**
-   * Earlier puts of the current revision, by key. They move here from {@link #puts} only when a delete is seen, so most puts never enter this map.
+   * Earlier puts of the current revision, by key. They move here from {@link #puts} only when a
+   * delete is seen, so most puts never enter this map.
    */
   private Map<ByteBuffer, Long> putDigests = new HashMap<>();
 

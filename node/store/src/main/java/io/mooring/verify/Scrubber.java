@@ -33,8 +33,8 @@ public final class Scrubber {
   static final long RETRY_NS = TimeUnit.MINUTES.toNanos(1);
 
   /**
-   * Each pause lasts 39 times as long as the preceding step, which limits a pass to 2.5% of
-   * one thread.
+   * Each pause lasts 39 times as long as the preceding step, which limits a pass to 2.5% of one
+   * thread.
    */
   private static final int PAUSE_FACTOR = 39;
 
@@ -144,9 +144,7 @@ public final class Scrubber {
         });
   }
 
-  /**
-   * If a failed read proves corruption in the live engine, reports it to the fatal handler.
-   */
+  /** If a failed read proves corruption in the live engine, reports it to the fatal handler. */
   public void readFailed(MvccEngine engine, Throwable cause) {
     if (StoreCorruption.findInCauses(cause) != null && engine.base() == liveEngine.get().base()) {
       fatal.fatal("reading the store", cause);

@@ -22,8 +22,11 @@ import org.slf4j.LoggerFactory;
  * {@link Group} and share each read: a reader scans a slice of history for the union of their key
  * ranges, and a {@link Delivery} distributes the events.
  *
- * <p>Idle groups are ordered by position, and reads alternate between the group that is furthest behind and the group closest to the hub's revision. This keeps a watcher that is slightly behind from waiting for one that is far behind. A group merges with every group that it reaches. The number of
- * concurrent reads is limited. If all readers are busy, a read is retried after {@link #RETRY_NS}.
+ * <p>Idle groups are ordered by position, and reads alternate between the group that is furthest
+ * behind and the group closest to the hub's revision. This keeps a watcher that is slightly behind
+ * from waiting for one that is far behind. A group merges with every group that it reaches. The
+ * number of concurrent reads is limited. If all readers are busy, a read is retried after {@link
+ * #RETRY_NS}.
  *
  * <p>If a revision is too large for a slice, the group only measures it. The watchers that want any
  * of its events leave the group, and each receives its share as a {@link LargeResponse}.
@@ -38,7 +41,9 @@ final class CatchUp {
   static final long RETRY_NS = 10_000_000;
 
   /**
-   * Scales a group's pause between slices: {@code pause = 200 * sliceTime * written / read}, where {@code read} is the number of revisions in the slice, and {@code written} is the number that writers added in the same time.
+   * Scales a group's pause between slices: {@code pause = 200 * sliceTime * written / read}, where
+   * {@code read} is the number of revisions in the slice, and {@code written} is the number that
+   * writers added in the same time.
    */
   private static final int PAUSE_FACTOR = 200;
 

@@ -40,7 +40,8 @@ record HistoryHorizon(long compactRevision, long oldest) {
 
   /**
    * Returns whether a watcher can continue from a revision. As in etcd, it can always continue from
-   * the compact revision, although those events may lack their previous values. Older events are never delivered without the previous values that the watcher requested (P15).
+   * the compact revision, although those events may lack their previous values. Older events are
+   * never delivered without the previous values that the watcher requested (P15).
    */
   boolean canResumeFrom(long revision, boolean prevKv) {
     return revision >= compactRevision || (prevKv ? hasPreviousOf(revision) : revision >= oldest);

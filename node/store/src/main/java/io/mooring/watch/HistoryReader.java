@@ -56,7 +56,8 @@ final class HistoryReader {
       boolean nextRevisionIsLarge) {
 
     /**
-     * Returns this slice truncated before {@code revisions.get(index)}, a revision that is too large.
+     * Returns this slice truncated before {@code revisions.get(index)}, a revision that is too
+     * large.
      */
     Slice endingBefore(int index) {
       long last = revisions.get(index).revision() - 1;

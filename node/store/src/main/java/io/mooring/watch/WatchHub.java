@@ -67,7 +67,10 @@ public final class WatchHub implements EventSink {
   /** The number of revisions already processed in the backlog's first batch. */
   private int backlogPosition;
 
-  /** The number of matches in the current revision. An event that three watchers want counts three times. */
+  /**
+   * The number of matches in the current revision. An event that three watchers want counts three
+   * times.
+   */
   private int matchedEventCount;
 
   /**

@@ -156,9 +156,10 @@ public final class WatchSession {
   }
 
   /**
-   * Responds to a progress request with the hub's revision, if every watcher on the stream has received all events up to that revision. Otherwise there is no response. The response waits until the hub
-   * has reached the member's revision as of the request, so a client that reads a key and then
-   * requests progress gets at least the revision of its read.
+   * Responds to a progress request with the hub's revision, if every watcher on the stream has
+   * received all events up to that revision. Otherwise there is no response. The response waits
+   * until the hub has reached the member's revision as of the request, so a client that reads a key
+   * and then requests progress gets at least the revision of its read.
    */
   public void requestProgress() {
     progressRequestCount++;

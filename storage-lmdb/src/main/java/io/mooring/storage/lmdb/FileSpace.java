@@ -9,7 +9,8 @@ import java.nio.file.Path;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the space in LMDB's file and memory map, so that a member can reject writes before the space runs out.
+ * Tracks the space in LMDB's file and memory map, so that a member can reject writes before the
+ * space runs out.
  *
  * <p>The file never shrinks and cannot outgrow the map. Later commits reuse its free pages, but a
  * value larger than a page needs contiguous pages. A store that contains such values therefore
@@ -39,12 +40,14 @@ final class FileSpace {
   private static final long NEARLY_FULL_BYTES = 1024 * MIB;
 
   /**
-   * A run of free pages counts as contiguous if it can hold a value of this size, or the largest value written since startup if that is larger.
+   * A run of free pages counts as contiguous if it can hold a value of this size, or the largest
+   * value written since startup if that is larger.
    */
   private static final long LARGE_VALUE_BYTES = MIB;
 
   /**
-   * Reread the free list once the changed bytes reach 1/256 of the free space, which is twice the size of the list itself.
+   * Reread the free list once the changed bytes reach 1/256 of the free space, which is twice the
+   * size of the list itself.
    */
   private static final int REREAD_DIVISOR = 256;
 
@@ -52,7 +55,8 @@ final class FileSpace {
   private static final long COMMIT_BYTES = MIB;
 
   /**
-   * The total sizes of all pages, of the pages that contain rows, and of the runs of free pages that are long enough for the store's largest value.
+   * The total sizes of all pages, of the pages that contain rows, and of the runs of free pages
+   * that are long enough for the store's largest value.
    */
   private record Pages(long fileBytes, long usedBytes, long contiguousBytes) {}
 
@@ -81,7 +85,8 @@ final class FileSpace {
   }
 
   /**
-   * Returns the size to map: {@code limitBytes}, or the file size plus {@link #EXTRA_MAP_BYTES} if the file has nearly reached that limit.
+   * Returns the size to map: {@code limitBytes}, or the file size plus {@link #EXTRA_MAP_BYTES} if
+   * the file has nearly reached that limit.
    */
   static long mapBytes(Path directory, long limitBytes) {
     long fileBytes = fileBytes(LmdbDataFile.in(directory));
@@ -148,7 +153,8 @@ final class FileSpace {
   }
 
   /**
-   * Returns the maximum file size to report. It excludes most of {@link #EXTRA_MAP_BYTES}, which is meant for deletes and not for new data.
+   * Returns the maximum file size to report. It excludes most of {@link #EXTRA_MAP_BYTES}, which is
+   * meant for deletes and not for new data.
    */
   private long maxBytes(long fileBytes) {
     return Math.min(mapBytes, Math.max(limitBytes, fileBytes + DELETE_HEADROOM_BYTES));

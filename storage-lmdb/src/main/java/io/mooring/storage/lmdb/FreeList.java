@@ -34,9 +34,10 @@ final class FreeList {
   }
 
   /**
-   * Rejects the file if a page that is in use lies past its end, because reading that page would kill the process with SIGBUS. Free pages may lie past the end of an intact file, since LMDB does not
-   * write a page that is allocated and freed in the same transaction. Called before LMDB maps the
-   * file.
+   * Rejects the file if a page that is in use lies past its end, because reading that page would
+   * kill the process with SIGBUS. Free pages may lie past the end of an intact file, since LMDB
+   * does not write a page that is allocated and freed in the same transaction. Called before LMDB
+   * maps the file.
    */
   static void checkNotTruncated(Path data) {
     if (LmdbDataFile.isMissingOrEmpty(data)) {

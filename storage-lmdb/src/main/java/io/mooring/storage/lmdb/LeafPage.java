@@ -76,7 +76,8 @@ final class LeafPage {
 
   /**
    * Switches to the page that contains a cursor's current row, so that {@link #next} continues
-   * after that row. A page with missing rows is rejected as corrupt, so that range reads and watches never silently skip rows.
+   * after that row. A page with missing rows is rejected as corrupt, so that range reads and
+   * watches never silently skip rows.
    *
    * @return false if this page's rows must be read with the cursor
    */

@@ -26,7 +26,8 @@ final class LmdbCursor implements StoreCursor {
   private final Cursor<ByteBuffer> root;
 
   /**
-   * The root cursor's page, valid if {@link #pageEntered} is set. If {@link #pageAheadOfCursor} is set, direct page reads have advanced past the cursor's row.
+   * The root cursor's page, valid if {@link #pageEntered} is set. If {@link #pageAheadOfCursor} is
+   * set, direct page reads have advanced past the cursor's row.
    */
   private final LeafPage page;
 
@@ -185,8 +186,7 @@ final class LmdbCursor implements StoreCursor {
     byte[] fragment = new byte[LongKeys.PLAIN_BYTES];
     cursor.key().get(fragmentOffset, fragment);
     long node = cursor.val().getLong(0);
-    if (!path.isEmpty()
-        && node <= currentNode()) { // possible cycle: child numbers must increase
+    if (!path.isEmpty() && node <= currentNode()) { // possible cycle: child numbers must increase
       throw LmdbErrors.corrupt("a long key leads back to node " + node);
     }
     path.add(new Level(node, fragment));

@@ -144,7 +144,8 @@ final class LmdbDataFile implements Closeable {
   }
 
   /**
-   * Reads a page of a commit, and checks that its page number and flags are as expected and that no rows are missing.
+   * Reads a page of a commit, and checks that its page number and flags are as expected and that no
+   * rows are missing.
    */
   ByteBuffer page(Meta meta, long number, int flags) throws IOException {
     ByteBuffer page = read(checkPageNumber(meta, number) * pageBytes, pageBytes);

@@ -49,7 +49,9 @@ final class LmdbDatabases {
     pages = new LeafPage.Geometry(env.stat().pageSize);
   }
 
-  /** Whether some databases are missing because the first open, which creates them, never completed. */
+  /**
+   * Whether some databases are missing because the first open, which creates them, never completed.
+   */
   static boolean areIncomplete(Path data) {
     if (LmdbDataFile.isMissingOrEmpty(data)) {
       return true;

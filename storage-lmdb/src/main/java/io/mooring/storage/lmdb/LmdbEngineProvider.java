@@ -24,7 +24,8 @@ public final class LmdbEngineProvider implements EngineProvider {
   private static final int HEAP_DIVISOR = 8;
 
   /**
-   * Reading from the OS page cache is nearly as fast as a heap cache hit, so 1/4 of the cache budget is enough.
+   * Reading from the OS page cache is nearly as fast as a heap cache hit, so 1/4 of the cache
+   * budget is enough.
    */
   private static final int CACHE_DIVISOR = 4;
 
@@ -62,8 +63,8 @@ public final class LmdbEngineProvider implements EngineProvider {
   }
 
   /**
-   * Loads the native library early. Binding LMDB's native functions generates code, which takes a quarter of the total startup
-   * time.
+   * Loads the native library early. Binding LMDB's native functions generates code, which takes a
+   * quarter of the total startup time.
    */
   @Override
   public void warmUp() {

@@ -60,7 +60,8 @@ final class LmdbNativeLibrary {
         System.clearProperty(DIRECTORY_PROPERTY);
       }
     } catch (IOException e) {
-      // If the directory could not be created, let the binding report the error. If the directory could not be deleted, a later startup removes it.
+      // If the directory could not be created, let the binding report the error. If the directory
+      // could not be deleted, a later startup removes it.
       Meta.version();
     }
   }

@@ -42,7 +42,8 @@ final class LmdbPageFormat {
   private LmdbPageFormat() {}
 
   /**
-   * Returns whether the nodes of a branch or leaf page exactly fill its node area, which shows that no node is missing.
+   * Returns whether the nodes of a branch or leaf page exactly fill its node area, which shows that
+   * no node is missing.
    */
   static boolean isPacked(ByteBuffer in, int pageAt, int pageBytes) {
     int lower = in.getChar(pageAt + LOWER_AT);

@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
  * LMDB syncs each one (NOSYNC, NOMETASYNC, MAPASYNC, WRITEMAP and NOLOCK are not set).
  *
  * <p>Read transactions are pooled, reset between uses, and not bound to threads. The environment is
- * reference counted: {@link #close} closes the environment if no users remain; otherwise, the last user closes it.
+ * reference counted: {@link #close} closes the environment if no users remain; otherwise, the last
+ * user closes it.
  */
 final class LmdbStore implements OrderedStore {
 
@@ -40,8 +41,8 @@ final class LmdbStore implements OrderedStore {
   static final long SMALLEST_MAP_BYTES = 1L << 30;
 
   /**
-   * The address space to reserve. The request is halved until the OS grants it. On Windows, the map also
-   * takes up disk space.
+   * The address space to reserve. The request is halved until the OS grants it. On Windows, the map
+   * also takes up disk space.
    */
   static final long DEFAULT_MAP_BYTES =
       OperatingSystem.EXTENDS_MAPPED_FILES ? SMALLEST_MAP_BYTES : 1L << 40;
@@ -50,7 +51,8 @@ final class LmdbStore implements OrderedStore {
   private static final int EMBEDDED_READER_THREADS = 1024;
 
   /**
-   * A generous allowance for the views of all other threads. Their number does not depend on the CPU count.
+   * A generous allowance for the views of all other threads. Their number does not depend on the
+   * CPU count.
    */
   private static final int OTHER_VIEWS = 256;
 
@@ -294,7 +296,8 @@ final class LmdbStore implements OrderedStore {
   }
 
   /**
-   * Frees a reset transaction and its reader slot. It must be renewed first, because lmdbjava aborts only transactions in the ready state. Closing a reset transaction would leak its slot.
+   * Frees a reset transaction and its reader slot. It must be renewed first, because lmdbjava
+   * aborts only transactions in the ready state. Closing a reset transaction would leak its slot.
    */
   private static void discard(NativeTxn pooled) {
     pooled.txn.renew();

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each page must have the correct page number, the right type for its depth, no gaps between its
  * nodes, and ascending keys within the bounds set by its parent. Each step reads the newest commit
- * and resumes at the key where the previous step stopped. If nothing is committed between steps, as at startup, the check also verifies each tree's row count and detects pages that
- * are referenced twice, or are both in use and free.
+ * and resumes at the key where the previous step stopped. If nothing is committed between steps, as
+ * at startup, the check also verifies each tree's row count and detects pages that are referenced
+ * twice, or are both in use and free.
  */
 final class PageCheck implements FileCheck {
 
@@ -81,7 +82,8 @@ final class PageCheck implements FileCheck {
   }
 
   /**
-   * Runs a step while the writer may be committing. An open view keeps the writer from reusing the pages of the view's commit, but not from overwriting that commit's meta page.
+   * Runs a step while the writer may be committing. An open view keeps the writer from reusing the
+   * pages of the view's commit, but not from overwriting that commit's meta page.
    */
   private boolean stepOnOpenStore(LmdbStore store, LmdbDataFile file) throws IOException {
     try (LmdbView view = store.view()) {
@@ -137,8 +139,8 @@ final class PageCheck implements FileCheck {
     }
 
     /**
-     * Returns the free page tree followed by the named trees, whose descriptors all fit in one leaf. Some may
-     * be missing if the process was killed while creating them.
+     * Returns the free page tree followed by the named trees, whose descriptors all fit in one
+     * leaf. Some may be missing if the process was killed while creating them.
      */
     private List<Tree> trees() throws IOException {
       List<Tree> trees = new ArrayList<>(List.of(meta.free()));

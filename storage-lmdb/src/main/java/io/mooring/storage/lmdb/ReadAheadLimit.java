@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
 final class ReadAheadLimit {
 
   /**
-   * Smaller stores fit in memory alongside any member. The RAM size is not queried for them, because the query slows down startup.
+   * Smaller stores fit in memory alongside any member. The RAM size is not queried for them,
+   * because the query slows down startup.
    */
   private static final long SMALL_STORE_BYTES = 128L << 20;
 

@@ -46,7 +46,9 @@ final class CheckpointFiles {
   private static final int CHUNK_BYTES = 256 << 10;
 
   /**
-   * How much a file may grow or shrink between syncs. Every put waits for a sync of the Raft log, which is on the same disk. Without this limit, those syncs would queue behind a write or discard of the whole store.
+   * How much a file may grow or shrink between syncs. Every put waits for a sync of the Raft log,
+   * which is on the same disk. Without this limit, those syncs would queue behind a write or
+   * discard of the whole store.
    */
   static final int BYTES_PER_SYNC = 4 << 20;
 

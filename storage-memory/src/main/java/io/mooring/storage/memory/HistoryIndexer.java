@@ -6,7 +6,9 @@ import io.mooring.api.storage.tree.TreeEditor;
 import java.util.Arrays;
 
 /**
- * Links the changes of a loaded checkpoint and inserts them into the trees in key order. If they were inserted in the file's revision order, every search of a large tree would miss the CPU cache.
+ * Links the changes of a loaded checkpoint and inserts them into the trees in key order. If they
+ * were inserted in the file's revision order, every search of a large tree would miss the CPU
+ * cache.
  */
 final class HistoryIndexer {
 

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Compaction clears both links of a row once no reader can need the older rows. A newer row may
- * still retain one older row through its jump link. A chain has few such retained rows, and each one is released when a later compaction reaches the newer row.
+ * still retain one older row through its jump link. A chain has few such retained rows, and each
+ * one is released when a later compaction reaches the newer row.
  */
 final class LinkedRow extends HeapRow {
 

@@ -36,7 +36,8 @@ final class MemoryEngine implements MvccEngine {
   private static final long MAX_CHECKPOINT_ON_CLOSE_BYTES = 64L << 20;
 
   /**
-   * Once the store uses more than 1/5 of the heap, each batch first reclaims a slice of compacted versions.
+   * Once the store uses more than 1/5 of the heap, each batch first reclaims a slice of compacted
+   * versions.
    */
   private static final int PRESSURE_HEAP_DIVISOR = 5;
 
@@ -64,7 +65,8 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Loads the newest checkpoint in a directory, or an older one if the newest is corrupt. The caller must check that the Raft log reaches back to the loaded applied index.
+   * Loads the newest checkpoint in a directory, or an older one if the newest is corrupt. The
+   * caller must check that the Raft log reaches back to the loaded applied index.
    */
   static MemoryEngine open(EngineConfig config, CheckpointDisk disk) {
     CheckpointFiles files = new CheckpointFiles(config.directory(), disk);
@@ -318,8 +320,8 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Writes a checkpoint if the store would take less than half of the free space. The new, smaller file replaces an older one, and the Raft log before it is
-   * no longer needed.
+   * Writes a checkpoint if the store would take less than half of the free space. The new, smaller
+   * file replaces an older one, and the Raft log before it is no longer needed.
    */
   @Override
   public void releaseSpace(long freeBytes) {
@@ -358,8 +360,8 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * If the row has been corrupted in memory since it was written, stops the engine and throws. May be
-   * called on any thread.
+   * If the row has been corrupted in memory since it was written, stops the engine and throws. May
+   * be called on any thread.
    */
   void verify(LinkedRow row) {
     if (!row.isIntact()) {
@@ -385,7 +387,8 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Closes the engine without waiting for open snapshots. They use only heap memory, and all later calls on them fail. A small store is written to a checkpoint. Checkpointing a large store would
+   * Closes the engine without waiting for open snapshots. They use only heap memory, and all later
+   * calls on them fail. A small store is written to a checkpoint. Checkpointing a large store would
    * delay shutdown, so its newest commits remain only in the Raft log, whose length is bounded.
    */
   @Override

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Removes compacted versions from the heap. It works in slices on the apply thread.
  *
- * <p>A pass visits the changes in the history up to a floor revision F. Each of them makes its key's
- * previous change unreadable at F and above, so the link to that previous change is cleared. A
- * tombstone below F is removed entirely, but a tombstone at F is kept, because watchers can still
+ * <p>A pass visits the changes in the history up to a floor revision F. Each of them makes its
+ * key's previous change unreadable at F and above, so the link to that previous change is cleared.
+ * A tombstone below F is removed entirely, but a tombstone at F is kept, because watchers can still
  * read F. The visited change itself stays reachable from the tree as long as it is its key's newest
  * change at F. The cost therefore depends on the number of compacted changes, not on the number of
  * keys.

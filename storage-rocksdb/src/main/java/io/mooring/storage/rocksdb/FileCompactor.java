@@ -27,9 +27,10 @@ import org.rocksdb.Slice;
  * <p>There are two triggers, and each requires the benefit to justify the rewrite:
  *
  * <ul>
- *   <li>The history that the engine has reclaimed is at least 1/8 of the total file size, or at least half of the free disk space. All files are rewritten.
- *   <li>Many rows were deleted from a key range that has at most 4 KiB of file data per deleted row. The files
- *       in that range are rewritten.
+ *   <li>The history that the engine has reclaimed is at least 1/8 of the total file size, or at
+ *       least half of the free disk space. All files are rewritten.
+ *   <li>Many rows were deleted from a key range that has at most 4 KiB of file data per deleted
+ *       row. The files in that range are rewritten.
  * </ul>
  *
  * <p>{@link #poll} and {@link #compactNow} are called on a single thread.
@@ -51,7 +52,9 @@ final class FileCompactor implements AutoCloseable {
   private static final int FILES_DIVISOR = 8;
   private static final int FREE_SPACE_DIVISOR = 2;
 
-  /** Fewer tombstones are not worth purging: a range scan skips them in a fraction of a millisecond. */
+  /**
+   * Fewer tombstones are not worth purging: a range scan skips them in a fraction of a millisecond.
+   */
   static final int MIN_TOMBSTONES = 1_000;
 
   private static final long REWRITTEN_BYTES_PER_TOMBSTONE = 4 << 10;
@@ -158,7 +161,8 @@ final class FileCompactor implements AutoCloseable {
   }
 
   /**
-   * Records a poll and returns whether the store is quiet. It is not quiet while the engine is removing history: that writes little data, but more deletes are about to follow.
+   * Records a poll and returns whether the store is quiet. It is not quiet while the engine is
+   * removing history: that writes little data, but more deletes are about to follow.
    */
   private boolean isQuiet(long reclaimedBytes) throws RocksDBException {
     boolean quiet = takeWrittenBytes() < QUIET_BYTES && reclaimedBytes == polledReclaimedBytes;
@@ -199,7 +203,8 @@ final class FileCompactor implements AutoCloseable {
   }
 
   /**
-   * Space is checked in advance because RocksDB stops accepting writes if a compaction fills the disk.
+   * Space is checked in advance because RocksDB stops accepting writes if a compaction fills the
+   * disk.
    */
   private boolean hasSpace(Usage usage) throws RocksDBException {
     return neededBytes(usage) <= usage.freeBytes.getAsLong();
@@ -261,7 +266,8 @@ final class FileCompactor implements AutoCloseable {
   }
 
   /**
-   * Makes any running compaction and all later ones fail. Does not wait for the running one to stop. May be called on any thread.
+   * Makes any running compaction and all later ones fail. Does not wait for the running one to
+   * stop. May be called on any thread.
    */
   void cancel() {
     options.setCanceled(true);

@@ -47,7 +47,8 @@ final class Flusher {
   private Commit durable = newest;
 
   /**
-   * A commit's number, which this store assigns by counting commits, and the sequence that the engine gave it. Sequences may repeat, so only {@code number} identifies the commit.
+   * A commit's number, which this store assigns by counting commits, and the sequence that the
+   * engine gave it. Sequences may repeat, so only {@code number} identifies the commit.
    */
   private record Commit(long number, long sequence) {}
 
@@ -182,7 +183,8 @@ final class Flusher {
   }
 
   /**
-   * Returns the cause of a background error, such as a corrupt block found by a compaction. RocksDB reveals it only to the next write, so this method issues an empty write.
+   * Returns the cause of a background error, such as a corrupt block found by a compaction. RocksDB
+   * reveals it only to the next write, so this method issues an empty write.
    */
   private EngineException backgroundError() {
     try (WriteBatch nothing = new WriteBatch()) {

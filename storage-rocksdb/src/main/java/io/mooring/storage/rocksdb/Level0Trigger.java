@@ -6,10 +6,10 @@ import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDBException;
 
 /**
- * Adjusts how many level 0 files the {@code latest} column family may have before RocksDB compacts them. A range scan
- * has to seek in every file, since Bloom filters do not help with ranges. On the other hand, each
- * compaction rewrites the next level, so writes are cheaper with more files. The trigger follows
- * whichever workload dominates, and is left unchanged while the store is quiet.
+ * Adjusts how many level 0 files the {@code latest} column family may have before RocksDB compacts
+ * them. A range scan has to seek in every file, since Bloom filters do not help with ranges. On the
+ * other hand, each compaction rewrites the next level, so writes are cheaper with more files. The
+ * trigger follows whichever workload dominates, and is left unchanged while the store is quiet.
  */
 final class Level0Trigger {
   static final int FILES_FOR_SCANS = 2;

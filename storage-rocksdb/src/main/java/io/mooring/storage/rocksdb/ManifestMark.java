@@ -14,7 +14,9 @@ import org.rocksdb.RocksDBException;
 /**
  * Records how much of RocksDB's manifest is durable, in order to detect truncation. RocksDB
  * mistakes a truncated manifest for one whose write was interrupted by a crash. It then opens the
- * older state and deletes all table files listed in the lost part. This can happen only if the manifest contains several edits, as it does when an earlier release wrote it or several jobs finished together. RocksDB itself rejects any other truncated manifest. Widths are in bytes.
+ * older state and deletes all table files listed in the lost part. This can happen only if the
+ * manifest contains several edits, as it does when an earlier release wrote it or several jobs
+ * finished together. RocksDB itself rejects any other truncated manifest. Widths are in bytes.
  *
  * <pre>
  *   | manifest number 8 | its durable length 8 | CRC32C 4 |

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The path through which RocksDB accesses a directory. RocksJava passes paths in JNI's modified
  * UTF-8, which differs from the file system's encoding for characters above U+FFFF, such as emoji,
- * and for all non-ASCII characters in a non-UTF-8 locale. A directory whose path contains such characters is kept open and
- * accessed through its file descriptor in {@code /proc}. Without {@code /proc}, its path relative
- * to the working directory is used.
+ * and for all non-ASCII characters in a non-UTF-8 locale. A directory whose path contains such
+ * characters is kept open and accessed through its file descriptor in {@code /proc}. Without {@code
+ * /proc}, its path relative to the working directory is used.
  *
  * @param name valid until {@link #close}
  */

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the table files into the page cache when gets are waiting for the disk even though the
- * store would fit in memory, as happens after a reboot. The gets themselves load only one page at a time, because RocksDB disables OS read-ahead. That setting cannot be adjusted as the store grows.
+ * store would fit in memory, as happens after a reboot. The gets themselves load only one page at a
+ * time, because RocksDB disables OS read-ahead. That setting cannot be adjusted as the store grows.
  */
 final class Preloader {
 

@@ -3,7 +3,8 @@ package io.mooring.storage.rocksdb;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A reference count for a native resource. The owner is the first user, and the thread that releases the last reference frees the resource. Thread-safe.
+ * A reference count for a native resource. The owner is the first user, and the thread that
+ * releases the last reference frees the resource. Thread-safe.
  */
 final class RefCount {
 

@@ -10,7 +10,8 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * A cursor over one column family. The range end, if any, is passed to RocksDB as the upper bound. Without that bound, the step past the last row might have to skip many deleted rows.
+ * A cursor over one column family. The range end, if any, is passed to RocksDB as the upper bound.
+ * Without that bound, the step past the last row might have to skip many deleted rows.
  */
 final class RocksCursor implements StoreCursor {
 

@@ -21,15 +21,15 @@ public final class RocksEngineProvider implements EngineProvider {
   private static final int HEAP_CACHE_DIVISOR = 4;
 
   /**
-   * Caps the heap caches at 1/16 of the heap, because a member with a
-   * small heap reserves no more than that.
+   * Caps the heap caches at 1/16 of the heap, because a member with a small heap reserves no more
+   * than that.
    */
   private static final int CACHE_HEAP_DIVISOR = 16;
 
   /**
-   * Caps the overlay at 1/8 of the heap. Changes wait in the overlay and are
-   * merged in key order. A hot key is then written once for many changes, and each flushed file
-   * covers only part of the key space, which keeps compactions small.
+   * Caps the overlay at 1/8 of the heap. Changes wait in the overlay and are merged in key order. A
+   * hot key is then written once for many changes, and each flushed file covers only part of the
+   * key space, which keeps compactions small.
    */
   private static final int OVERLAY_HEAP_DIVISOR = 8;
 

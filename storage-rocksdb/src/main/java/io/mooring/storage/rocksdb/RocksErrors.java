@@ -36,9 +36,10 @@ final class RocksErrors {
   }
 
   /**
-   * Returns the exception for a failed write, flush or compaction. RocksDB also reports corruption when an internal check of its own work or memory fails, such as a row count check. Only an error
-   * that names a table file proves that stored data is corrupt. After any other error, the store is
-   * verified at the next startup.
+   * Returns the exception for a failed write, flush or compaction. RocksDB also reports corruption
+   * when an internal check of its own work or memory fails, such as a row count check. Only an
+   * error that names a table file proves that stored data is corrupt. After any other error, the
+   * store is verified at the next startup.
    */
   EngineException ofWrite(String action, RocksDBException cause) {
     Kind kind = kind(cause.getStatus());
@@ -59,7 +60,8 @@ final class RocksErrors {
   }
 
   /**
-   * Returns the exception for a directory with missing or truncated files, which RocksDB might otherwise open as a new store or in an older state.
+   * Returns the exception for a directory with missing or truncated files, which RocksDB might
+   * otherwise open as a new store or in an older state.
    */
   EngineException incomplete(String fault) {
 

@@ -53,7 +53,8 @@ final class RocksNativeLibrary {
           TemporaryDirectory.create(Path.of(parent), "mooring-rocksdb-")) {
         loadFrom(directory.path());
       } catch (IOException e) {
-        // If the directory could not be created, let the binding report the error. If the directory could not be deleted, a later startup removes it.
+        // If the directory could not be created, let the binding report the error. If the directory
+        // could not be deleted, a later startup removes it.
         loadFromTemporaryDirectory();
       }
     }

@@ -100,8 +100,8 @@ final class RocksSettings implements AutoCloseable {
   private static final int MIN_OPEN_FILES = 20;
 
   /**
-   * A store may use 1/8 of the process's open file limit. A member has two stores
-   * open while it loads a Raft snapshot.
+   * A store may use 1/8 of the process's open file limit. A member has two stores open while it
+   * loads a Raft snapshot.
    */
   private static final int OPEN_FILES_DIVISOR = 8;
 
@@ -148,9 +148,7 @@ final class RocksSettings implements AutoCloseable {
     }
   }
 
-  /**
-   * Configures RocksDB to detect a crash or a corrupt file, and never to repair it silently.
-   */
+  /** Configures RocksDB to detect a crash or a corrupt file, and never to repair it silently. */
   private static void configureSafety(DBOptions options, boolean create) {
     options
         // Creating a database or column family deletes any existing table files.

@@ -398,7 +398,9 @@ final class RocksStore implements OrderedStore {
     return db.newIterator(family(space), options);
   }
 
-  /** Returns the database for use by the store's own threads, each of which holds a reference to it. */
+  /**
+   * Returns the database for use by the store's own threads, each of which holds a reference to it.
+   */
   RocksDB db() {
     return db;
   }

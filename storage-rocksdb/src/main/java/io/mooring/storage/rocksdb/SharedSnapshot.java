@@ -7,7 +7,8 @@ import org.rocksdb.Snapshot;
 /**
  * A RocksDB snapshot that is shared by all views opened between two commits. Taking a snapshot
  * briefly locks the database, and reads far outnumber commits. The store drops its reference at the
- * next commit, so that the snapshot does not hold back RocksDB's compactions. The last view then frees the snapshot.
+ * next commit, so that the snapshot does not hold back RocksDB's compactions. The last view then
+ * frees the snapshot.
  */
 final class SharedSnapshot {
 

@@ -8,7 +8,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Checks that no lease expires early. A renewal takes effect after the client sends it, and a
- * delete happens before a watcher sees it. Therefore, if a watcher sees the delete less than one TTL after the client sent the renewal, the lease expired early by any clock.
+ * delete happens before a watcher sees it. Therefore, if a watcher sees the delete less than one
+ * TTL after the client sent the renewal, the lease expired early by any clock.
  */
 public final class LeaseCheck {
 

@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
  * that is nearly always the right choice, so the search rarely backtracks.
  *
  * <p>Open operations are those without a response. They are optional and rarely needed, so the
- * search tries them last. They must all have the same effect (they are deletes), so those that have already been called are interchangeable. The search therefore tries only the earliest one, and only where it changes the state.
+ * search tries them last. They must all have the same effect (they are deletes), so those that have
+ * already been called are interchangeable. The search therefore tries only the earliest one, and
+ * only where it changes the state.
  *
  * @param <S> the model's state
  */
@@ -158,7 +160,8 @@ final class Linearizer<S> {
   }
 
   /**
-   * Returns the operations that may come next, the most likely first. These are the unplaced operations that were called before any unplaced operation returned.
+   * Returns the operations that may come next, the most likely first. These are the unplaced
+   * operations that were called before any unplaced operation returned.
    */
   private int[] candidates() {
     long firstReturnNs = Operation.NEVER;

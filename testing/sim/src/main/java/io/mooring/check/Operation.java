@@ -89,7 +89,10 @@ public record Operation(
     return outcome == Outcome.DONE || outcome == Outcome.REFUSED;
   }
 
-  /** Returns a copy of this write, marked as applied at {@code modRevision} and as having returned at {@code seenNs}. */
+  /**
+   * Returns a copy of this write, marked as applied at {@code modRevision} and as having returned
+   * at {@code seenNs}.
+   */
   Operation seenApplied(long modRevision, long seenNs) {
     return new Operation(
         client,

@@ -8,8 +8,9 @@ import java.util.Map;
 
 /**
  * Checks the revisions in a history's responses against real time, across all objects. Every change
- * must have its own revision. If operation B was called after operation A returned, B's revision must be higher than A's, or may be equal if B changes nothing. The check runs in {@code
- * O(n log n)}, so it suits histories of any length.
+ * must have its own revision. If operation B was called after operation A returned, B's revision
+ * must be higher than A's, or may be equal if B changes nothing. The check runs in {@code O(n log
+ * n)}, so it suits histories of any length.
  *
  * <p>Each failure message starts with the violated rule: P2 and P3 are in {@code
  * docs/reference/guarantees.md}, and M11 is in {@code docs/internals/invariants.md}.

@@ -31,7 +31,8 @@ public final class SimFileStore implements FileStore {
   private long syncs;
 
   /**
-   * The number of the call, counting from 1, at which the process crashes. That call may or may not take effect.
+   * The number of the call, counting from 1, at which the process crashes. That call may or may not
+   * take effect.
    */
   public long crashAtCall = Long.MAX_VALUE;
 

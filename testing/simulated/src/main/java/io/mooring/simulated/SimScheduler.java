@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs event loops on one thread with a virtual clock. Each loop runs its own tasks in order, and
- * the scheduler picks the next loop at random, so the interleaving varies between seeds but is exactly reproducible for a given seed. Every task advances the clock by {@code stepNs}. When no task is
- * ready, the clock jumps to the next timer. A loop's clock may drift, and a loop may pause or run
- * slowly, like a thread that is waiting for a disk.
+ * the scheduler picks the next loop at random, so the interleaving varies between seeds but is
+ * exactly reproducible for a given seed. Every task advances the clock by {@code stepNs}. When no
+ * task is ready, the clock jumps to the next timer. A loop's clock may drift, and a loop may pause
+ * or run slowly, like a thread that is waiting for a disk.
  */
 public final class SimScheduler {
 

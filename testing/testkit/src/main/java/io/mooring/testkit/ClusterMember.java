@@ -160,7 +160,8 @@ public final class ClusterMember {
 
   /**
    * Adds a delay to every sync of the member's Raft log, until {@link #restoreDisk} is called.
-   * Writes are slowed by this delay only if every possible quorum includes a member with a slow disk.
+   * Writes are slowed by this delay only if every possible quorum includes a member with a slow
+   * disk.
    *
    * @throws IllegalArgumentException if the delay is negative
    */

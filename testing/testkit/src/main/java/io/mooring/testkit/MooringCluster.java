@@ -118,8 +118,9 @@ public final class MooringCluster implements AutoCloseable {
 
   /**
    * Instantly advances the clock for leases, health checks, auth tokens and automatic compaction.
-   * When this method returns, every member in the majority has deleted the expired leases and their keys, and has the updated status of each health check that became due. The other members
-   * catch up when they rejoin.
+   * When this method returns, every member in the majority has deleted the expired leases and their
+   * keys, and has the updated status of each health check that became due. The other members catch
+   * up when they rejoin.
    *
    * <p>Clients have no chance to renew during the skipped time, so even a lease that is being kept
    * alive expires if its TTL is shorter than {@code time}. Elections and request timeouts use the

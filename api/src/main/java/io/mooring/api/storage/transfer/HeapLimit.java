@@ -3,7 +3,9 @@ package io.mooring.api.storage.transfer;
 import io.mooring.api.storage.EngineException;
 
 /**
- * Computes the size limits of a heap-resident store from the JVM's heap size. A store is full at {@link #fullBytes}, which is less than half of {@link #maxBytes}. It can grow beyond that through deletes, or if it was written with a larger heap or by other members.
+ * Computes the size limits of a heap-resident store from the JVM's heap size. A store is full at
+ * {@link #fullBytes}, which is less than half of {@link #maxBytes}. It can grow beyond that through
+ * deletes, or if it was written with a larger heap or by other members.
  *
  * @param heapBytes the JVM's heap size
  */

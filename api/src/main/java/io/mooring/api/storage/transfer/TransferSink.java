@@ -10,7 +10,10 @@ import io.mooring.api.storage.Table;
  */
 interface TransferSink {
 
-  /** Receives the state that the stream declares. The stream does not record {@code logicalBytes}, so that field is 0. */
+  /**
+   * Receives the state that the stream declares. The stream does not record {@code logicalBytes},
+   * so that field is 0.
+   */
   void begin(EngineState state);
 
   void row(Table table, byte[] key, byte[] value);

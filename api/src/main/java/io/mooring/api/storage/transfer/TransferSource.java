@@ -24,7 +24,8 @@ public interface TransferSource extends AutoCloseable {
    */
   interface Provider {
     /**
-     * If the store exceeds the heap limit, returns a source that reads its verified file. Otherwise returns null.
+     * If the store exceeds the heap limit, returns a source that reads its verified file. Otherwise
+     * returns null.
      */
     @Nullable TransferSource oversizedStore(EngineConfig config);
   }

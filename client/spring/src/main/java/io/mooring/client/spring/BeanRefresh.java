@@ -20,8 +20,10 @@ import org.springframework.core.Ordered;
 /**
  * Propagates an environment change to the beans through Spring Cloud's rebinders and refresh scope.
  *
- * <p>Spring Cloud refreshes every bean, which resets its values and blocks new calls to it until its slowest in-flight call returns. A change pushed by Mooring therefore refreshes only the {@link
- * StaleBeans}. The application's listeners receive the same two events that Spring Cloud publishes.
+ * <p>Spring Cloud refreshes every bean, which resets its values and blocks new calls to it until
+ * its slowest in-flight call returns. A change pushed by Mooring therefore refreshes only the
+ * {@link StaleBeans}. The application's listeners receive the same two events that Spring Cloud
+ * publishes.
  */
 final class BeanRefresh {
 

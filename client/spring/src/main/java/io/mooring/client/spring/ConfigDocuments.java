@@ -39,7 +39,8 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
 final class ConfigDocuments {
 
   /**
-   * Document extensions in order of increasing precedence. As with Boot's files, the order applies to documents whose names differ only in the extension.
+   * Document extensions in order of increasing precedence. As with Boot's files, the order applies
+   * to documents whose names differ only in the extension.
    */
   private static final List<String> EXTENSIONS = List.of("yaml", "yml", "properties");
 
@@ -162,7 +163,8 @@ final class ConfigDocuments {
   }
 
   /**
-   * Detects a misspelled activation condition. Boot would ignore it and apply that part of the document to all profiles.
+   * Detects a misspelled activation condition. Boot would ignore it and apply that part of the
+   * document to all profiles.
    */
   private static boolean isUnknownCondition(String property) {
     ConfigurationPropertyName name = ConfigurationPropertyName.adapt(property, '.');

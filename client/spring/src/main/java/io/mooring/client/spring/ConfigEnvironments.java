@@ -106,9 +106,10 @@ final class ConfigEnvironments {
   }
 
   /**
-   * Returns the application's sources, after replacing the ones that the {@code earlier} post-processor run added with the ones that the {@code later} run added. Unlike Spring Cloud, this drops a source that
-   * no longer exists, such as the source for a deleted document or for the last {@code {cipher}}
-   * value.
+   * Returns the application's sources, after replacing the ones that the {@code earlier}
+   * post-processor run added with the ones that the {@code later} run added. Unlike Spring Cloud,
+   * this drops a source that no longer exists, such as the source for a deleted document or for the
+   * last {@code {cipher}} value.
    */
   static List<PropertySource<?>> updated(
       ConfigurableApplicationContext context, Processed earlier, Processed later) {

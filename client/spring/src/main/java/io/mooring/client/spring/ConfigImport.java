@@ -29,7 +29,10 @@ final class ConfigImport
     implements ConfigDataLocationResolver<ConfigImport.Directory>,
         ConfigDataLoader<ConfigImport.Directory> {
 
-  /** The name of the property source that carries a {@link Reader}. Its only property has the same name. */
+  /**
+   * The name of the property source that carries a {@link Reader}. Its only property has the same
+   * name.
+   */
   static final String READER = "mooring-import-reader";
 
   private static final String PREFIX = "mooring:";

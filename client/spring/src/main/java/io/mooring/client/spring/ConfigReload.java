@@ -67,7 +67,8 @@ final class ConfigReload implements SmartInitializingSingleton {
     imported.settings().requireSameIn(context.getEnvironment());
     switcher.prepare();
     try {
-      // Run the post-processors now to learn which sources they add. Otherwise, the source of a file that is deleted before the first reload would never be removed.
+      // Run the post-processors now to learn which sources they add. Otherwise, the source of a
+      // file that is deleted before the first reload would never be removed.
       var unused = processed();
     } catch (ConfigRejection e) {
       LOG.log(Level.DEBUG, "Cannot prepare for configuration reloads yet: " + e.reason());
@@ -168,7 +169,8 @@ final class ConfigReload implements SmartInitializingSingleton {
   }
 
   /**
-   * Returns the post-processors' result for the applied snapshot. A reload removes a source only if it is in this result and the post-processors no longer produce it.
+   * Returns the post-processors' result for the applied snapshot. A reload removes a source only if
+   * it is in this result and the post-processors no longer produce it.
    */
   private synchronized Processed processed() {
     if (processed == null) {

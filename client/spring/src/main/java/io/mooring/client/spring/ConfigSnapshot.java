@@ -45,7 +45,8 @@ record ConfigSnapshot(
   /**
    * Reads the directories in one transaction.
    *
-   * @param previous supplies a document's last valid version if the document's history has been compacted
+   * @param previous supplies a document's last valid version if the document's history has been
+   *     compacted
    */
   static ConfigSnapshot read(
       BlockingClient store,

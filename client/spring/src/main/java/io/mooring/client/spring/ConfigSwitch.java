@@ -17,15 +17,18 @@ import org.springframework.core.env.PropertySource;
  *
  * <p>A {@link ConfigValidator} cannot predict that a {@code @RefreshScope} bean's own code will
  * reject a value. By then Spring has destroyed the old bean, and a request thread may be the first
- * to create the new one. The request thread then performs the rollback itself and retries, so the request does not fail. It cannot leave the rollback to the switching thread, which may be waiting for the request's call on the bean to return.
+ * to create the new one. The request thread then performs the rollback itself and retries, so the
+ * request does not fail. It cannot leave the rollback to the switching thread, which may be waiting
+ * for the request's call on the bean to return.
  */
 final class ConfigSwitch {
 
   private static final System.Logger LOG = System.getLogger(ConfigSwitch.class.getName());
 
   /**
-   * How long a request thread that needs to roll back waits for the lock. The timeout avoids a deadlock:
-   * listeners run while the lock is held, and may need a bean that the request thread has locked.
+   * How long a request thread that needs to roll back waits for the lock. The timeout avoids a
+   * deadlock: listeners run while the lock is held, and may need a bean that the request thread has
+   * locked.
    */
   private static final int LOCK_TIMEOUT_S = 10;
 

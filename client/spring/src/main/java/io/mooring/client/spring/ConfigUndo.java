@@ -23,7 +23,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Before a change, saves the current values of the changed properties in each {@code @ConfigurationProperties} bean. A rollback needs these values because rebinding does not unset a property in Boot 3.5.
+ * Before a change, saves the current values of the changed properties in each
+ * {@code @ConfigurationProperties} bean. A rollback needs these values because rebinding does not
+ * unset a property in Boot 3.5.
  */
 final class ConfigUndo {
 

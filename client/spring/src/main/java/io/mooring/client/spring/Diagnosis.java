@@ -58,7 +58,8 @@ final class Diagnosis {
   }
 
   /**
-   * Diagnoses a connection failure from its message, because the exception's reason does not distinguish between the causes.
+   * Diagnoses a connection failure from its message, because the exception's reason does not
+   * distinguish between the causes.
    */
   private static String explainConnectionFailure(
       MooringException error, MooringProperties settings) {

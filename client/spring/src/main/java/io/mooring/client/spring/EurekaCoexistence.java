@@ -22,7 +22,8 @@ import org.springframework.context.ApplicationContext;
  *
  * <p>Spring's composite client uses the first non-empty list, which would send all traffic to the
  * first instance that migrates. Our discovery clients therefore take precedence and return the
- * union of both registries. They query the Eureka client on every call, which is cheap because that client responds from memory.
+ * union of both registries. They query the Eureka client on every call, which is cheap because that
+ * client responds from memory.
  */
 final class EurekaCoexistence {
   static final int UNION_ORDER = DiscoveryClient.DEFAULT_ORDER - 1;
@@ -128,8 +129,8 @@ final class EurekaCoexistence {
       ServiceRegistry<Registration> eureka, MooringServiceRegistry mooring, Registration own)
       implements ServiceRegistry<Registration> {
     /**
-     * Succeeds or fails according to the Eureka update alone. The Mooring update is asynchronous, and is retried
-     * until it is stored.
+     * Succeeds or fails according to the Eureka update alone. The Mooring update is asynchronous,
+     * and is retried until it is stored.
      */
     @Override
     public void setStatus(Registration eurekaRegistration, String status) {

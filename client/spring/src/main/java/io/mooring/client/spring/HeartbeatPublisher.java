@@ -27,7 +27,8 @@ final class HeartbeatPublisher implements SmartLifecycle, AutoCloseable {
   }
 
   /**
-   * Schedules an event without blocking. If the context has not started yet, the event is deferred until it starts.
+   * Schedules an event without blocking. If the context has not started yet, the event is deferred
+   * until it starts.
    */
   void changed() {
     if (!pending.getAndSet(true)) {

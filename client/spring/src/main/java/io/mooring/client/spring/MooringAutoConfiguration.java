@@ -98,7 +98,10 @@ public final class MooringAutoConfiguration {
       name = "org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager")
   @LoadBalancerClients(defaultConfiguration = WeightedBalancing.class)
   static class LoadBalancerConfiguration {
-    /** The Spring bean that advises using a faster cache. Mooring's lists bypass the cache, so the advice does not apply. */
+    /**
+     * The Spring bean that advises using a faster cache. Mooring's lists bypass the cache, so the
+     * advice does not apply.
+     */
     private static final String CAFFEINE_WARNING = "caffeineWarnLogger";
 
     @Bean

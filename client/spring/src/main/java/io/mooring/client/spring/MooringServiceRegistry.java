@@ -66,7 +66,8 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
   }
 
   /**
-   * Registers an instance and then runs {@code whenStored}. With fail-fast enabled, the callback runs before this method returns; otherwise it runs later, on another thread.
+   * Registers an instance and then runs {@code whenStored}. With fail-fast enabled, the callback
+   * runs before this method returns; otherwise it runs later, on another thread.
    */
   void register(Registration registration, Runnable whenStored) {
     ServiceInstance instance = describe(registration);

@@ -25,7 +25,10 @@ import org.springframework.util.function.SingletonSupplier;
  * properties, because the server classes moved between Boot 3 and 4.
  */
 final class OwnRegistration implements Registration {
-  /** The properties at startup. They determine the instance's identity and address, which never change. */
+  /**
+   * The properties at startup. They determine the instance's identity and address, which never
+   * change.
+   */
   private final MooringProperties.Instance startupProperties;
 
   private final Environment environment;
@@ -128,7 +131,8 @@ final class OwnRegistration implements Registration {
   }
 
   /**
-   * Returns whether a port is configured or a web server is listening. No server listens if {@code server.port=-1}.
+   * Returns whether a port is configured or a web server is listening. No server listens if {@code
+   * server.port=-1}.
    */
   boolean hasPort() {
     return startupProperties.port() != null || serverPort() > 0;
@@ -149,7 +153,9 @@ final class OwnRegistration implements Registration {
     return host.get();
   }
 
-  /** Returns the port to advertise. Until the web server has started, this is the configured port. */
+  /**
+   * Returns the port to advertise. Until the web server has started, this is the configured port.
+   */
   @Override
   public int getPort() {
     if (startupProperties.port() != null) {

@@ -71,7 +71,8 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
   }
 
   /**
-   * Returns a value as text, or the exception's class name if the source throws. Jasypt throws for a value encrypted with a different password, which is not an error until the value is used.
+   * Returns a value as text, or the exception's class name if the source throws. Jasypt throws for
+   * a value encrypted with a different password, which is not an error until the value is used.
    */
   private static String textOf(PropertySource<?> source, String name) {
     try {

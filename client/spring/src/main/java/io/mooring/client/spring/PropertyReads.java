@@ -34,7 +34,8 @@ final class PropertyReads {
   private static final int MAX_NAMES = 10_000;
 
   /**
-   * A bean that the current thread is creating or binding. {@code outer} is the bean whose creation or binding triggered it, if any.
+   * A bean that the current thread is creating or binding. {@code outer} is the bean whose creation
+   * or binding triggered it, if any.
    */
   private record Reader(String bean, Set<String> names, @Nullable Reader outer) {}
 
@@ -107,7 +108,8 @@ final class PropertyReads {
   }
 
   /**
-   * Returns whether the bean's lookups were recorded. Lookups by beans in a parent context are never recorded.
+   * Returns whether the bean's lookups were recorded. Lookups by beans in a parent context are
+   * never recorded.
    */
   boolean hasRecorded(String bean) {
     return namesByBean.containsKey(bean);

@@ -17,7 +17,8 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * Reports this application's status: {@code UP} while it accepts traffic and its readiness probe
- * passes, and {@code DOWN} otherwise. Boot publishes an event when the application starts or stops accepting traffic, but the probe must be polled.
+ * passes, and {@code DOWN} otherwise. Boot publishes an event when the application starts or stops
+ * accepting traffic, but the probe must be polled.
  */
 final class Readiness
     implements ApplicationListener<AvailabilityChangeEvent<ReadinessState>>,

@@ -26,8 +26,8 @@ final class SelectiveRefreshScope extends RefreshScope {
   }
 
   /**
-   * Looks up the {@link PropertyReads} bean by name, because scopes are created so early that a lookup by type would
-   * initialize other beans.
+   * Looks up the {@link PropertyReads} bean by name, because scopes are created so early that a
+   * lookup by type would initialize other beans.
    */
   @Override
   public void setApplicationContext(ApplicationContext context) {

@@ -40,7 +40,8 @@ final class ServiceNames implements AutoCloseable {
   private boolean closed;
 
   /**
-   * The names returned by the latest read, plus those that have disappeared from the watches since that read began.
+   * The names returned by the latest read, plus those that have disappeared from the watches since
+   * that read began.
    */
   private final Set<String> unconfirmed = new HashSet<>();
 

@@ -108,7 +108,9 @@ final class StaleBeans {
   }
 
   /**
-   * Returns whether a changed value could reach a bean without a declared dependency. That is possible if a bean that has read the value has mutable static fields, or if any bean exposes the context through a static field.
+   * Returns whether a changed value could reach a bean without a declared dependency. That is
+   * possible if a bean that has read the value has mutable static fields, or if any bean exposes
+   * the context through a static field.
    */
   private boolean mayPassThroughStaticField() {
     List<String> all = List.of(beans.getBeanDefinitionNames());

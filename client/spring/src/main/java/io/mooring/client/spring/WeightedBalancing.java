@@ -21,7 +21,9 @@ import reactor.core.publisher.Flux;
  * are left unchanged.
  *
  * <p>Spring's {@code weighted} configuration is unsuitable as a default. It cannot be combined with
- * the zone and sticky session configurations, it gives Eureka instances a weight of 1 whereas Mooring's default is 100, and for each request it allocates an array as long as the sum of the weights.
+ * the zone and sticky session configurations, it gives Eureka instances a weight of 1 whereas
+ * Mooring's default is 100, and for each request it allocates an array as long as the sum of the
+ * weights.
  */
 final class WeightedBalancing implements BeanPostProcessor {
 

@@ -82,7 +82,8 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
   }
 
   /**
-   * Stops watching a service that has no instances, so that unused names cannot accumulate. A service with instances is kept, in case Mooring is unavailable at the next request.
+   * Stops watching a service that has no instances, so that unused names cannot accumulate. A
+   * service with instances is kept, in case Mooring is unavailable at the next request.
    */
   private void forgetIfEmpty(String service, Discovery discovery) {
     if (discovery.instances().isEmpty() && discoveries.remove(service, discovery)) {

@@ -29,8 +29,8 @@ public final class GrpcConnections {
   private static final int PING_BYTES = 8;
 
   /**
-   * A connection is replaced after this many calls. An HTTP/2 client has 2^30 stream IDs, and Vert.x
-   * keeps a connection that has exhausted them.
+   * A connection is replaced after this many calls. An HTTP/2 client has 2^30 stream IDs, and
+   * Vert.x keeps a connection that has exhausted them.
    */
   private static final int MAX_CALLS = 1 << 29;
 

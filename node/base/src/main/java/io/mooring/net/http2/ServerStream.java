@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServerStream {
   /**
-   * The amount that a client must read to count as making progress. Otherwise a client could pin a large response by reading
-   * one byte at a time.
+   * The amount that a client must read to count as making progress. Otherwise a client could pin a
+   * large response by reading one byte at a time.
    */
   private static final int PROGRESS_BYTES = 1 << 20;
 
@@ -405,7 +405,10 @@ public final class ServerStream {
     }
   }
 
-  /** Closes the stream and calls {@link Listener#onReset}. Used when the listener did not initiate the close. */
+  /**
+   * Closes the stream and calls {@link Listener#onReset}. Used when the listener did not initiate
+   * the close.
+   */
   void abort() {
     if (!closed) {
       close();

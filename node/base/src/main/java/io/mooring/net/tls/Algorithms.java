@@ -168,7 +168,8 @@ final class Algorithms {
   }
 
   /**
-   * Verifies an RSA signature strictly. The JDK's own check also accepts a signature whose digest algorithm omits the NULL parameter.
+   * Verifies an RSA signature strictly. The JDK's own check also accepts a signature whose digest
+   * algorithm omits the NULL parameter.
    */
   private static boolean hasStrictDigestInfo(
       X509Certificate issuer, X509Certificate certificate, ASN1ObjectIdentifier digest)

@@ -14,7 +14,8 @@ public final class CertificateParser {
   private CertificateParser() {}
 
   /**
-   * Sets a hook that runs before each file is parsed. Changing the security providers is slow, so the hook defers that work, and a member that starts without TLS never does it.
+   * Sets a hook that runs before each file is parsed. Changing the security providers is slow, so
+   * the hook defers that work, and a member that starts without TLS never does it.
    */
   public static void setBeforeParseHook(Runnable step) {
     beforeParseHook = step;

@@ -148,7 +148,8 @@ final class NameConstraints {
 
   private boolean allows(byte[] address) {
     if (isMapped(address)) {
-      // An IPv4-mapped address also matches the plain IPv4 host, so it could bypass the IPv4 constraints.
+      // An IPv4-mapped address also matches the plain IPv4 host, so it could bypass the IPv4
+      // constraints.
       return permitted.networks.isEmpty() && excluded.networks.isEmpty();
     }
     return (permitted.networks.isEmpty() || any(permitted.networks, this::permits, address))

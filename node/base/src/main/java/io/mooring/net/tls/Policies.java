@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A certificate's policy extensions, and the policy validation from RFC 5280, section 6.1. A member
- * requires no particular policy, so it tracks only the deepest level of the valid policy tree, to check that the tree is non-empty when a CA requires an explicit policy.
+ * requires no particular policy, so it tracks only the deepest level of the valid policy tree, to
+ * check that the tree is non-empty when a CA requires an explicit policy.
  */
 final class Policies {
 

@@ -62,7 +62,8 @@ final class ReloadableKeyManager extends X509ExtendedKeyManager {
   }
 
   /**
-   * Presents the certificate even if the server does not list its issuer, so that a failure is reported as a rejected certificate rather than a missing one.
+   * Presents the certificate even if the server does not list its issuer, so that a failure is
+   * reported as a rejected certificate rather than a missing one.
    */
   @Override
   public @Nullable String chooseEngineClientAlias(

@@ -24,9 +24,7 @@ public final class TlsDiagnosis {
 
   private static final int TIMEOUT_MS = 5_000;
 
-  /**
-   * The certificate counts as accepted if the server has not rejected it within this time.
-   */
+  /** The certificate counts as accepted if the server has not rejected it within this time. */
   private static final int REJECTION_MS = 2_000;
 
   private final String host;

@@ -189,7 +189,8 @@ final class TlsFiles implements AutoCloseable {
   }
 
   /**
-   * Rejects a replacement certificate that is not currently valid, unless the one in use is also invalid.
+   * Rejects a replacement certificate that is not currently valid, unless the one in use is also
+   * invalid.
    */
   private void checkReplacementValid(
       @Nullable KeyFiles files, @Nullable ReloadableKeyManager used, @Nullable CertifiedKey next) {

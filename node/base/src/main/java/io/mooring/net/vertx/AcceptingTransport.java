@@ -18,9 +18,10 @@ import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Vert.x transport that adds a handler to each server's listening channel before it binds. Only a transport can intercept a connection before Vert.x reads from it. This transport also uses {@link VerticleLoops}
- * for its event loops, and enables {@link TcpKeepalive} on all TCP connections that it accepts or
- * dials.
+ * A Vert.x transport that adds a handler to each server's listening channel before it binds. Only a
+ * transport can intercept a connection before Vert.x reads from it. This transport also uses {@link
+ * VerticleLoops} for its event loops, and enables {@link TcpKeepalive} on all TCP connections that
+ * it accepts or dials.
  */
 public final class AcceptingTransport implements io.vertx.core.transport.Transport, Transport {
 

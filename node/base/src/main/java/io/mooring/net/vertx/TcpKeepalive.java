@@ -24,7 +24,9 @@ public final class TcpKeepalive {
   private static final int IDLE_SECONDS = 30;
 
   /**
-   * Together with {@link #PROBES}, this tolerates an outage of over two minutes. If the member closed a connection during an outage, a client that sends no probes of its own would never find out.
+   * Together with {@link #PROBES}, this tolerates an outage of over two minutes. If the member
+   * closed a connection during an outage, a client that sends no probes of its own would never find
+   * out.
    */
   private static final int INTERVAL_SECONDS = 15;
 

@@ -49,8 +49,9 @@ public final class VertxAdapters {
   }
 
   /**
-   * Wraps a request so that {@code pause} and {@code resume} do nothing once it has ended. Vert.x would throw instead. vertx-grpc queues the end of the request like a message, so it pauses the request
-   * if the end fills its queue, and resumes it once the queue has drained.
+   * Wraps a request so that {@code pause} and {@code resume} do nothing once it has ended. Vert.x
+   * would throw instead. vertx-grpc queues the end of the request like a message, so it pauses the
+   * request if the end fills its queue, and resumes it once the queue has drained.
    */
   public static HttpServerRequest pausableAfterEnd(HttpServerRequest request) {
     return new HttpServerRequestWrapper((HttpServerRequestInternal) request) {

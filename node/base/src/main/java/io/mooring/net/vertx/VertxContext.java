@@ -69,8 +69,8 @@ public final class VertxContext {
   }
 
   /**
-   * Runs a handler as a task of this context, so that Vert.x can detect a handler that blocks. Must be called
-   * on this context's thread.
+   * Runs a handler as a task of this context, so that Vert.x can detect a handler that blocks. Must
+   * be called on this context's thread.
    */
   public <T> void dispatch(T event, Handler<T> handler) {
     context.dispatch(event, handler);

@@ -41,8 +41,8 @@ public final class WebSocketFragmenter extends ByteToMessageDecoder {
   private boolean inFrame;
 
   /**
-   * Whether an invalid header was seen. Such a header is passed unchanged to Netty, which closes the
-   * WebSocket.
+   * Whether an invalid header was seen. Such a header is passed unchanged to Netty, which closes
+   * the WebSocket.
    */
   private boolean invalid;
 

@@ -105,8 +105,8 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
   }
 
   /**
-   * Requests votes in a new term. The candidate's requests are sent, and its own vote counts, only once the
-   * term and vote are durable (R3).
+   * Requests votes in a new term. The candidate's requests are sent, and its own vote counts, only
+   * once the term and vote are durable (R3).
    */
   static final class Candidate extends Campaign {
 

@@ -51,7 +51,9 @@ final class Elections {
     if (request.preVote()
         && !isUpToDate(raft, request.last())
         && raft.role().kind() == Role.Kind.PRE_CANDIDATE) {
-      // This member has the more up-to-date log and has already requested a pre-vote, which the sender may have ignored while it still had a live leader. The sender no longer has one, so ask again. The sender will
+      // This member has the more up-to-date log and has already requested a pre-vote, which the
+      // sender may have ignored while it still had a live leader. The sender no longer has one, so
+      // ask again. The sender will
       // grant this request, so the two members cannot keep asking each other forever.
       requestVote(raft, request.from(), raft.term() + 1, true, false);
     }
@@ -60,8 +62,8 @@ final class Elections {
   /**
    * Whether this pre-candidate abandons its campaign in favor of the sender's. If two members
    * campaigned at the same time, both would win the pre-vote and then vote for themselves, which
-   * costs an election timeout. The one with the older log, or else the lower ID, yields. It loses nothing, because the responses to its own
-   * requests can only arrive after this request.
+   * costs an election timeout. The one with the older log, or else the lower ID, yields. It loses
+   * nothing, because the responses to its own requests can only arrive after this request.
    */
   private static boolean yieldsTo(Raft raft, Message.VoteRequest request) {
     return raft.role().kind() == Role.Kind.PRE_CANDIDATE

@@ -131,8 +131,10 @@ final class Follower implements Role {
   }
 
   /**
-   * Campaigns if the leader has recently sent TimeoutNow. The request is remembered because a removed leader sends it only once, right after applying its own removal. At that point this member has often committed the removal but not applied it, and must not campaign yet. The request expires
-   * after an election timeout, because that is when a leader abandons a transfer.
+   * Campaigns if the leader has recently sent TimeoutNow. The request is remembered because a
+   * removed leader sends it only once, right after applying its own removal. At that point this
+   * member has often committed the removal but not applied it, and must not campaign yet. The
+   * request expires after an election timeout, because that is when a leader abandons a transfer.
    */
   void campaignIfRequested() {
     if (timeoutNowTicks > 0) {

@@ -6,9 +6,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader role. It orders the entries of its term, replicates them in parallel with its own disk write, and commits
- * those that are durable on a quorum. It sends at the end of a turn, so that all proposals in the
- * turn share one append and all reads share one round of heartbeats.
+ * The leader role. It orders the entries of its term, replicates them in parallel with its own disk
+ * write, and commits those that are durable on a quorum. It sends at the end of a turn, so that all
+ * proposals in the turn share one append and all reads share one round of heartbeats.
  */
 final class Leader implements Role {
 
@@ -118,10 +118,11 @@ final class Leader implements Role {
 
   /**
    * Whether this leader's disk alone is stalled: a write has been pending for two election
-   * timeouts, while a quorum of the other members has persisted more than this leader. Such a leader
-   * could still commit through the others, but its state machine applies only locally durable
-   * entries, so it can serve neither reads nor lease renewals. If the others need this member for a
-   * quorum, or share the stalled storage, another leader would do no better, so this one does not step down.
+   * timeouts, while a quorum of the other members has persisted more than this leader. Such a
+   * leader could still commit through the others, but its state machine applies only locally
+   * durable entries, so it can serve neither reads nor lease renewals. If the others need this
+   * member for a quorum, or share the stalled storage, another leader would do no better, so this
+   * one does not step down.
    */
   private boolean isBlockedByDisk() {
     return raft.unfinishedWriteTicks() >= MAX_WRITE_TIMEOUTS * raft.config().electionTicks()
@@ -130,9 +131,9 @@ final class Leader implements Role {
   }
 
   /**
-   * Spends up to one election timeout trying to transfer leadership to the most up-to-date voter. During that
-   * time this leader rejects proposals and sends the target all its entries, so that none is lost
-   * (R23).
+   * Spends up to one election timeout trying to transfer leadership to the most up-to-date voter.
+   * During that time this leader rejects proposals and sends the target all its entries, so that
+   * none is lost (R23).
    *
    * @return false once the time is up
    */
@@ -353,7 +354,9 @@ final class Leader implements Role {
 
   /**
    * Confirms a follower's read immediately if the follower and this leader form a quorum (R13). The
-   * follower sent the request after its reads had arrived, and was in this term at that time, so the request proves as much as a heartbeat response would. It proves nothing about any other read, because the request may have been delayed.
+   * follower sent the request after its reads had arrived, and was in this term at that time, so
+   * the request proves as much as a heartbeat response would. It proves nothing about any other
+   * read, because the request may have been delayed.
    */
   private void handleReadIndex(Message.ReadIndex request, Progress from) {
     from.setAcceptsAnnouncements(request.acceptsAnnouncements());
@@ -531,8 +534,8 @@ final class Leader implements Role {
    *
    * <p>Nothing is announced while a configuration change is pending, because the entries after it
    * may need a different quorum. The last two conditions protect availability, since reads wait for
-   * announced entries. With only two voters, one stalled disk would block reads. Likewise, a member that
-   * does not accept announcements would keep waiting for an announced index that is never
+   * announced entries. With only two voters, one stalled disk would block reads. Likewise, a member
+   * that does not accept announcements would keep waiting for an announced index that is never
    * committed.
    */
   private long indexToAnnounce(long member) {

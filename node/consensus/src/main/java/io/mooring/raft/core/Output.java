@@ -37,7 +37,8 @@ final class Output {
   private boolean installHandedOut;
 
   /**
-   * Whether appends are paused, because the snapshot is loaded and the log is about to be reset to it.
+   * Whether appends are paused, because the snapshot is loaded and the log is about to be reset to
+   * it.
    */
   private boolean appendsPaused;
 
@@ -187,7 +188,10 @@ final class Output {
     List<Entry> entries = log.takeUnwritten();
     inFlight = new Persisted(hardState, log.lastAppending());
     // The recorded commit index never exceeds the entries on disk, because a group is written
-    // atomically. Recording a lower index would be unsafe too (R18). A member with two configuration changes on disk must also have recorded that the first is committed, which the leader knew when it proposed the second. If the member restarted without that knowledge, it would campaign with
+    // atomically. Recording a lower index would be unsafe too (R18). A member with two
+    // configuration changes on disk must also have recorded that the first is committed, which the
+    // leader knew when it proposed the second. If the member restarted without that knowledge, it
+    // would campaign with
     // the configuration from before both changes, whose quorums might not overlap with those after
     // them.
     long commitIndex = Math.min(log.committedIndex(), log.lastAppending().index());
@@ -196,7 +200,9 @@ final class Output {
   }
 
   /**
-   * Outgoing messages. A message that depends on a term or vote waits until that hard state is durable. Otherwise this member could forget its vote in a crash, and vote again in the same term (R2, R3).
+   * Outgoing messages. A message that depends on a term or vote waits until that hard state is
+   * durable. Otherwise this member could forget its vote in a crash, and vote again in the same
+   * term (R2, R3).
    *
    * <p>Pre-votes never wait, because they enter no term. Acknowledgements need no further check
    * here, because {@link Follower} sends them only for durable entries.

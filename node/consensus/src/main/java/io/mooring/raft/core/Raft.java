@@ -306,8 +306,8 @@ public final class Raft {
 
   /**
    * Reports that the snapshot is loaded and about to replace the live state. No append is handed
-   * out until {@link #snapshotInstalled}, so that the log can be reset once the in-flight
-   * append has completed.
+   * out until {@link #snapshotInstalled}, so that the log can be reset once the in-flight append
+   * has completed.
    */
   public void snapshotLoaded(SnapshotMetadata snapshot) {
     output.pauseAppends(snapshot);
@@ -378,7 +378,9 @@ public final class Raft {
   }
 
   /**
-   * Tells the sender which of its proposals this member did not append, so that the sender can propose them again. That is safe only if nothing can append the originals later; otherwise they would be written twice. Two facts guarantee this:
+   * Tells the sender which of its proposals this member did not append, so that the sender can
+   * propose them again. That is safe only if nothing can append the originals later; otherwise they
+   * would be written twice. Two facts guarantee this:
    *
    * <ul>
    *   <li>A proposal is sent once, to one member, which accepts or rejects it immediately.
@@ -494,8 +496,8 @@ public final class Raft {
 
   /**
    * Whether this member is the leader in {@code followerTerm} and forms a quorum with the follower.
-   * If so, a message that the follower sent in that term stands in for a round of heartbeats, but only
-   * for the requests that it carries (R13).
+   * If so, a message that the follower sent in that term stands in for a round of heartbeats, but
+   * only for the requests that it carries (R13).
    */
   public boolean isConfirmedBy(long followerId, long followerTerm) {
     return role instanceof Leader leader
@@ -512,7 +514,9 @@ public final class Raft {
   }
 
   /**
-   * Whether the core is blocked until more entries are applied. That is the case if committed entries are waiting for space in the apply queue or for a configuration change to take effect, or if a leader's next configuration change has to wait.
+   * Whether the core is blocked until more entries are applied. That is the case if committed
+   * entries are waiting for space in the apply queue or for a configuration change to take effect,
+   * or if a leader's next configuration change has to wait.
    */
   public boolean waitsForApply() {
     return log.isBlockedOnApply()

@@ -16,7 +16,8 @@ import java.util.List;
  * is the last one handed over to be applied.
  *
  * <p>A follower may have to replace entries while an append that contains them is still being
- * written. {@code lastValidAppendingIndex} is the last index of that append that is still valid. It keeps the append's completion from marking the replacements as durable (R11).
+ * written. {@code lastValidAppendingIndex} is the last index of that append that is still valid. It
+ * keeps the append's completion from marking the replacements as durable (R11).
  */
 final class RaftLog {
 

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Deltas}.
  *
  * <p>Eureka names are case-insensitive, so an application consists of all services whose names
- * differ only in case. An application's encoding is cached until one of those services changes, and lists are
- * assembled from the cached encodings. The cache never serves stale data.
+ * differ only in case. An application's encoding is cached until one of those services changes, and
+ * lists are assembled from the cached encodings. The cache never serves stale data.
  *
  * <p>Shared by all event loops. Methods that take a loop must be called on that loop. The others
  * may be slow, and must be called on a reader thread.

@@ -43,8 +43,8 @@ final class DeltaCoverage {
   private static final long FETCH_INTERVAL_MS = TimeUnit.SECONDS.toMillis(30);
 
   /**
-   * How long deltas keep requesting a resync after an absence or outage. A full fetch may fail, and other
-   * clients at the same address may return slightly later.
+   * How long deltas keep requesting a resync after an absence or outage. A full fetch may fail, and
+   * other clients at the same address may return slightly later.
    */
   private static final long RESYNC_MS = 3 * FETCH_INTERVAL_MS;
 
@@ -125,8 +125,8 @@ final class DeltaCoverage {
   }
 
   /**
-   * Returns a time after which the history is known to contain every change. Calling this soon after a gap
-   * occurs makes later results more precise.
+   * Returns a time after which the history is known to contain every change. Calling this soon
+   * after a gap occurs makes later results more precise.
    */
   long completeSinceMs(ChangeHistory history, long nowMs) {
     long revision = history.completeAfter();

@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
  * Builds the response to {@code apps/delta}, which lists the latest state of each instance that
  * changed in the last three minutes. Shared by all event loops.
  *
- * <p>Eureka's deltas have no cursor, and their hash code only counts statuses, so a client that missed the replacement of one instance by another would keep the dead address indefinitely. Therefore, whenever {@link DeltaCoverage} cannot be sure that a delta is sufficient for a client, the delta carries a hash code that no list can have, which makes the client fetch the full list.
+ * <p>Eureka's deltas have no cursor, and their hash code only counts statuses, so a client that
+ * missed the replacement of one instance by another would keep the dead address indefinitely.
+ * Therefore, whenever {@link DeltaCoverage} cannot be sure that a delta is sufficient for a client,
+ * the delta carries a hash code that no list can have, which makes the client fetch the full list.
  */
 final class Deltas {
 

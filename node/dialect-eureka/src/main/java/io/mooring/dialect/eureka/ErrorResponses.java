@@ -11,7 +11,8 @@ import io.mooring.registry.web.HttpReply;
  * Maps errors to Eureka HTTP responses.
  *
  * <p>Netflix's Jersey client parses any heartbeat response body as an instance, and never
- * re-registers if that fails. An error response therefore has a body only if a real client's heartbeat cannot cause that error.
+ * re-registers if that fails. An error response therefore has a body only if a real client's
+ * heartbeat cannot cause that error.
  */
 final class ErrorResponses {
 

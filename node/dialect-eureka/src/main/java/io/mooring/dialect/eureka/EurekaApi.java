@@ -15,7 +15,10 @@ import java.util.regex.Pattern;
 /** The Eureka API on one client event loop: its routes, authentication and request timeout. */
 final class EurekaApi implements WebApi {
 
-  /** Kept short, because a request that hangs makes the Java client double the interval between its requests. */
+  /**
+   * Kept short, because a request that hangs makes the Java client double the interval between its
+   * requests.
+   */
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(4);
 
   private static final String BASE = "/eureka/";

@@ -12,7 +12,9 @@ import java.util.List;
  * The health endpoints that load balancers, Compose files and init containers probe on a Eureka
  * server's port. They require no credentials.
  *
- * <p>A member is up if it has a leader, its catalog is loaded, and its {@link InitialSync} is not in progress. Its lists are then current, and it accepts heartbeats. The member does not wait for unreachable peers, because they may in turn be waiting for it. Confined to one client event loop.
+ * <p>A member is up if it has a leader, its catalog is loaded, and its {@link InitialSync} is not
+ * in progress. Its lists are then current, and it accepts heartbeats. The member does not wait for
+ * unreachable peers, because they may in turn be waiting for it. Confined to one client event loop.
  */
 final class HealthRoutes {
 

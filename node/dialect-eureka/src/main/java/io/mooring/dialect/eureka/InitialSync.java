@@ -4,8 +4,9 @@ import io.mooring.catalogue.Namespace;
 import io.mooring.dialect.RegistryAccess;
 
 /**
- * Tracks a member's initial sync from its Eureka peers, which determines whether the member may serve lists yet. An incomplete list is harmful, because clients and starting Eureka servers replace their
- * entire copy with it.
+ * Tracks a member's initial sync from its Eureka peers, which determines whether the member may
+ * serve lists yet. An incomplete list is harmful, because clients and starting Eureka servers
+ * replace their entire copy with it.
  *
  * <p>A starting server may be the very one that this member is trying to sync from. A member that
  * has instances therefore does not wait for unreachable servers, or for a leader (G5). Thread-safe.

@@ -27,7 +27,9 @@ import org.jspecify.annotations.Nullable;
  *     its document
  * @param registeredMs the time of the first registration, by a member's clock
  * @param sender who sends the instance's heartbeats
- * @param unconfirmed whether the override of a peer's instance was set or removed in Mooring, and the peer has not yet reported the same override. Until the peer does, its documents do not change the override
+ * @param unconfirmed whether the override of a peer's instance was set or removed in Mooring, and
+ *     the peer has not yet reported the same override. Until the peer does, its documents do not
+ *     change the override
  */
 record InstanceDetails(
     JsonObject fields,
@@ -91,7 +93,8 @@ record InstanceDetails(
   }
 
   /**
-   * Parses stored details. Ignores malformed fields, because any client with write permission may have written the value.
+   * Parses stored details. Ignores malformed fields, because any client with write permission may
+   * have written the value.
    */
   private static InstanceDetails parse(JsonObject json) {
     Fields stored = Fields.tolerant(json);

@@ -34,7 +34,9 @@ import org.jspecify.annotations.Nullable;
  * request or as a {@link PeerBatch} item. Every operation is safe to retry. Confined to its event
  * loop.
  *
- * <p>An instance belongs to the {@link Sender} that last registered it. A heartbeat from the instance itself transfers ownership from a peer to the client, which is how a service migrates to Mooring.
+ * <p>An instance belongs to the {@link Sender} that last registered it. A heartbeat from the
+ * instance itself transfers ownership from a peer to the client, which is how a service migrates to
+ * Mooring.
  *
  * <p>A peer is authoritative for the overrides of its own instances, so its heartbeats repair lost
  * override updates. The exception is an override that was changed here: it takes precedence until
@@ -291,8 +293,8 @@ final class InstanceOperations {
   }
 
   /**
-   * Transfers ownership of an instance from a peer to the instance's own client. Also resets the TTL, because a copied instance
-   * has a longer lease than its document requests.
+   * Transfers ownership of an instance from a peer to the instance's own client. Also resets the
+   * TTL, because a copied instance has a longer lease than its document requests.
    */
   private static InstanceDraft takeOverFromPeer(InstanceDraft storedDraft) {
     InstanceDetails details = InstanceDetails.of(storedDraft);
@@ -303,7 +305,9 @@ final class InstanceOperations {
   // Updates.
 
   /**
-   * Removes an instance. A peer cannot remove an instance that has migrated to Mooring: the peer's cancellation may be late, and refer to an earlier process that had the same ID and still used the Eureka server.
+   * Removes an instance. A peer cannot remove an instance that has migrated to Mooring: the peer's
+   * cancellation may be late, and refer to an earlier process that had the same ID and still used
+   * the Eureka server.
    */
   Future<Outcome> cancel(Requester requester, InstanceName name, Sender sender) {
     return update(

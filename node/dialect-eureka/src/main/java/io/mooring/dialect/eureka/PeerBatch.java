@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies a replication batch from a Eureka server, and returns one result per item.
  *
- * <p>The sender waits only 200 ms by default, so items run concurrently. Only items for the same instance run in order. The sender retries the whole batch after a 503, and drops it after
- * any other error. An item that can never succeed therefore gets its own error result, and any
- * other failure fails the whole batch.
+ * <p>The sender waits only 200 ms by default, so items run concurrently. Only items for the same
+ * instance run in order. The sender retries the whole batch after a 503, and drops it after any
+ * other error. An item that can never succeed therefore gets its own error result, and any other
+ * failure fails the whole batch.
  *
  * <p>Confined to its event loop.
  */

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The pending replication work for one Eureka server: the latest change to each instance, and the
- * rest of the current round. Changes are sent first. An instance that came from a peer is never sent back, but local changes to its override are sent.
+ * rest of the current round. Changes are sent first. An instance that came from a peer is never
+ * sent back, but local changes to its override are sent.
  *
  * <pre>
  *   when an instance                  it is sent as
@@ -40,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A repair round runs whenever a change may not have been sent, because a heartbeat would not
- * carry a new status. The override is deleted first because a Register never replaces or removes an override that the server already has.
+ * carry a new status. The override is deleted first because a Register never replaces or removes an
+ * override that the server already has.
  *
  * <p>Confined to the event loop of its {@link PeerReplicator}.
  */

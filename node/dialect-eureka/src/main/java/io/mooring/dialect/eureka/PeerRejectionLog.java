@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts and logs the replicated writes that Mooring rejects. Peers do not report these rejections, so this is the only
- * indication of why an instance is missing from Mooring. Confined to its event loop.
+ * Counts and logs the replicated writes that Mooring rejects. Peers do not report these rejections,
+ * so this is the only indication of why an instance is missing from Mooring. Confined to its event
+ * loop.
  */
 final class PeerRejectionLog {
 

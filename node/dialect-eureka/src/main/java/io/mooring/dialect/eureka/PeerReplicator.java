@@ -20,7 +20,9 @@ import org.slf4j.LoggerFactory;
  * <p><b>Contract.</b> Once the server responds, it eventually has the latest state of every
  * instance that did not come from a peer, and keeps it as long as Mooring does. Changes are sent
  * immediately. If the server was unreachable, or another member failed to send a change, the next
- * round repairs it. {@link PeerQueue} decides what each batch contains. Between a start and the next stop, at most one batch is in flight at a time, so the server sees an instance's changes in order.
+ * round repairs it. {@link PeerQueue} decides what each batch contains. Between a start and the
+ * next stop, at most one batch is in flight at a time, so the server sees an instance's changes in
+ * order.
  *
  * <pre>
  *   state         event                      next state    action

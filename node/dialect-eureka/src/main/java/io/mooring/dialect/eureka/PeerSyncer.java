@@ -88,8 +88,9 @@ final class PeerSyncer implements LeaderTask.Duty {
   }
 
   /**
-   * Returns the delay before the next attempt. An unreachable server is retried quickly, because polling it is cheap. Repeated write failures cause a backoff, because each retry fetches the full
-   * lists again.
+   * Returns the delay before the next attempt. An unreachable server is retried quickly, because
+   * polling it is cheap. Repeated write failures cause a backoff, because each retry fetches the
+   * full lists again.
    */
   private long retryPauseNs() {
     return failedRounds < MAX_FAILED_ROUNDS

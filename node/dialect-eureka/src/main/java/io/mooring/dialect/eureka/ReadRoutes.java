@@ -16,7 +16,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routes that read instances. They serve this member's local state, so only deltas and 404 responses need a leader (G5). Confined to one client event loop.
+ * The routes that read instances. They serve this member's local state, so only deltas and 404
+ * responses need a leader (G5). Confined to one client event loop.
  */
 final class ReadRoutes {
 
@@ -108,7 +109,8 @@ final class ReadRoutes {
   }
 
   /**
-   * Reads the catalog and then clears the request's deadline. The deadline only guards against a missing leader, and encoding a large registry may exceed it.
+   * Reads the catalog and then clears the request's deadline. The deadline only guards against a
+   * missing leader, and encoding a large registry may exceed it.
    */
   private Future<ListRequest> readList(Exchange exchange, ResponseFormat format) {
     return read(exchange, format, Consistency.LOCAL)

@@ -18,7 +18,8 @@ import java.util.function.Consumer;
 record ResponseFormat(Syntax syntax, Coding coding) {
 
   /**
-   * Much larger than deflate's 32 KiB window, so that starting a new segment barely affects the compression ratio.
+   * Much larger than deflate's 32 KiB window, so that starting a new segment barely affects the
+   * compression ratio.
    */
   private static final int SEGMENT_CHARS = 256 << 10;
 
@@ -51,8 +52,8 @@ record ResponseFormat(Syntax syntax, Coding coding) {
   }
 
   /**
-   * Returns the uncompressed format for a request. As in Eureka, the syntax is XML unless the request
-   * accepts JSON.
+   * Returns the uncompressed format for a request. As in Eureka, the syntax is XML unless the
+   * request accepts JSON.
    */
   static ResponseFormat of(Exchange request) {
     boolean acceptsJson = request.header("Accept").toLowerCase(Locale.ROOT).contains("json");

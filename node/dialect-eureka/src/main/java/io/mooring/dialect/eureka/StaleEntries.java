@@ -31,7 +31,8 @@ final class StaleEntries {
   private static final long EVICTION_MS = TimeUnit.MINUTES.toMillis(5);
 
   /**
-   * The maximum age of a list: a server caches its list for 30 s, and the transfer may take another 30 s.
+   * The maximum age of a list: a server caches its list for 30 s, and the transfer may take another
+   * 30 s.
    */
   private static final long LIST_AGE_MS = TimeUnit.MINUTES.toMillis(1);
 

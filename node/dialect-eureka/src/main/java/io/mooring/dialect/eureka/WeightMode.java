@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Whether an application's documents include explicit weights.
  *
  * <p>Eureka has no weights, but Spring's weighted load balancer reads {@code metadata.weight},
- * which defaults to 1 there and to 100 in the catalog. Therefore, every instance gets an explicit weight whenever the registered metadata would give that load balancer different ratios from the catalog's (G1).
+ * which defaults to 1 there and to 100 in the catalog. Therefore, every instance gets an explicit
+ * weight whenever the registered metadata would give that load balancer different ratios from the
+ * catalog's (G1).
  *
  * <p>An application that only Eureka clients have modified keeps its metadata, so its traffic is
  * distributed as it was with a Eureka server.

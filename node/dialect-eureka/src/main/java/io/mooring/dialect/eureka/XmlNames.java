@@ -20,7 +20,8 @@ final class XmlNames {
   private static final Pattern ESCAPE = Pattern.compile("__|_-|_\\.[0-9a-f]{4}");
 
   /**
-   * The ranges of letters that every edition of XML allows in names, as pairs of first and last characters. Eureka also leaves some rarer letters unescaped.
+   * The ranges of letters that every edition of XML allows in names, as pairs of first and last
+   * characters. Eureka also leaves some rarer letters unescaped.
    */
   private static final String LETTER_RANGES = "azAZÀÖØöøıĴľŁňŊžΑΡΣώАяぁゔァヺ一龥가힣";
 

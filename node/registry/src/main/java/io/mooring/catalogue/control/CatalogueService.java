@@ -25,7 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Supports the catalog API: authenticates callers, checks their key permissions, and looks up remaining lease times.
+ * Supports the catalog API: authenticates callers, checks their key permissions, and looks up
+ * remaining lease times.
  *
  * <p>One instance per client event loop, and confined to it.
  */

@@ -123,7 +123,8 @@ final class InstanceKeys {
 
   /**
    * Maintains {@link HealthCheck#failedAtRevision} on each check, regardless of which edit produced
-   * it. Only the sessions of compatibility APIs need this field. It is omitted from all other instances, because their readers compare values byte for byte.
+   * it. Only the sessions of compatibility APIs need this field. It is omitted from all other
+   * instances, because their readers compare values byte for byte.
    */
   private void recordFailures(InstanceDraft desired) {
     if (before == null || !InstanceOwnership.belongsToCompatibilityApi(desired)) {

@@ -285,7 +285,11 @@ public final class InstanceRegistrar {
     }
 
     /**
-     * Returns whether the edit may start with an optimistic attempt. The member's own edits of existing instances are never optimistic, because they react to the catalog, which can be ahead of a local read. Neither are edits of contended keys, or edits on a leaderless or lagging member. A lagging member could commit a removal and then time out before revoking the leases.
+     * Returns whether the edit may start with an optimistic attempt. The member's own edits of
+     * existing instances are never optimistic, because they react to the catalog, which can be
+     * ahead of a local read. Neither are edits of contended keys, or edits on a leaderless or
+     * lagging member. A lagging member could commit a removal and then time out before revoking the
+     * leases.
      */
     private boolean mayBeOptimistic(boolean seemsNew) {
       return (seemsNew || !requester.isMember())
@@ -353,7 +357,8 @@ public final class InstanceRegistrar {
     }
 
     /**
-     * Commits the write. Returns false on a conflict, and also on a rejection that the fallback may be able to avoid or that leaves leases for it to revoke.
+     * Commits the write. Returns false on a conflict, and also on a rejection that the fallback may
+     * be able to avoid or that leaves leases for it to revoke.
      */
     private Future<Boolean> tryCommit(TxnBuilder write) {
       return transactions
@@ -541,10 +546,10 @@ public final class InstanceRegistrar {
    * Like {@link #renewLease}, but completes only when this member has applied every write that was
    * acknowledged before the call. The renewal and the catch-up share one round trip.
    *
-   * <p>A leader that has applied its entire Raft log skips the linearizable read, which could otherwise
-   * make the renewal wait for a second round of Raft heartbeats. This is safe because the leader renews a lease
-   * only after a quorum has confirmed its term, so no other leader can have acknowledged a write
-   * before the call.
+   * <p>A leader that has applied its entire Raft log skips the linearizable read, which could
+   * otherwise make the renewal wait for a second round of Raft heartbeats. This is safe because the
+   * leader renews a lease only after a quorum has confirmed its term, so no other leader can have
+   * acknowledged a write before the call.
    */
   public Future<Boolean> renewAndCatchUp(Requester requester, long leaseId) {
     RaftStatus status = consensus.status();
@@ -578,9 +583,9 @@ public final class InstanceRegistrar {
   }
 
   /**
-   * Serves an instance's heartbeat without a write. This member may be lagging, so its catalog only suggests
-   * which lease to try. The member catches up concurrently with that renewal, and the up-to-date
-   * instance determines the outcome.
+   * Serves an instance's heartbeat without a write. This member may be lagging, so its catalog only
+   * suggests which lease to try. The member catches up concurrently with that renewal, and the
+   * up-to-date instance determines the outcome.
    *
    * @param leaseOf returns the lease that the heartbeat renews, or 0 if a renewal is not enough
    * @return the up-to-date instance, or empty if its lease was not renewed

@@ -39,9 +39,10 @@ import org.slf4j.LoggerFactory;
  *             the {@link Reconciler} sees the instance, however briefly
  * </pre>
  *
- * <p>The mark is a timestamp in the override's value, so it survives restarts. {@link Retention} decides when the mark has expired. Every member that has a retention period configured runs sweeps. The writes are
- * conditional, so it does not matter which member goes first or which is the leader. Overrides that
- * are malformed or attached to a lease are left alone.
+ * <p>The mark is a timestamp in the override's value, so it survives restarts. {@link Retention}
+ * decides when the mark has expired. Every member that has a retention period configured runs
+ * sweeps. The writes are conditional, so it does not matter which member goes first or which is the
+ * leader. Overrides that are malformed or attached to a lease are left alone.
  *
  * <p>One instance per member, confined to one event loop.
  */

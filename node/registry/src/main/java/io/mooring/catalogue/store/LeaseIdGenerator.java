@@ -11,8 +11,9 @@ import java.util.concurrent.TimeUnit;
  *  | 0 | 23 random bits, fixed for one second | 40 random bits |
  * </pre>
  *
- * IDs must remain hard to guess, because a client that guessed an ID and claimed it first would get another client's key attached to its own lease. Within one second, a client can try fewer than a millionth of the
- * possible IDs.
+ * IDs must remain hard to guess, because a client that guessed an ID and claimed it first would get
+ * another client's key attached to its own lease. Within one second, a client can try fewer than a
+ * millionth of the possible IDs.
  */
 final class LeaseIdGenerator {
 

@@ -17,7 +17,9 @@ import java.util.function.Supplier;
  * one would succeed per Raft round, and some could starve. A key has a queue from its first
  * conflict until the last queued update finishes.
  *
- * <p>The heads of the queues on different event loops and members still contend, and the queue on the leader would always win. A queue therefore pauses after each update, whereas an update that loses a conflict retries immediately.
+ * <p>The heads of the queues on different event loops and members still contend, and the queue on
+ * the leader would always win. A queue therefore pauses after each update, whereas an update that
+ * loses a conflict retries immediately.
  *
  * <p>Confined to its event loop.
  */
@@ -30,7 +32,8 @@ final class PerKeyQueue {
   private static final long MAX_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
-   * The tail of each queue: a future that completes when the last queued update leaves the queue. Keyed by the first key of a read.
+   * The tail of each queue: a future that completes when the last queued update leaves the queue.
+   * Keyed by the first key of a read.
    */
   private final Map<ByteString, Future<Void>> tails = new HashMap<>();
 

@@ -48,7 +48,8 @@ public final class Requester {
   }
 
   /**
-   * Returns a requester with these credentials and the deadline of {@code other}. The audit log attributes the returned requester's writes to {@code other}.
+   * Returns a requester with these credentials and the deadline of {@code other}. The audit log
+   * attributes the returned requester's writes to {@code other}.
    */
   public Requester withDeadlineOf(Requester other) {
     return of(other.context.derive(other.context.deadlineNs(), context.credentials()));

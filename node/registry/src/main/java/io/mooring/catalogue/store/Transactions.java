@@ -33,7 +33,8 @@ public final class Transactions {
    * The outcome of a transaction.
    *
    * @param succeeded whether its conditions held
-   * @param nestedSucceeded whether the conditions of the first nested transaction in the executed branch held; false if there is none
+   * @param nestedSucceeded whether the conditions of the first nested transaction in the executed
+   *     branch held; false if there is none
    * @param deletedCount the number of keys that the branch deleted, excluding nested transactions
    * @param revision the store's revision afterward
    */
@@ -198,8 +199,9 @@ public final class Transactions {
   }
 
   /**
-   * Proposes a lease grant, and returns the lease ID immediately. A transaction that is submitted immediately afterward can use the lease in the same Raft round. If the grant is rejected, lost or overtaken,
-   * that transaction fails with {@code LEASE_NOT_FOUND} and has no effect.
+   * Proposes a lease grant, and returns the lease ID immediately. A transaction that is submitted
+   * immediately afterward can use the lease in the same Raft round. If the grant is rejected, lost
+   * or overtaken, that transaction fails with {@code LEASE_NOT_FOUND} and has no effect.
    */
   public long beginGrant(Requester requester, long ttlSeconds, Claim claim) {
     long leaseId = leaseIds.next(requester.context().loop().nowNs());

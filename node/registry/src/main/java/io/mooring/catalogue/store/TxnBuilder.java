@@ -130,7 +130,8 @@ public final class TxnBuilder {
   }
 
   /**
-   * Sets how much of a full store's reserve the puts may use. Use this for puts that take something out of service or return it to service.
+   * Sets how much of a full store's reserve the puts may use. Use this for puts that take something
+   * out of service or return it to service.
    */
   public TxnBuilder claiming(Claim claim) {
     explicitClaim = claim;

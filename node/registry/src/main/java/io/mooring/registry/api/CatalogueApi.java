@@ -40,7 +40,8 @@ public final class CatalogueApi {
   /**
    * The state that all client event loops share.
    *
-   * @param heldLeases asks the leader for the IDs of the leases whose expiry the expiry guard is deferring
+   * @param heldLeases asks the leader for the IDs of the leases whose expiry the expiry guard is
+   *     deferring
    * @param streams the number of open change streams
    */
   public record Shared(

@@ -229,7 +229,8 @@ public final class CatalogueJson {
   }
 
   /**
-   * Returns the response to a request that modified an instance's override. The override may no longer exist.
+   * Returns the response to a request that modified an instance's override. The override may no
+   * longer exist.
    */
   public static JsonObject overrideResponse(
       CatalogueView view, InstanceName name, boolean orphaned) {
@@ -239,7 +240,8 @@ public final class CatalogueJson {
   }
 
   /**
-   * Extends an {@link #overrideResponse} with whether the override will affect the instances' callers. Adds a warning if some callers may ignore the override.
+   * Extends an {@link #overrideResponse} with whether the override will affect the instances'
+   * callers. Adds a warning if some callers may ignore the override.
    */
   public static JsonObject withEffect(JsonObject response, List<Instance> instances) {
     List<String> otherFrameworks =

@@ -200,7 +200,8 @@ public final class CatalogueRoutes extends JsonApi {
   }
 
   /**
-   * Also accepts Basic credentials, except in console requests, where Basic credentials are meant for a reverse proxy.
+   * Also accepts Basic credentials, except in console requests, where Basic credentials are meant
+   * for a reverse proxy.
    */
   @Override
   public PresentedCredentials credentialsOf(HttpServerRequest request) {

@@ -84,7 +84,9 @@ public final class DepartureSync {
   }
 
   /**
-   * Like {@link #pull(Loop)}, but waits only for the members that have not responded since the catalog last reloaded. This member has applied every delete since that reload itself, so a member that has responded once need not delay the caller again.
+   * Like {@link #pull(Loop)}, but waits only for the members that have not responded since the
+   * catalog last reloaded. This member has applied every delete since that reload itself, so a
+   * member that has responded once need not delay the caller again.
    */
   Future<List<String>> pullMissed(Loop caller) {
     return pull(caller, Peer::pullMissed);

@@ -127,8 +127,8 @@ final class ListBuilder {
   }
 
   /**
-   * Adds a service's instances to the page. Takes the total from the service's instance counts, so that instances on other pages are not
-   * visited.
+   * Adds a service's instances to the page. Takes the total from the service's instance counts, so
+   * that instances on other pages are not visited.
    */
   private static void addToPage(
       Page<InstanceEntry> page, byte[] group, Service service, @Nullable Status status) {

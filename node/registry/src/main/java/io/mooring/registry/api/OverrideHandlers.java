@@ -91,8 +91,8 @@ public final class OverrideHandlers {
   }
 
   /**
-   * Returns the requested instances, or fails if the caller can see none. Without this check, draining a mistyped ID would appear to
-   * succeed while the instance kept receiving traffic.
+   * Returns the requested instances, or fails if the caller can see none. Without this check,
+   * draining a mistyped ID would appear to succeed while the instance kept receiving traffic.
    */
   private static List<Instance> requireInstances(
       CatalogueView view, AuthorizedCaller caller, Arguments arguments) {

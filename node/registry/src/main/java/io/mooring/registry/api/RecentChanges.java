@@ -53,9 +53,10 @@ final class RecentChanges {
   }
 
   /**
-   * Returns whether a change from the history is a departure that the departure log already contains. The two revisions may differ, because a departure detected by a reload carries the reload's revision. A
-   * logged departure therefore matches if it removed the last version that this member saw, or if
-   * it happened between that version and the reload.
+   * Returns whether a change from the history is a departure that the departure log already
+   * contains. The two revisions may differ, because a departure detected by a reload carries the
+   * reload's revision. A logged departure therefore matches if it removed the last version that
+   * this member saw, or if it happened between that version and the reload.
    */
   private static boolean isLogged(Change change, Map<InstanceName, List<Change>> logged) {
     long modRevision = change.instance().modRevision();

@@ -92,8 +92,8 @@ final class AddressSockets {
   }
 
   /**
-   * If an interface has exactly one IPv6 link-local address, omits that address. It is already the source
-   * address for link-local clients, and a container host has one for every container.
+   * If an interface has exactly one IPv6 link-local address, omits that address. It is already the
+   * source address for link-local clients, and a container host has one for every container.
    */
   private static List<InetAddress> withoutSoleLinkLocal(List<InetAddress> ofInterface) {
     List<InetAddress> others = new ArrayList<>(ofInterface);
@@ -109,7 +109,9 @@ final class AddressSockets {
     wildcard.eventLoop().schedule(this::start, pauseNs, TimeUnit.NANOSECONDS);
   }
 
-  /** Closes the sockets of addresses that have disappeared, and binds addresses without a socket. */
+  /**
+   * Closes the sockets of addresses that have disappeared, and binds addresses without a socket.
+   */
   void scan() {
     List<ScopedAddress> current;
     try {
@@ -153,7 +155,9 @@ final class AddressSockets {
   }
 
   /**
-   * Sharing a port requires {@code SO_REUSEADDR} on both sockets. The option is set only during the bind, because leaving it on would let any other process bind the port too, and take the queries.
+   * Sharing a port requires {@code SO_REUSEADDR} on both sockets. The option is set only during the
+   * bind, because leaving it on would let any other process bind the port too, and take the
+   * queries.
    */
   private DatagramChannel bind(InetAddress address) throws IOException {
     int port = ((InetSocketAddress) wildcard.localAddress()).getPort();

@@ -62,7 +62,10 @@ public final class DnsServer implements AutoCloseable {
    */
   private static final int UDP_BUFFER_BYTES = 1 << 20;
 
-  /** Finding an ephemeral port can take several attempts, because a port that is free for TCP may be in use for UDP. */
+  /**
+   * Finding an ephemeral port can take several attempts, because a port that is free for TCP may be
+   * in use for UDP.
+   */
   private static final int ANY_PORT_ATTEMPTS = 20;
 
   /** Maximum delay before a new service claims its labels if no queries arrive. */

@@ -151,8 +151,8 @@ final class EndpointRecords {
   }
 
   /**
-   * Writes the address records if the query's type is A, AAAA or ANY. An ANY query gets only one type
-   * (RFC 8482).
+   * Writes the address records if the query's type is A, AAAA or ANY. An ANY query gets only one
+   * type (RFC 8482).
    */
   void writeAddresses(int type, ResponseWriter out, RandomGenerator random) {
     if (type == Wire.A || (type == Wire.ANY && ipv4.size() > 0)) {

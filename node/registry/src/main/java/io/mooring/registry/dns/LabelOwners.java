@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * Decides which service owns a DNS label, because several service names can map to the same one.
  * Confined to the DNS thread.
  *
- * <p>A service claims its labels when it first appears, and keeps them even while it has no instances.
- * Members see services appear in the same order, so they agree without coordinating.
+ * <p>A service claims its labels when it first appears, and keeps them even while it has no
+ * instances. Members see services appear in the same order, so they agree without coordinating.
  *
  * <pre>
  *   claim         on                                      yields to      resolves
@@ -82,7 +82,8 @@ final class LabelOwners {
   }
 
   /**
-   * Returns a fixed-size ID, because names may be long. Unlike with a CRC, it is infeasible to craft a name that matches an existing name's hash.
+   * Returns a fixed-size ID, because names may be long. Unlike with a CRC, it is infeasible to
+   * craft a name that matches an existing name's hash.
    */
   private static UUID idOf(ServiceName name) {
     return UUID.nameUUIDFromBytes(name.key());

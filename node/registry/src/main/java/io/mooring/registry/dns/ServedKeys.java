@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the instances that DNS may expose: those whose keys are under the configured prefixes, or all instances if no prefix is configured.
+ * Selects the instances that DNS may expose: those whose keys are under the configured prefixes, or
+ * all instances if no prefix is configured.
  */
 final class ServedKeys {
 

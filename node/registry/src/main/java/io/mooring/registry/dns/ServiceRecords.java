@@ -106,7 +106,8 @@ final class ServiceRecords {
   }
 
   /**
-   * Returns the records for the instances with the lowercase tag, or null if no such instance is up.
+   * Returns the records for the instances with the lowercase tag, or null if no such instance is
+   * up.
    */
   @Nullable EndpointRecords withTag(Service current, String tag) {
     return subset(Kind.TAG, tag, () -> findWithTag(current, tag));
@@ -153,7 +154,8 @@ final class ServiceRecords {
   }
 
   /**
-   * Returns empty records if a tag with the suffix may exist, otherwise null. A sample of the instances cannot rule out such a tag.
+   * Returns empty records if a tag with the suffix may exist, otherwise null. A sample of the
+   * instances cannot rule out such a tag.
    */
   private @Nullable EndpointRecords findTagEndingIn(Service current, String suffix) {
     boolean found =
@@ -164,7 +166,8 @@ final class ServiceRecords {
 
   /**
    * Returns the instance's tags in lowercase. The metadata holds them as a comma-separated string.
-   * An API whose tags may contain commas also stores them as an array. In that case, the string is split only if it differs from the joined array.
+   * An API whose tags may contain commas also stores them as an array. In that case, the string is
+   * split only if it differs from the joined array.
    */
   private static Stream<String> tags(Instance instance) {
     String joined = instance.metadata().get(TAGS);

@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
  *                no longer responsible, new term, or closed: stop()
  * </pre>
  *
- * <p>Responsibility is checked once per period, so a change can go unnoticed for that long, and two members may run the job in the meantime. A job must tolerate that, for example by using
+ * <p>Responsibility is checked once per period, so a change can go unnoticed for that long, and two
+ * members may run the job in the meantime. A job must tolerate that, for example by using
  * conditional writes. Confined to its event loop.
  */
 public final class LeaderTask {
@@ -31,16 +32,21 @@ public final class LeaderTask {
   public interface Duty {
 
     /**
-     * Called when this member becomes responsible, and again in each new Raft term. Another member may have run the job since the last {@link #stop}.
+     * Called when this member becomes responsible, and again in each new Raft term. Another member
+     * may have run the job since the last {@link #stop}.
      */
     default void start() {}
 
     /**
-     * Performs the work that is due. The next tick does not start until the future completes, even in a new Raft term. A failure is only logged, because the next tick retries.
+     * Performs the work that is due. The next tick does not start until the future completes, even
+     * in a new Raft term. A failure is only logged, because the next tick retries.
      */
     Future<?> tick();
 
-    /** Called when this member is no longer responsible, the Raft term changes, or the task is closed. The last tick may still be in progress. */
+    /**
+     * Called when this member is no longer responsible, the Raft term changes, or the task is
+     * closed. The last tick may still be in progress.
+     */
     default void stop() {}
 
     /** Returns true if there is no work, in which case no timer runs until the task is woken. */

@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
  * a health warning while their settings differ from this member's.
  *
  * <p>Settings change only on restart, so each member is queried once per connection. A member whose
- * own settings are not {@linkplain RegistrySettings#inUse in use} responds to queries but sends none. That is enough: if two members differ in a way that matters, at least one of them sends a query.
- * Confined to one event loop.
+ * own settings are not {@linkplain RegistrySettings#inUse in use} responds to queries but sends
+ * none. That is enough: if two members differ in a way that matters, at least one of them sends a
+ * query. Confined to one event loop.
  */
 public final class MemberSurvey {
 
@@ -116,7 +117,8 @@ public final class MemberSurvey {
       return Future.succeededFuture();
     }
     long nowNs = loop.nowNs();
-    // Forget members that have reconnected (the connection is younger than our entry) or disconnected (the connection age is -1).
+    // Forget members that have reconnected (the connection is younger than our entry) or
+    // disconnected (the connection age is -1).
     boolean disconnected =
         others
             .entrySet()

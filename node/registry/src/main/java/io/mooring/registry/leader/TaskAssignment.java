@@ -9,9 +9,11 @@ import java.util.function.Supplier;
 /**
  * Decides whether this member is responsible for a cluster-wide job.
  *
- * <p>Normally the leader is responsible. During a rollout, however, the leader may not yet have the flag that enables the job. Each member therefore <em>offers</em> the jobs that it can perform, and the {@link
- * MemberSurvey} learns what the others offer. If the leader does not offer a job, or cannot report its offers, the job goes to the lowest-ID connected member that offers it. If members briefly
- * disagree, both do the work, which is safe; see {@link LeaderTask}. Thread-safe.
+ * <p>Normally the leader is responsible. During a rollout, however, the leader may not yet have the
+ * flag that enables the job. Each member therefore <em>offers</em> the jobs that it can perform,
+ * and the {@link MemberSurvey} learns what the others offer. If the leader does not offer a job, or
+ * cannot report its offers, the job goes to the lowest-ID connected member that offers it. If
+ * members briefly disagree, both do the work, which is safe; see {@link LeaderTask}. Thread-safe.
  */
 public final class TaskAssignment {
 

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * accessors throw {@link #invalid} errors.
  *
  * <p>A published API parses its arguments <em>strictly</em>: an unknown or repeated argument is an
- * error, and an empty one is treated as absent. With lenient parsing, a misspelled filter would silently match
- * everything.
+ * error, and an empty one is treated as absent. With lenient parsing, a misspelled filter would
+ * silently match everything.
  */
 public final class Arguments extends Fields {
 

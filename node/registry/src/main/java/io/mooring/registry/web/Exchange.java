@@ -234,7 +234,8 @@ public final class Exchange {
   }
 
   /**
-   * Cancels the deadline. Unlike with {@link #park}, the request keeps its memory if the client disconnects, so that work that is shared with other requests continues.
+   * Cancels the deadline. Unlike with {@link #park}, the request keeps its memory if the client
+   * disconnects, so that work that is shared with other requests continues.
    *
    * @throws EtcdException if the deadline has already passed
    */

@@ -15,10 +15,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Charges the memory of all {@link WebApi} requests to the member's ledger: a
- * request body as it is parsed, a response until it has been written, and the state of a blocking
- * query while it waits. Small requests, large requests, waiting queries and the {@link #cache} have
- * separate accounts, so that none can starve the others.
+ * Charges the memory of all {@link WebApi} requests to the member's ledger: a request body as it is
+ * parsed, a response until it has been written, and the state of a blocking query while it waits.
+ * Small requests, large requests, waiting queries and the {@link #cache} have separate accounts, so
+ * that none can starve the others.
  *
  * <p>A request that does not fit is rejected. Response parts are charged once, regardless of how
  * many requests share them, so that a thousand clients can fetch the same list. Thread-safe.
@@ -119,8 +119,9 @@ public final class HttpMemory {
     }
 
     /**
-     * Adds a reference to each part. Parts that had no references are charged to the client. If other requests still reference those parts after this one ends, the parts remain in the account without counting toward any
-     * client's share.
+     * Adds a reference to each part. Parts that had no references are charged to the client. If
+     * other requests still reference those parts after this one ends, the parts remain in the
+     * account without counting toward any client's share.
      *
      * @param acquiredBytes the memory that the client has already acquired for the parts;
      *     concurrent requests may have made that estimate stale
@@ -163,7 +164,8 @@ public final class HttpMemory {
 
   /**
    * The memory charged to one request. Thread-safe: a reader thread may still add to it while the
-   * event loop closes it. Each method that adds memory therefore checks afterward whether the reservation is closed, and if so releases the memory.
+   * event loop closes it. Each method that adds memory therefore checks afterward whether the
+   * reservation is closed, and if so releases the memory.
    */
   final class Reservation {
 
@@ -235,7 +237,9 @@ public final class HttpMemory {
     }
 
     /**
-     * Moves the request's reserved memory to its client's share of the account for waiting queries, and charges the response parts in {@code body} there too. Both stay charged until the reservation is closed. Returns false if they don't fit.
+     * Moves the request's reserved memory to its client's share of the account for waiting queries,
+     * and charges the response parts in {@code body} there too. Both stay charged until the
+     * reservation is closed. Returns false if they don't fit.
      */
     boolean tryMoveToWaiting(ClientIdentity client, List<byte[]> body) {
       if (!client.tryAcquire(Resource.WAITING_QUERIES)) {

@@ -240,7 +240,10 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
     }
 
-    /** Adds the request to its client's statistics, at most once. Called as late as possible, so that the user is known. */
+    /**
+     * Adds the request to its client's statistics, at most once. Called as late as possible, so
+     * that the user is known.
+     */
     private void countRequest() {
       if (!requestCounted) {
         requestCounted = true;

@@ -18,8 +18,7 @@ record JsonParseCost(long heapBytes, int depth) {
   private static final int VALUE_BYTES = 80;
 
   /**
-   * Scans a text. It need not be well-formed, because the parser stops at the first error
-   * anyway.
+   * Scans a text. It need not be well-formed, because the parser stops at the first error anyway.
    */
   static JsonParseCost of(Buffer text) {
     long heapBytes = 2L * text.length(); // one non-Latin-1 character doubles a string's size

@@ -41,7 +41,8 @@ public record Source(Layout layout, String prefix) {
 
   /**
    * Returns whether instances are identified by address instead of by the end of their key. Dubbo's
-   * key contains the start time and go-zero's contains the lease, so with a key-based ID, a drain would not survive a restart of the instance.
+   * key contains the start time and go-zero's contains the lease, so with a key-based ID, a drain
+   * would not survive a restart of the instance.
    */
   public boolean idIsAddress() {
     return layout == Layout.DUBBO || layout == Layout.GO_ZERO;

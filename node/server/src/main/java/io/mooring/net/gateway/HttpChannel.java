@@ -27,7 +27,8 @@ final class HttpChannel implements TextChannel {
   private static final CharSequence GRPC = HttpHeaders.createOptimized("application/grpc");
 
   /**
-   * How much of a rejected request's body is read and discarded. Many clients read the response only after sending everything, and could miss the response if the connection closed earlier.
+   * How much of a rejected request's body is read and discarded. Many clients read the response
+   * only after sending everything, and could miss the response if the connection closed earlier.
    */
   private static final long MAX_DROPPED_BYTES = 16 << 20;
 

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * variant, enums are names or numbers, and unknown fields are ignored. Everything else is strict.
  * An error names the field but never its value, which may be a password.
  *
- * <p>The decoder writes the wire format while it reads the text, and builds no message objects. As with gRPC, the call checks later whether the member has memory for those objects.
+ * <p>The decoder writes the wire format while it reads the text, and builds no message objects. As
+ * with gRPC, the call checks later whether the member has memory for those objects.
  */
 final class JsonDecoder {
 
@@ -272,8 +273,8 @@ final class JsonDecoder {
   }
 
   /**
-   * A nested message's length is known only after it has been written, so its bytes are then shifted to make room
-   * for the length prefix.
+   * A nested message's length is known only after it has been written, so its bytes are then
+   * shifted to make room for the length prefix.
    */
   private void writeMessage(int field, MessageType type) throws IOException {
     writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);

@@ -22,9 +22,9 @@ import java.util.List;
  * file, 64-bit numbers as strings, bytes in Base64, and default values omitted.
  *
  * <p>Responses are already encoded, and this class reads their bytes without building message
- * objects. Converting a watch event costs a tenth as much as with protobuf's {@code JsonFormat}. Encoding can
- * also pause anywhere, so a response of any size is converted incrementally, as fast as the client
- * reads.
+ * objects. Converting a watch event costs a tenth as much as with protobuf's {@code JsonFormat}.
+ * Encoding can also pause anywhere, so a response of any size is converted incrementally, as fast
+ * as the client reads.
  *
  * <p>A message's fields must be encoded in field number order, which is true of all responses.
  */

@@ -170,7 +170,8 @@ final class JsonTransport implements CallTransport {
   }
 
   /**
-   * Resizes this call's memory reservation to match the input buffer. Returns false if the buffer does not fit. It always fits if no other request uses the account.
+   * Resizes this call's memory reservation to match the input buffer. Returns false if the buffer
+   * does not fit. It always fits if no other request uses the account.
    */
   private boolean reserveInputMemory() {
     long bytes = input.capacity() <= UNCOUNTED_TEXT_BYTES ? 0 : (long) COPIES * input.capacity();

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * {@link StreamCall}. It decodes requests, writes responses, enforces the deadline and updates
  * metrics. A {@link CallTransport} connects it to the client.
  *
- * <p>A call closes exactly once, when it responds, its deadline expires or its client disconnects. Vert.x throws on a write to a disconnected client's stream, so a closed call discards all writes.
+ * <p>A call closes exactly once, when it responds, its deadline expires or its client disconnects.
+ * Vert.x throws on a write to a disconnected client's stream, so a closed call discards all writes.
  *
  * <p>Confined to the client event loop.
  *
@@ -277,7 +278,8 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   }
 
   /**
-   * Returns the error with which to reject the call because of its metadata, or null. As in etcd's interceptors, the {@link LearnerGuard} check takes precedence over this error.
+   * Returns the error with which to reject the call because of its metadata, or null. As in etcd's
+   * interceptors, the {@link LearnerGuard} check takes precedence over this error.
    */
   final @Nullable WireError rejection() {
     return rejection;
@@ -377,8 +379,8 @@ public abstract class Call<Q extends Message> implements CallOrigin {
 
   /**
    * Writes to the transport and turns an exception into a failed future. Vert.x throws if the
-   * client has disconnected and the call has not been notified yet. The exception must not reach the
-   * caller, which may be responding to many calls in a loop.
+   * client has disconnected and the call has not been notified yet. The exception must not reach
+   * the caller, which may be responding to many calls in a loop.
    */
   private static Future<Void> send(Supplier<Future<Void>> write) {
     try {
@@ -395,7 +397,8 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   }
 
   /**
-   * If a response occupies memory, registers it with {@link SlowReaders} until the client has read it.
+   * If a response occupies memory, registers it with {@link SlowReaders} until the client has read
+   * it.
    */
   private SlowReaders.@Nullable Reader monitorUnread(ReplyBuffer reply) {
     if (!reply.needsClose()) {

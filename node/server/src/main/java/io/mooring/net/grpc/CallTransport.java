@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * messages and final status to the client, and passes what the client sends to the call.
  *
  * <p>All methods are called on the client event loop. After {@link #finish} or {@link #end}, only
- * {@link #reset} and {@link #closed} may be called. Methods may throw if the client has disconnected and
- * the call has not been notified yet.
+ * {@link #reset} and {@link #closed} may be called. Methods may throw if the client has
+ * disconnected and the call has not been notified yet.
  */
 public interface CallTransport {
 

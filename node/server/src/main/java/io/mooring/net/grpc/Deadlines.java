@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks call deadlines on one client event loop. Most clients allow several seconds for a call
  * that completes within milliseconds. A timer would cost as much as the rest of such a call, so
- * timers are started in periodic batches, and only for calls that are still open. Confined to the event loop.
+ * timers are started in periodic batches, and only for calls that are still open. Confined to the
+ * event loop.
  */
 final class Deadlines {
   static final long TIMER_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(20);

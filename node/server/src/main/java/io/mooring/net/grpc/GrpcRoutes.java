@@ -46,8 +46,8 @@ public final class GrpcRoutes {
     /**
      * Handles a request, like {@link UnaryMethod#call}.
      *
-     * @param canceled whether the client has disconnected or the deadline has expired; must be polled on
-     *     the event loop
+     * @param canceled whether the client has disconnected or the deadline has expired; must be
+     *     polled on the event loop
      */
     Future<ReplyBuffer> call(CallContext context, Q request, BooleanSupplier canceled);
   }

@@ -9,7 +9,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues large request messages until memory is available, so that a burst of large writes waits instead of being rejected or filling the heap.
+ * Queues large request messages until memory is available, so that a burst of large writes waits
+ * instead of being rejected or filling the heap.
  *
  * <p>A message that arrives in one HTTP/2 frame (up to 16 KiB) needs no reservation. A larger one
  * must first reserve its size as a {@link Reservation}. While it waits, its client can send only

@@ -11,7 +11,10 @@ import java.util.function.LongSupplier;
 /**
  * Delays new calls that require a leader while an election is in progress.
  *
- * <p>A follower considers the leader lost as soon as the connection to it breaks. At the same moment, the dead leader's clients reconnect to the followers. Those clients treat "no leader" as fatal and close their watches. An etcd follower takes an election timeout to notice the loss, so this gate rejects calls only once there has been no leader for that long.
+ * <p>A follower considers the leader lost as soon as the connection to it breaks. At the same
+ * moment, the dead leader's clients reconnect to the followers. Those clients treat "no leader" as
+ * fatal and close their watches. An etcd follower takes an election timeout to notice the loss, so
+ * this gate rejects calls only once there has been no leader for that long.
  *
  * <p>Each client event loop has its own instance, confined to that loop.
  */
@@ -49,7 +52,8 @@ public final class LeaderGate {
   }
 
   /**
-   * Delays a call. If there has already been no leader for an election timeout, releases the call before returning.
+   * Delays a call. If there has already been no leader for an election timeout, releases the call
+   * before returning.
    */
   void awaitLeader(Waiter waiter) {
     waiters.add(waiter);

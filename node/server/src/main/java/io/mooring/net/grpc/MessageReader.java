@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A message that arrives in one frame is delivered immediately. For a longer one, the reader
- * first needs a memory reservation from {@link LargeRequestQueue}. Until the reservation is granted, the reader does not consume the stream, so the client stops once the flow-control window is full. After the grant, the reader extends the window to cover the whole message, which arrives as fast as the network allows.
+ * first needs a memory reservation from {@link LargeRequestQueue}. Until the reservation is
+ * granted, the reader does not consume the stream, so the client stops once the flow-control window
+ * is full. After the grant, the reader extends the window to cover the whole message, which arrives
+ * as fast as the network allows.
  *
  * <p>Confined to the client event loop.
  */

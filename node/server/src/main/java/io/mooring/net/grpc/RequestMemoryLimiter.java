@@ -43,7 +43,8 @@ public final class RequestMemoryLimiter {
   private static final int TXN_LISTS = 3;
 
   /**
-   * The fraction of the account that is available to streaming calls and to other calls that may wait indefinitely, such as Lock. The rest is reserved for ordinary unary calls.
+   * The fraction of the account that is available to streaming calls and to other calls that may
+   * wait indefinitely, such as Lock. The rest is reserved for ordinary unary calls.
    */
   private static final double STREAMS_FRACTION = 0.5;
 

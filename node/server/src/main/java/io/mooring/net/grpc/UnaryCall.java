@@ -21,7 +21,8 @@ final class UnaryCall<Q extends Message> extends Call<Q> {
   private boolean received;
 
   /**
-   * Whether the service is using the request. It keeps doing so even if the client cancels the call.
+   * Whether the service is using the request. It keeps doing so even if the client cancels the
+   * call.
    */
   private boolean serving;
 

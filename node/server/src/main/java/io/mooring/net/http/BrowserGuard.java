@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  *       rebinding).
  * </ul>
  *
- * <p>Clients other than browsers do not report an origin. The host name rule still applies to their requests.
+ * <p>Clients other than browsers do not report an origin. The host name rule still applies to their
+ * requests.
  *
  * <p>This is the first route of each client event loop's {@link HttpRouter}. The {@code
  * CorsHandler} of vertx-web cannot replace it: that handler rejects every request from an unlisted
@@ -167,7 +168,8 @@ public final class BrowserGuard implements Handler<RoutingContext> {
 
   /**
    * Returns whether the origin's host denotes this server. A site that points its own name at a
-   * proxy can also send {@link #CONSOLE_HEADER}. If the proxy rewrites {@code Host}, the host check never sees that name, so this method requires the name to be in the whitelist.
+   * proxy can also send {@link #CONSOLE_HEADER}. If the proxy rewrites {@code Host}, the host check
+   * never sees that name, so this method requires the name to be in the whitelist.
    */
   private boolean isOwnHost(String origin, HttpServerRequest request) {
     int start = origin.indexOf("://");

@@ -99,7 +99,8 @@ public final class ClientConnections {
   /**
    * Client connection settings. Durations are in nanoseconds.
    *
-   * @param maxConnections the maximum number of open connections, at least 1. If one client has a large number N of them, the other clients may exceed the limit by N/11
+   * @param maxConnections the maximum number of open connections, at least 1. If one client has a
+   *     large number N of them, the other clients may exceed the limit by N/11
    * @param minPingNs the minimum time between a client's pings; 0 for gRPC's default of 5 minutes
    * @param pingIntervalNs the idle time after which the server pings a client; 0 disables pings
    * @param pingTimeoutNs how long to wait for a ping response before closing the connection

@@ -148,7 +148,8 @@ public final class ConnectionAcceptor {
     }
 
     /**
-     * Adds a TLS handler after this one if the connection's address offers TLS, and returns whether the handler was added.
+     * Adds a TLS handler after this one if the connection's address offers TLS, and returns whether
+     * the handler was added.
      */
     private boolean addOptionalTls(ChannelHandlerContext context) {
       for (OptionalTls offered : optionalTlsAddresses) {

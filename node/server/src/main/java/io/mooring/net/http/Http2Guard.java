@@ -18,10 +18,10 @@ import java.util.concurrent.TimeUnit;
  * <p>Netty's frame reader has its own protection against endless headers.
  *
  * <p>Without TLS, pings follow gRPC's rule: a client may send one every five seconds while it has
- * an open call, and otherwise one every two hours. Each data frame from the server allows one more ping,
- * because clients use pings to measure bandwidth. The third excess ping closes the connection with
- * {@code too_many_pings}, after which clients double their interval. With TLS, etcd serves gRPC
- * through Go's HTTP server, which has no such rule.
+ * an open call, and otherwise one every two hours. Each data frame from the server allows one more
+ * ping, because clients use pings to measure bandwidth. The third excess ping closes the connection
+ * with {@code too_many_pings}, after which clients double their interval. With TLS, etcd serves
+ * gRPC through Go's HTTP server, which has no such rule.
  */
 final class Http2Guard implements ConnectionGuard {
 

@@ -18,8 +18,8 @@ import java.util.Set;
 
 /**
  * The version, health and metrics endpoints, with etcd's exact response bodies, and a root page
- * that lists them. As in etcd, only GET is allowed; even HEAD is rejected. Each event loop has its own
- * instance.
+ * that lists them. As in etcd, only GET is allowed; even HEAD is rejected. Each event loop has its
+ * own instance.
  */
 public final class StatusPages {
 

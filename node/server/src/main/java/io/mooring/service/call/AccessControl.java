@@ -70,7 +70,8 @@ public final class AccessControl {
   }
 
   /**
-   * Authorizes a read from a view that the request already has, for example a read of a lease's keys.
+   * Authorizes a read from a view that the request already has, for example a read of a lease's
+   * keys.
    *
    * @param access as for {@link #authorizeLocal}
    * @return the view; fails if the caller lacks permission

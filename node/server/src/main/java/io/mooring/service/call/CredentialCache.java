@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Verifies and caches passwords for all APIs. bcrypt is far too slow for clients that send their
  * password with every heartbeat, or log in for every stream. A correct password is therefore cached
- * until it changes. The cache stores a digest that is salted with the user's stored hash, and is therefore valid only for that hash.
+ * until it changes. The cache stores a digest that is salted with the user's stored hash, and is
+ * therefore valid only for that hash.
  *
  * <p>A digest is much cheaper to brute-force than a bcrypt hash. It must never be persisted or
  * logged, and is sent to other members only over mutual TLS. Thread-safe.
@@ -90,7 +91,8 @@ public final class CredentialCache {
   }
 
   /**
-   * Verifies a password against the given users. A cached password is accepted immediately. Any other password costs a full hash, even if the user does not exist.
+   * Verifies a password against the given users. A cached password is accepted immediately. Any
+   * other password costs a full hash, even if the user does not exist.
    *
    * @param loop the current event loop, whose clock the deadline uses
    * @return a future that fails if the password is wrong or too many clients are waiting

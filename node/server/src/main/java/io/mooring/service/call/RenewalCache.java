@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * Remembers, for each lease, the permissions that last allowed writing all of its keys, so that a
  * renewal need not read the keys from storage. Thread-safe.
  *
- * <p>The cache key is the {@link Lease} itself, which changes when a key is attached or the lease ID is reused.
- * The lease table already holds that object, so an entry adds only about 50 bytes, which fit in the
- * heap that {@code TableLimits} charges per lease.
+ * <p>The cache key is the {@link Lease} itself, which changes when a key is attached or the lease
+ * ID is reused. The lease table already holds that object, so an entry adds only about 50 bytes,
+ * which fit in the heap that {@code TableLimits} charges per lease.
  *
  * <p>The entry of a current lease is never evicted. Instead, each insertion checks the next few
  * entries in rotation and drops those whose lease has changed or been revoked.

@@ -30,8 +30,9 @@ public final class StreamRetries {
   private static final long LOGIN_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
-   * How long after a token's first rejection its streams are still told to retry. All streams that share the token retry within this time, so a client that presents the token later is assumed to have a
-   * fixed token that it cannot refresh.
+   * How long after a token's first rejection its streams are still told to retry. All streams that
+   * share the token retry within this time, so a client that presents the token later is assumed to
+   * have a fixed token that it cannot refresh.
    */
   private static final long TOKEN_RETRY_NS = TimeUnit.SECONDS.toNanos(2);
 

@@ -35,7 +35,8 @@ public final class RenewalForwarder {
   private static final int MAX_MESSAGES_IN_FLIGHT = 8;
 
   /**
-   * The maximum time that accumulated renewals wait for an outstanding response, which may never arrive if the leader has failed.
+   * The maximum time that accumulated renewals wait for an outstanding response, which may never
+   * arrive if the leader has failed.
    */
   private static final long MAX_BATCH_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -47,7 +48,8 @@ public final class RenewalForwarder {
   private int messagesInFlight;
 
   /**
-   * The timer that sends {@link #pendingIds}; null if no renewals are pending, or if they will be sent in this event loop iteration.
+   * The timer that sends {@link #pendingIds}; null if no renewals are pending, or if they will be
+   * sent in this event loop iteration.
    */
   private Loop.@Nullable Timer batchTimer;
 

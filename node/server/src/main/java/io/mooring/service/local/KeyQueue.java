@@ -49,7 +49,9 @@ import org.jspecify.annotations.Nullable;
  * that found the key already present removes it only while an older key exists. The retry then
  * fails, but an owner never loses the name.
  *
- * <p>As a result, a key may remain until its lease expires. This happens if the key becomes the oldest before a call that found it present has removed it, or if the key's write times out with an unknown outcome.
+ * <p>As a result, a key may remain until its lease expires. This happens if the key becomes the
+ * oldest before a call that found it present has removed it, or if the key's write times out with
+ * an unknown outcome.
  *
  * <p>Each client event loop has its own instance, confined to that loop.
  */

@@ -308,7 +308,8 @@ public final class LocalClient {
     }
 
     /**
-     * Ends the watch so that the listener reads its keys again. A call that cannot get a watcher polls this way, so that it keeps its place in a lock or election queue.
+     * Ends the watch so that the listener reads its keys again. A call that cannot get a watcher
+     * polls this way, so that it keeps its place in a lock or election queue.
      */
     private void poll() {
       if (!closed) {

@@ -48,7 +48,8 @@ final class LargeDelete {
     void deleted(Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine engine, long tookNs);
 
     /**
-     * Called when the state machine has caught up. The apply thread then owns the state machine and its engine again.
+     * Called when the state machine has caught up. The apply thread then owns the state machine and
+     * its engine again.
      */
     void caughtUp(Machine machine, MvccEngine engine);
   }
@@ -175,8 +176,8 @@ final class LargeDelete {
   }
 
   /**
-   * Starts a round with either one large delete or all entries up to the next large delete. The rounds get
-   * shorter, because the delete thread sends neither responses nor events.
+   * Starts a round with either one large delete or all entries up to the next large delete. The
+   * rounds get shorter, because the delete thread sends neither responses nor events.
    */
   private void nextRound() {
     if (backlog.isEmpty()) {

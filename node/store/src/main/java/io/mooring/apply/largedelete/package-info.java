@@ -5,9 +5,9 @@
  * <p>During that time there are two state machines. The apply thread continues with a
  * <em>preview</em>: a copy of the state machine on top of a {@link
  * io.mooring.machine.mvcc.RangeTombstoneEngine}, which immediately shows the keys as deleted. The
- * real state machine and its engine move to the delete thread. There the real state machine applies the delete,
- * followed by every entry that the preview has applied in the meantime, including other large
- * deletes, until it has caught up.
+ * real state machine and its engine move to the delete thread. There the real state machine applies
+ * the delete, followed by every entry that the preview has applied in the meantime, including other
+ * large deletes, until it has caught up.
  *
  * <pre>
  *   apply thread    machine ─┬─ preview: delete, 9, 10, 11, 12, 13 ──────────────┬─ machine: 14 …
@@ -28,7 +28,8 @@
  *   <li>another large delete arrives when the preview already has 16 range tombstones.
  * </ul>
  *
- * <p>Other writes wait for one or two scans of the keys, which is much faster than deleting them, if:
+ * <p>Other writes wait for one or two scans of the keys, which is much faster than deleting them,
+ * if:
  *
  * <ul>
  *   <li>a user other than root revokes a lease with that many keys, because each key needs a

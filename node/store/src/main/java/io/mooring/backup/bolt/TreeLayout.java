@@ -13,7 +13,8 @@ import java.util.List;
  * tree.
  *
  * <p>bbolt requires every branch page to have at least two children, and panics when it later
- * deletes from a tree that violates this. A branch page is therefore completed only once two more children are waiting for the next branch page.
+ * deletes from a tree that violates this. A branch page is therefore completed only once two more
+ * children are waiting for the next branch page.
  */
 final class TreeLayout {
 
@@ -123,7 +124,9 @@ final class TreeLayout {
     private int count;
     private long pageBytes = PageFormat.HEADER_BYTES;
 
-    /** The number of children that fit in one page, or 0 while all the waiting children still fit. */
+    /**
+     * The number of children that fit in one page, or 0 while all the waiting children still fit.
+     */
     private int childrenPerPage;
 
     void add(int length) {

@@ -51,8 +51,8 @@ public final class AuthTable {
   private static final int USER_BYTES = 640;
 
   /**
-   * The heap estimate counts a user record this many times, because its name is also a key in this table and in
-   * the permission and password caches.
+   * The heap estimate counts a user record this many times, because its name is also a key in this
+   * table and in the permission and password caches.
    */
   private static final int USER_COPIES = 4;
 

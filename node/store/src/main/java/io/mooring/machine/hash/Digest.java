@@ -5,8 +5,9 @@ import java.util.zip.CRC32C;
 
 /**
  * 64-bit digests of bytes and numbers. They detect accidental differences between members, but
- * offer no protection against an attacker. A digest of bytes concatenates two checksums, which detect every change within 32 consecutive bits. A final mix spreads the checksums' bits, so that a sum of digests is as strong as a
- * single digest.
+ * offer no protection against an attacker. A digest of bytes concatenates two checksums, which
+ * detect every change within 32 consecutive bits. A final mix spreads the checksums' bits, so that
+ * a sum of digests is as strong as a single digest.
  */
 public final class Digest {
 

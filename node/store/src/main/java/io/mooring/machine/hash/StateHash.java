@@ -70,7 +70,8 @@ public final class StateHash {
   static final int STORED_CHECKPOINTS = 16;
 
   /**
-   * The number of checkpoints kept in memory. Members compare a checkpoint within seconds, and it must be retained until then even at the highest write rate.
+   * The number of checkpoints kept in memory. Members compare a checkpoint within seconds, and it
+   * must be retained until then even at the highest write rate.
    */
   static final int RETAINED_CHECKPOINTS = 1_024;
 
@@ -331,7 +332,8 @@ public final class StateHash {
   }
 
   /**
-   * Returns false for the row that stores the hash itself, and for LEASE_KEY rows, which can be derived from the live keys.
+   * Returns false for the row that stores the hash itself, and for LEASE_KEY rows, which can be
+   * derived from the live keys.
    */
   private static boolean isHashed(Table table, byte[] key) {
     return table != Table.LEASE_KEY && !(table == Table.META && Arrays.equals(key, ROW));

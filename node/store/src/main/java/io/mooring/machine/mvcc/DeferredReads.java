@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each part is read from an engine snapshot, at the revision before the command. Some operations
  * in a transaction must also see that transaction's earlier changes, which are therefore overlaid
- * on the snapshot. A put is recorded as the version that it wrote, which is no larger than the request, and a delete as the requested range. Later writes cannot affect the result, as long as a pin keeps
- * {@link #lowestRevision} readable.
+ * on the snapshot. A put is recorded as the version that it wrote, which is no larger than the
+ * request, and a delete as the requested range. Later writes cannot affect the result, as long as a
+ * pin keeps {@link #lowestRevision} readable.
  *
  * <p>Immutable once built, and then thread-safe.
  */

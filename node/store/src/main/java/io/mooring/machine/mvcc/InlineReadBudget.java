@@ -1,9 +1,10 @@
 package io.mooring.machine.mvcc;
 
 /**
- * Limits how much of its own response a command may read while it is being applied. These reads, such as a transaction's ranges and previous values, do not change the state, yet all other commands
- * have to wait for them. The apply thread therefore reads only small responses, and only if a
- * caller is waiting. The rest becomes {@link DeferredReads}, which a reader thread completes.
+ * Limits how much of its own response a command may read while it is being applied. These reads,
+ * such as a transaction's ranges and previous values, do not change the state, yet all other
+ * commands have to wait for them. The apply thread therefore reads only small responses, and only
+ * if a caller is waiting. The rest becomes {@link DeferredReads}, which a reader thread completes.
  *
  * <p>Created per command, and confined to the apply thread. It never affects what is written or
  * rejected.

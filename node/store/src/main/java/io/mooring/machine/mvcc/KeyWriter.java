@@ -50,7 +50,8 @@ public final class KeyWriter {
 
   /**
    * Counts the keys deleted by the last operation, if it wrote a range tombstone. Each of those
-   * keys needs its own sub revision, but only one has been allocated so far. The count is computed only if another change needs the next sub revision.
+   * keys needs its own sub revision, but only one has been allocated so far. The count is computed
+   * only if another change needs the next sub revision.
    */
   private @Nullable LongSupplier hiddenKeyCount;
 

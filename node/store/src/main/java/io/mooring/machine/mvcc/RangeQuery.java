@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param limit the maximum number of key-values in the response, or 0 for no limit
  * @param countOnly whether to return only the count, which ignores the limit and filters
  * @param keysOnly whether to omit values
- * @param includesLease whether a {@code keysOnly} response includes leases. Unless a keys-only range is sorted by value, etcd 3.7 serves it from the index, which has no leases
+ * @param includesLease whether a {@code keysOnly} response includes leases. Unless a keys-only
+ *     range is sorted by value, etcd 3.7 serves it from the index, which has no leases
  * @param needsCount whether the response needs the count. The pages of a streamed range do not
  * @param order the requested sort order
  * @param target the requested sort target
@@ -43,7 +44,10 @@ public record RangeQuery(
   enum Plan {
     /** The cursor's order is already the response order, so nothing is buffered. */
     STREAM,
-    /** The first {@code limit + 1} key-values in key order are sorted, and then truncated to the limit. */
+    /**
+     * The first {@code limit + 1} key-values in key order are sorted, and then truncated to the
+     * limit.
+     */
     WINDOW,
     /** All key-values that pass the filters are sorted, and then truncated to the limit. */
     SORT

@@ -83,7 +83,8 @@ final class RangeSorter {
   }
 
   /**
-   * Offers the cursor's version, and keeps it only if it sorts early enough to be within the limits.
+   * Offers the cursor's version, and keeps it only if it sorts early enough to be within the
+   * limits.
    */
   void add(VersionCursor at) {
     offered++;

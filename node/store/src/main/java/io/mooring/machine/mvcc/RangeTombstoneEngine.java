@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  *   base engine    … 7 | one tombstone per key, then the same changes, all written later
  * </pre>
  *
- * <p>The base engine serves every revision that it has reached. Once the base engine has caught up, this engine simply delegates to it, so views that still refer to this engine remain usable. Nothing here is
- * persisted. After a crash, the base engine catches up from the Raft log as usual.
+ * <p>The base engine serves every revision that it has reached. Once the base engine has caught up,
+ * this engine simply delegates to it, so views that still refer to this engine remain usable.
+ * Nothing here is persisted. After a crash, the base engine catches up from the Raft log as usual.
  *
  * <p>Until the base engine catches up, {@link #state} reports the key count and size from before
  * the first delete.

@@ -28,8 +28,8 @@ public final class RequestValidation {
 
   /**
    * The recursion limit for protobuf decoders: the depth that a request may have, plus a few
-   * enclosing messages. Each level of transaction nesting uses two levels of recursion, and log entries from earlier
-   * releases may contain unknown fields nested up to 600 deep.
+   * enclosing messages. Each level of transaction nesting uses two levels of recursion, and log
+   * entries from earlier releases may contain unknown fields nested up to 600 deep.
    */
   public static final int DECODE_RECURSION_LIMIT = 616;
 
@@ -65,7 +65,8 @@ public final class RequestValidation {
   /**
    * Returns the error for an invalid transaction, or null if it is valid.
    *
-   * @param maxOps the operation limit. A nested transaction may use only what its enclosing transactions have left of it
+   * @param maxOps the operation limit. A nested transaction may use only what its enclosing
+   *     transactions have left of it
    */
   public static @Nullable WireError txn(TxnRequest request, int maxOps) {
     WireError rejection = validateTxnLevel(request, maxOps, 1);

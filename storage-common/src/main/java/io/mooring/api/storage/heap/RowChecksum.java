@@ -32,7 +32,9 @@ public final class RowChecksum {
   }
 
   /**
-   * Returns the exception for a row that does not match its checksum. The exception's kind is not {@code CORRUPT}, because the files still contain the correct value and a restart is enough to recover.
+   * Returns the exception for a row that does not match its checksum. The exception's kind is not
+   * {@code CORRUPT}, because the files still contain the correct value and a restart is enough to
+   * recover.
    */
   public static EngineException mismatch(HeapRow row) {
     String message =

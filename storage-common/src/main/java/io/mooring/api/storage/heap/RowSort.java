@@ -4,7 +4,8 @@ import io.mooring.api.storage.tree.KeyHead;
 import java.util.Arrays;
 
 /**
- * Sorts rows by key. Startup sorts up to 100,000 rows before the JIT compiler has optimized any code. The keys are scattered in memory, so comparing them directly would take a fifth of the
+ * Sorts rows by key. Startup sorts up to 100,000 rows before the JIT compiler has optimized any
+ * code. The keys are scattered in memory, so comparing them directly would take a fifth of the
  * startup time.
  *
  * <p>Instead, each row is encoded as a {@code long}: the four key bytes that follow the common

@@ -9,7 +9,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of commits from the apply thread to the writer thread. It limits the bytes and log entries that are committed but not yet durable. This is the only place where the apply thread waits for the disk.
+ * The queue of commits from the apply thread to the writer thread. It limits the bytes and log
+ * entries that are committed but not yet durable. This is the only place where the apply thread
+ * waits for the disk.
  */
 final class Backlog {
 

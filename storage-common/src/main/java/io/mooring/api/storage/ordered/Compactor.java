@@ -110,7 +110,8 @@ final class Compactor {
   private byte @Nullable [] pruneFrom;
 
   /**
-   * Truncation counts as late once the history grows past this revision, which is the history's last revision when compaction began, plus half the number of revisions being dropped.
+   * Truncation counts as late once the history grows past this revision, which is the history's
+   * last revision when compaction began, plus half the number of revisions being dropped.
    */
   private long lateAfterMain;
 
@@ -224,7 +225,8 @@ final class Compactor {
   }
 
   /**
-   * Returns how many records a slice must process per new put. If compaction is too slow, these larger slices fill the backlog, which throttles writes before the disk fills up.
+   * Returns how many records a slice must process per new put. If compaction is too slow, these
+   * larger slices fill the backlog, which throttles writes before the disk fills up.
    */
   private int recordsPerPut() {
     if (meta.pruning) {

@@ -12,9 +12,11 @@ import io.mooring.api.storage.tree.PersistentTree;
  * <p>This order is safe because the apply thread removes a row from the heap only after a store
  * transaction has committed it. A row that is present in both places is identical in both.
  *
- * <p>The overlay is limited to a quarter of the store's keys, clamped to between 25,000 and 100,000 rows. It also has a byte limit. At startup it is rebuilt from the history after the last merged revision, so startup time depends on those limits and not on the size of the store. Seeds (versions from below the compact
- * revision, loaded from a Raft snapshot or backup) are not part of the tail, and their values are
- * always inline.
+ * <p>The overlay is limited to a quarter of the store's keys, clamped to between 25,000 and 100,000
+ * rows. It also has a byte limit. At startup it is rebuilt from the history after the last merged
+ * revision, so startup time depends on those limits and not on the size of the store. Seeds
+ * (versions from below the compact revision, loaded from a Raft snapshot or backup) are not part of
+ * the tail, and their values are always inline.
  *
  * <p>To find the version that a put replaces, the apply thread first checks the {@code
  * MetadataCache}. On a miss, or when it needs the old value, it checks the overlay, the {@code

@@ -43,9 +43,7 @@ final class KeyFilter {
   /** Bits set per key. They are all in one word, so a lookup touches a single cache line. */
   private static final int BITS_SET_PER_KEY = 5;
 
-  /**
-   * A new filter has at least 1/8 of the maximum size, so that rebuilds are rare.
-   */
+  /** A new filter has at least 1/8 of the maximum size, so that rebuilds are rare. */
   private static final int MIN_SIZE_DIVISOR = 8;
 
   private final long maxWords;

@@ -31,7 +31,8 @@ final class MergeCheckpoints {
   private final ArrayDeque<Checkpoint> checkpoints = new ArrayDeque<>();
 
   /**
-   * Adds a checkpoint. It replaces any earlier checkpoint at the same position, because that one covers fewer revisions.
+   * Adds a checkpoint. It replaces any earlier checkpoint at the same position, because that one
+   * covers fewer revisions.
    */
   void add(byte[] position, long historyThrough, long historyWeight) {
     if (position.length > MAX_POSITION_BYTES) {

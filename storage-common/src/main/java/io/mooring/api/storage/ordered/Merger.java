@@ -42,17 +42,22 @@ final class Merger {
   private static final int CHECKPOINTS = 64;
 
   /**
-   * Limits the history that startup may have to replay to 3/2 of the overlay's byte limit. A pass over an overlay full of random keys spans almost twice the
-   * limit. A smaller value keeps the overlay emptier, so each change costs more page writes.
+   * Limits the history that startup may have to replay to 3/2 of the overlay's byte limit. A pass
+   * over an overlay full of random keys spans almost twice the limit. A smaller value keeps the
+   * overlay emptier, so each change costs more page writes.
    */
   private static final int REPLAY_HALVES = 3;
 
   /**
-   * While older changes are waiting, a pass is restarted once the history has grown by 3 times the overlay's byte limit.
+   * While older changes are waiting, a pass is restarted once the history has grown by 3 times the
+   * overlay's byte limit.
    */
   private static final int MAX_PASS_OVERLAYS = 3;
 
-  /** The overlay's row limit is 1/4 of the store's key count, clamped by {@link #maxRows}. At this ratio, a pass updates about every other key. */
+  /**
+   * The overlay's row limit is 1/4 of the store's key count, clamped by {@link #maxRows}. At this
+   * ratio, a pass updates about every other key.
+   */
   private static final int KEYS_PER_ROW = 4;
 
   private static final int PREFETCH_ROWS = 32;
@@ -80,7 +85,8 @@ final class Merger {
   private int prefetched;
 
   /**
-   * Creates a merger. At this point, the overlay must contain exactly the rows to merge. Later it may also contain other rows.
+   * Creates a merger. At this point, the overlay must contain exactly the rows to merge. Later it
+   * may also contain other rows.
    *
    * @param overlay supplies the newest change of every key that has not been merged yet
    */
@@ -285,8 +291,8 @@ final class Merger {
   }
 
   /**
-   * Loads rows into the CPU cache, because rows that are adjacent in key order are scattered in memory. These loads are independent of
-   * each other, so the CPU overlaps their cache misses.
+   * Loads rows into the CPU cache, because rows that are adjacent in key order are scattered in
+   * memory. These loads are independent of each other, so the CPU overlaps their cache misses.
    */
   private void prefetch(List<Row> rows, int from, int to) {
     int sum = 0;

@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
 public final class OrderedEngine implements MvccEngine {
 
   /**
-   * The default limit on the rows that one call trims from the overlay. After a batch, the limit is raised to twice the batch size if that is more. The writer merges at most twice the batch size per batch, so trimming
-   * never falls behind.
+   * The default limit on the rows that one call trims from the overlay. After a batch, the limit is
+   * raised to twice the batch size if that is more. The writer merges at most twice the batch size
+   * per batch, so trimming never falls behind.
    */
   private static final int TRIM_ROWS = 1024;
 
@@ -66,7 +67,8 @@ public final class OrderedEngine implements MvccEngine {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /**
-   * Set once the store is closed, which makes open snapshots unusable too. They remain usable while {@link #close} is waiting for them.
+   * Set once the store is closed, which makes open snapshots unusable too. They remain usable while
+   * {@link #close} is waiting for them.
    */
   private volatile boolean storeClosed;
 
@@ -97,8 +99,10 @@ public final class OrderedEngine implements MvccEngine {
   private long sequence;
 
   /**
-   * The sum of the bytes by which each commit has exceeded {@link #transactionBytes}. The writer merges at most {@code transactionBytes} per commit, and the rest only when it is idle. A series of large commits would
-   * therefore fill the heap unless a batch occasionally waited for the merge.
+   * The sum of the bytes by which each commit has exceeded {@link #transactionBytes}. The writer
+   * merges at most {@code transactionBytes} per commit, and the rest only when it is idle. A series
+   * of large commits would therefore fill the heap unless a batch occasionally waited for the
+   * merge.
    */
   private long excessBytes;
 
@@ -299,7 +303,8 @@ public final class OrderedEngine implements MvccEngine {
       heap = next;
       backlog.add(pending);
     } else {
-      // Seeds are not in the tail, so once a later change hides a seed, the seed can be read only from the store. The store must therefore contain the seeds before the state is published.
+      // Seeds are not in the tail, so once a later change hides a seed, the seed can be read only
+      // from the store. The store must therefore contain the seeds before the state is published.
       backlog.add(pending);
       backlog.awaitWritten();
       heap = next;

@@ -13,7 +13,8 @@ import io.mooring.api.storage.Revision;
 final class PruneQueue {
 
   /**
-   * A full queue uses 12 MiB of heap. The capacity is one below a power of two because a change may add two revisions, and the second must not double the arrays.
+   * A full queue uses 12 MiB of heap. The capacity is one below a power of two because a change may
+   * add two revisions, and the second must not double the arrays.
    */
   private static final int CAPACITY = (1 << 20) - 1;
 

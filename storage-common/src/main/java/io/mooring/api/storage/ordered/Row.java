@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The payload and links are either objects that the row references, or part of its encoded
  * record in a {@link SlabAllocator.Slab}. A row in a slab may be used only by the apply thread, the
- * writer thread, and readers of a heap state that contains the row. Once they are done with the row, its memory is reused.
+ * writer thread, and readers of a heap state that contains the row. Once they are done with the
+ * row, its memory is reused.
  */
 final class Row extends HeapRow {
 

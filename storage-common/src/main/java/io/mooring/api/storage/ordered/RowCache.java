@@ -16,8 +16,10 @@ import org.jspecify.annotations.Nullable;
  * commit. If a slow reader then offers a row that it read before the commit, the offer has no
  * effect, because its revision is too low.
  *
- * <p>A row is admitted only after two consecutive misses for its key in its slot. Otherwise, reads scattered over a large store would constantly replace entries. That would yield hardly any hits, and the garbage collector would copy every entry. When few keys share a slot, most misses are repeats,
- * so a full cache admits only a sample of those rows. A hot key is soon sampled.
+ * <p>A row is admitted only after two consecutive misses for its key in its slot. Otherwise, reads
+ * scattered over a large store would constantly replace entries. That would yield hardly any hits,
+ * and the garbage collector would copy every entry. When few keys share a slot, most misses are
+ * repeats, so a full cache admits only a sample of those rows. A hot key is soon sampled.
  */
 final class RowCache {
 

@@ -19,9 +19,10 @@ import java.util.List;
  *      └───────────────────────────────────────────────────────────────────────────────────┘
  * </pre>
  *
- * <p>A row is released once it has been merged, or superseded by a change that the writer has processed. By then the store contains the row, and the next published heap state does not. Rows are
- * not released in the order in which they were added, so slabs use about twice as much memory as
- * their live rows.
+ * <p>A row is released once it has been merged, or superseded by a change that the writer has
+ * processed. By then the store contains the row, and the next published heap state does not. Rows
+ * are not released in the order in which they were added, so slabs use about twice as much memory
+ * as their live rows.
  *
  * <p>Direct buffers are freed only by garbage collection, and with {@code -XX:+DisableExplicitGC},
  * running out of direct memory does not trigger one. Surplus slabs are therefore reused until they

@@ -72,7 +72,8 @@ abstract class StoreReader implements VersionReader {
   }
 
   /**
-   * Returns true if a key is known to be absent from the newest state. Does not read the store. The key must not be in the overlay.
+   * Returns true if a key is known to be absent from the newest state. Does not read the store. The
+   * key must not be in the overlay.
    */
   boolean isKnownAbsent(byte[] key) {
     return false;
@@ -205,7 +206,8 @@ abstract class StoreReader implements VersionReader {
   }
 
   /**
-   * Returns a key's newest change, possibly without its payload, or null if there is none. A batch needs this change before each write.
+   * Returns a key's newest change, possibly without its payload, or null if there is none. A batch
+   * needs this change before each write.
    *
    * @param knownAbsent whether the key is known not to exist, so that only a tombstone is of
    *     interest

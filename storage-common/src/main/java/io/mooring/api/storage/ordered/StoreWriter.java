@@ -36,8 +36,8 @@ final class StoreWriter {
 
   /**
    * An idle store is also flushed, so that startup does not have to replay the Raft log. The flush
-   * happens only if the new history exceeds 1/16 of the backlog limit, so that
-   * infrequent writes do not create one file each.
+   * happens only if the new history exceeds 1/16 of the backlog limit, so that infrequent writes do
+   * not create one file each.
    */
   private static final int IDLE_FLUSH_DIVISOR = 16;
 
@@ -81,7 +81,8 @@ final class StoreWriter {
   private long idleFlushWeight;
 
   /**
-   * The {@link Backlog#settleRequest} being served, or 0 for none. {@code settleMain} is the history's last revision when the writer picked up that request.
+   * The {@link Backlog#settleRequest} being served, or 0 for none. {@code settleMain} is the
+   * history's last revision when the writer picked up that request.
    */
   private long settleRequest;
 

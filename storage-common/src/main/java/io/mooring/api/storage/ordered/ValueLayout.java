@@ -121,7 +121,8 @@ public final class ValueLayout {
   }
 
   /**
-   * Returns the effective layout for a store that is being opened. Only growth may change the store's format, so any key count threshold that the store already exceeds is ignored.
+   * Returns the effective layout for a store that is being opened. Only growth may change the
+   * store's format, so any key count threshold that the store already exceeds is ignored.
    */
   ValueLayout forStore(StoreMeta opened) {
     if (minKeys == 0 || opened.pruning || opened.keyCount < pruningKeys) {

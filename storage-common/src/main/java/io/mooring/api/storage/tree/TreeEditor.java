@@ -9,9 +9,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mutable version of a tree, for use by a single thread. The editor modifies its own nodes in place, so a batch copies each node only once, however many changes it makes. {@link
- * #freeze()} returns the current contents as an immutable tree. Editing may continue afterward, and
- * then copies nodes again.
+ * A mutable version of a tree, for use by a single thread. The editor modifies its own nodes in
+ * place, so a batch copies each node only once, however many changes it makes. {@link #freeze()}
+ * returns the current contents as an immutable tree. Editing may continue afterward, and then
+ * copies nodes again.
  */
 public final class TreeEditor<V> implements TreeReader<V> {
 
@@ -88,7 +89,9 @@ public final class TreeEditor<V> implements TreeReader<V> {
   }
 
   /**
-   * Removes the entries that still have the given values, compared by identity. The values may be in any order. If they are sorted by key, the removal takes one tree descent per leaf instead of one per value.
+   * Removes the entries that still have the given values, compared by identity. The values may be
+   * in any order. If they are sorted by key, the removal takes one tree descent per leaf instead of
+   * one per value.
    *
    * @param keyOf returns the key under which a value was put
    */
@@ -252,7 +255,8 @@ public final class TreeEditor<V> implements TreeReader<V> {
   }
 
   /**
-   * Removes the list's next value from a leaf, along with any subsequent values that are in the same leaf.
+   * Removes the list's next value from a leaf, along with any subsequent values that are in the
+   * same leaf.
    */
   private static final class ValueRemover<V> implements Consumer<Leaf> {
 

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of the B+tree. A node may be modified only by the editor whose token is its {@code owner}. Freezing an
- * editor discards its token, so its nodes never change again.
+ * A node of the B+tree. A node may be modified only by the editor whose token is its {@code owner}.
+ * Freezing an editor discards its token, so its nodes never change again.
  *
  * <p>Invariants: keys are in strictly ascending unsigned order; only an empty root has a count of
  * 0; all leaves are at the same depth; and if a node is at most a quarter full, its siblings are
@@ -113,7 +113,8 @@ abstract class TreeNode {
   }
 
   /**
-   * Returns 0 if the key starts with the prefix. Otherwise, the sign says whether it sorts before or after all keys with that prefix.
+   * Returns 0 if the key starts with the prefix. Otherwise, the sign says whether it sorts before
+   * or after all keys with that prefix.
    */
   private int comparePrefix(byte[] key) {
     return Arrays.compareUnsigned(

@@ -16,7 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries requests and responses between clients and a member's services, and silently drops some in each direction.
+ * Carries requests and responses between clients and a member's services, and silently drops some
+ * in each direction.
  */
 final class ClientTransport {
 

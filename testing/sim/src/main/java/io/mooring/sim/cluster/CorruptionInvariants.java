@@ -21,7 +21,8 @@ final class CorruptionInvariants {
   }
 
   /**
-   * Whether a member really has the corruption that it diagnosed. A {@code CONTRADICTED} diagnosis is never genuine, because no run contradicts a committed entry.
+   * Whether a member really has the corruption that it diagnosed. A {@code CONTRADICTED} diagnosis
+   * is never genuine, because no run contradicts a committed entry.
    */
   static boolean isGenuine(SimulatedMember member, Corruption corruption) {
     Incarnation incarnation = member.incarnation();
@@ -49,7 +50,9 @@ final class CorruptionInvariants {
 
   /**
    * Checks after each new entry that a CORRUPT alarm has a cause: at some point while a store was
-   * flawed, the healthy voters were not a majority. A voter counts as healthy if its store is intact, it computed that state itself, and it needs no replacement store. It does not have to be running.
+   * flawed, the healthy voters were not a majority. A voter counts as healthy if its store is
+   * intact, it computed that state itself, and it needs no replacement store. It does not have to
+   * be running.
    */
   void checkAlarmHasCause() {
     if (world.members().stream().anyMatch(SimulatedMember::hasFlaw)) {

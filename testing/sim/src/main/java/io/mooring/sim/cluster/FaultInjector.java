@@ -362,7 +362,8 @@ final class FaultInjector {
   }
 
   /**
-   * Schedules one {@link LaggingDelete} for a member with a small heap that has started serving. The member is made to lag, and is sent a delete that it must reject.
+   * Schedules one {@link LaggingDelete} for a member with a small heap that has started serving.
+   * The member is made to lag, and is sent a delete that it must reject.
    */
   void onServing(Incarnation incarnation) {
     if (!stopped && world.settings.hangs() && incarnation.capacity.limitsDeletes()) {
@@ -386,7 +387,10 @@ final class FaultInjector {
         });
   }
 
-  /** Sometimes crashes a member that is switching to a repaired store, at one of its next file operations. */
+  /**
+   * Sometimes crashes a member that is switching to a repaired store, at one of its next file
+   * operations.
+   */
   void onStoreSwitch(SimulatedMember member) {
     if (!stopped && world.settings.crashes() && random.nextBoolean()) {
       member.disk.crashAtCall = member.disk.calls() + 1 + random.nextInt(40);

@@ -85,8 +85,9 @@ final class Incarnation {
   final boolean previousRelease;
 
   /**
-   * The ledger has a fixed size, so that a seed gives the same result on every host. With these limits, runs
-   * reach the watcher limit, and about twenty writes are applied during a large delete.
+   * The ledger has a fixed size, so that a seed gives the same result on every host. With these
+   * limits, runs reach the watcher limit, and about twenty writes are applied during a large
+   * delete.
    */
   private final MemoryLedger ledger =
       new MemoryLedger(
@@ -297,7 +298,8 @@ final class Incarnation {
   }
 
   /**
-   * Checks the state found at startup. If a flawed store passed verification and has the correct hash, its flaw is cleared, so it must pass all other checks.
+   * Checks the state found at startup. If a flawed store passed verification and has the correct
+   * hash, its flaw is cleared, so it must pass all other checks.
    */
   private void checkOpenedState(View view) {
     if (flaw != Flaw.NONE && verified && world.reference.matchesStateHash(view)) {
@@ -541,8 +543,8 @@ final class Incarnation {
   }
 
   /**
-   * If corruption could explain a task's failure, treats the failure as fatal and returns true. {@link
-   * World} handles disk failures.
+   * If corruption could explain a task's failure, treats the failure as fatal and returns true.
+   * {@link World} handles disk failures.
    */
   private boolean handleCorruptionFailure(String where, RuntimeException failure) {
     boolean explained = flaw == Flaw.LOST_DATA && !(failure instanceof LogException);
@@ -648,7 +650,9 @@ final class Incarnation {
   }
 
   /**
-   * Forwards failures, as well as the notifications that the engine sends on the simulator's thread. Notifications from the engine's own thread are ignored, because their timing is not deterministic.
+   * Forwards failures, as well as the notifications that the engine sends on the simulator's
+   * thread. Notifications from the engine's own thread are ignored, because their timing is not
+   * deterministic.
    */
   private final class Listener implements EngineListener {
     @Override

@@ -10,7 +10,9 @@ import io.mooring.sim.KeySpace;
 import io.mooring.sim.WorkloadRequests;
 
 /**
- * Asks a member with a small heap to delete keys that it has not applied yet. Together, the keys are too large for its heap, so the member must catch up and reject the delete (M16). A member that relied on its stale state would see an empty range and admit the delete.
+ * Asks a member with a small heap to delete keys that it has not applied yet. Together, the keys
+ * are too large for its heap, so the member must catch up and reject the delete (M16). A member
+ * that relied on its stale state would see an empty range and admit the delete.
  */
 final class LaggingDelete {
 

@@ -91,7 +91,8 @@ final class LeaseHistory {
   }
 
   /**
-   * Returns the earliest time at which a lease may expire, given its acknowledged grant and renewals; 0 if there were none.
+   * Returns the earliest time at which a lease may expire, given its acknowledged grant and
+   * renewals; 0 if there were none.
    */
   long earliestEndNs(long leaseId) {
     return leases.stream()

@@ -93,8 +93,8 @@ final class LeaseHolder {
   }
 
   /**
-   * Checks that a member with a small heap admitted the delete only if it fit. However far a member lags, it must count
-   * the keys that were committed before the request.
+   * Checks that a member with a small heap admitted the delete only if it fit. However far a member
+   * lags, it must count the keys that were committed before the request.
    */
   private void checkDeleteFitInHeap(DeleteRangeResponse deleted, long committed) {
     long keys =

@@ -18,7 +18,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acts as the cluster's administrator. It compacts the store, transfers leadership and restarts members. It also adds, promotes and removes members, and starts the added ones.
+ * Acts as the cluster's administrator. It compacts the store, transfers leadership and restarts
+ * members. It also adds, promotes and removes members, and starts the added ones.
  */
 final class Operator {
 
@@ -124,7 +125,9 @@ final class Operator {
         response -> countIfOk("compaction", response));
   }
 
-  /** If {@code recipient} is the leader, asks it to transfer leadership to a random other member. */
+  /**
+   * If {@code recipient} is the leader, asks it to transfer leadership to a random other member.
+   */
   void transferLeadership(SimulatedMember recipient) {
     List<SimulatedMember> others =
         world.members().stream().filter(other -> other != recipient).toList();
@@ -215,8 +218,8 @@ final class Operator {
 
   /**
    * Returns whether all other members have durably applied the removal. A removal takes effect when
-   * a member applies it, so a member that restarts from an earlier state may still need the removed member's
-   * vote.
+   * a member applies it, so a member that restarts from an earlier state may still need the removed
+   * member's vote.
    */
   private boolean isDurableOnOthers(long index, SimulatedMember removed) {
     return world.members().stream()

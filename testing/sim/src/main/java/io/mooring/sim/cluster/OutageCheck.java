@@ -13,9 +13,12 @@ import java.util.List;
 
 /**
  * Stops all instances of a service, and checks that each lease expires on time (L10) or within the
- * expiry guard's limits (L11). No member can meet those limits during faults, so this check runs after the faults have ended.
+ * expiry guard's limits (L11). No member can meet those limits during faults, so this check runs
+ * after the faults have ended.
  *
- * <p>One instance holds a lock, and one renews only once. Those two, and every second instance, have their heartbeats relayed by a member. While expiry is deferred, some runs transfer leadership, and in others a few instances come back for a single renewal.
+ * <p>One instance holds a lock, and one renews only once. Those two, and every second instance,
+ * have their heartbeats relayed by a member. While expiry is deferred, some runs transfer
+ * leadership, and in others a few instances come back for a single renewal.
  */
 final class OutageCheck {
 

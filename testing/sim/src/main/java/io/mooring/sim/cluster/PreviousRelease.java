@@ -17,7 +17,8 @@ final class PreviousRelease {
   private PreviousRelease() {}
 
   /**
-   * If the process acts as the previous release, clears the fields that it doesn't know from a message that it sends or receives.
+   * If the process acts as the previous release, clears the fields that it doesn't know from a
+   * message that it sends or receives.
    */
   static Message filter(Incarnation incarnation, Message message) {
     if (!incarnation.previousRelease) {

@@ -30,7 +30,10 @@ final class RaftInvariants {
   private final Map<Long, Long> leaderOfTerm = new HashMap<>();
   private final Map<EntryId, Integer> entryHashes = new HashMap<>();
 
-  /** The members that voted for each candidate, by term and candidate. This map and those below use {@link EntryId} keys as plain (term, member ID) pairs. */
+  /**
+   * The members that voted for each candidate, by term and candidate. This map and those below use
+   * {@link EntryId} keys as plain (term, member ID) pairs.
+   */
   private final Map<EntryId, Set<Long>> votes = new HashMap<>();
 
   /** Each candidate's last entry, by term and candidate. */
@@ -148,8 +151,8 @@ final class RaftInvariants {
   /**
    * Checks a ReadIndex response (R13). Its index must cover everything that any member had applied
    * or the leader had announced when the request was sent. In addition, a quorum must have
-   * confirmed the leader. The leader itself and the requester count toward the quorum, as do members that
-   * responded to a heartbeat sent after the request arrived.
+   * confirmed the leader. The leader itself and the requester count toward the quorum, as do
+   * members that responded to a heartbeat sent after the request arrived.
    */
   private void checkReadIndexReply(Incarnation incarnation, Message.ReadIndexReply reply) {
     Round request = new Round(reply.to(), reply.term(), reply.context());
@@ -301,14 +304,16 @@ final class RaftInvariants {
   }
 
   /**
-   * Returns whether the leader of {@code term} appended the entry at {@code index} itself, rather than inheriting it from an earlier term.
+   * Returns whether the leader of {@code term} appended the entry at {@code index} itself, rather
+   * than inheriting it from an earlier term.
    */
   boolean wasAppendedInTerm(long index, long term) {
     return index >= firstIndexByTerm.getOrDefault(term, Long.MAX_VALUE);
   }
 
   /**
-   * Checks that a member loads a Raft snapshot only if the snapshot is newer than the member's state (R24).
+   * Checks that a member loads a Raft snapshot only if the snapshot is newer than the member's
+   * state (R24).
    */
   void checkSnapshotIsNewer(Incarnation incarnation, EntryId snapshot) {
     that(

@@ -9,7 +9,8 @@ import java.util.List;
 
 /**
  * Reads from a leader that has just announced a command, and checks that the result includes the
- * command (R34). A follower may acknowledge the command at any moment, but a client's read rarely arrives between that acknowledgement and the leader's commit.
+ * command (R34). A follower may acknowledge the command at any moment, but a client's read rarely
+ * arrives between that acknowledgement and the leader's commit.
  */
 final class ReadProbe {
 

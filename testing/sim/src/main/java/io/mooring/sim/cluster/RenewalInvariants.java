@@ -44,7 +44,8 @@ final class RenewalInvariants {
   }
 
   /**
-   * Checks that a quorum confirmed the leader. The follower's message counts as a confirmation only in the term that it carries. In any other term, only heartbeats sent after its arrival count.
+   * Checks that a quorum confirmed the leader. The follower's message counts as a confirmation only
+   * in the term that it carries. In any other term, only heartbeats sent after its arrival count.
    */
   private static void checkLeadershipConfirmed(
       Incarnation leader, Forwarded renewals, Arrival arrival) {
@@ -82,7 +83,9 @@ final class RenewalInvariants {
   }
 
   /**
-   * Checks a leader's new entry. An expiry requires a round of heartbeats that began after the lease's deadline. Only after such a round has the leader served all the renewals that arrived in time.
+   * Checks a leader's new entry. An expiry requires a round of heartbeats that began after the
+   * lease's deadline. Only after such a round has the leader served all the renewals that arrived
+   * in time.
    */
   static void checkExpiry(Incarnation leader, Entry entry) {
     World world = leader.world;

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param driftPpm the maximum clock drift of a member, in parts per million
  * @param linksKnow whether members notice when a link, or the process at its other end, is down
  * @param crashes whether members crash, sometimes all at the same time
- * @param fileCrashes whether members also crash during disk operations, and Raft log syncs and engine writes fail
+ * @param fileCrashes whether members also crash during disk operations, and Raft log syncs and
+ *     engine writes fail
  * @param partitions whether links between members are cut, or drop all messages of one kind
  * @param pauses whether members or their individual event loops pause
  * @param hangs whether the Raft log's disk or the engine's disk sometimes hangs for a while
@@ -173,7 +174,10 @@ record Settings(
         Switches.random(random));
   }
 
-  /** Returns whether the run injects any faults, not counting {@link #fileCrashes} and duplicated or reordered messages. */
+  /**
+   * Returns whether the run injects any faults, not counting {@link #fileCrashes} and duplicated or
+   * reordered messages.
+   */
   boolean hasFaults() {
     return crashes || partitions || pauses || hangs || slowDisks || fullDisks || lossPercent > 0;
   }

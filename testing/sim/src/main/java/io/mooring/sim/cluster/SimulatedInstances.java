@@ -20,7 +20,8 @@ final class SimulatedInstances {
   static final GuardedPrefix SERVICES = new GuardedPrefix(KeySpace.bytes("services/"), true, 30);
 
   /**
-   * Key prefix of the instances whose heartbeats are relayed by a member. They get a grace period after an outage.
+   * Key prefix of the instances whose heartbeats are relayed by a member. They get a grace period
+   * after an outage.
    */
   static final String RELAYED = SERVICE + "relayed-";
 

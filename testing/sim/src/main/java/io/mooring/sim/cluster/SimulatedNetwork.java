@@ -69,7 +69,8 @@ final class SimulatedNetwork {
       return;
     }
     deliverLater(maybeStripEntries(message));
-    // A peer stream never duplicates a message. Duplicates arise only from resends, and a member never resends a proposal, because it would be written twice.
+    // A peer stream never duplicates a message. Duplicates arise only from resends, and a member
+    // never resends a proposal, because it would be written twice.
     boolean mayDuplicate = message.kind() != Message.Kind.PROPOSE;
     if (mayDuplicate && chance(world.settings.doublePercent())) {
       world.fault("doubled");

@@ -24,9 +24,9 @@ import io.vertx.core.Promise;
 import java.util.List;
 
 /**
- * Connects a process's replica to the {@link SimulatedNetwork} and to the invariant
- * checks. Unlike Raft's links, those from {@link #links} always know whether a process is running
- * at the other end.
+ * Connects a process's replica to the {@link SimulatedNetwork} and to the invariant checks. Unlike
+ * Raft's links, those from {@link #links} always know whether a process is running at the other
+ * end.
  */
 final class SimulatedPeers implements Peers, LeaderClient {
 
@@ -41,7 +41,8 @@ final class SimulatedPeers implements Peers, LeaderClient {
   }
 
   /**
-   * Does nothing. The network outlives the driver and the sink, so it looks them up through the member's current process.
+   * Does nothing. The network outlives the driver and the sink, so it looks them up through the
+   * member's current process.
    */
   @Override
   public void connect(RaftDriver messages, SnapshotSink snapshots) {}

@@ -168,7 +168,8 @@ final class SimulatedTransfer {
   }
 
   /**
-   * Handles a broken connection by reconnecting after a delay. The receiver notices only the first, third and fifth break.
+   * Handles a broken connection by reconnecting after a delay. The receiver notices only the first,
+   * third and fifth break.
    */
   void onConnectionBroken() {
     SnapshotSource.Outgoing state = outgoing;

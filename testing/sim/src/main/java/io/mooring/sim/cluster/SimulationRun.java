@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Two in five seeds enable the expiry guard and its grace period, and partition a service from
- * the cluster. After the faults have ended, the service stops, and each of its leases must expire on time or
- * within the guard's limits.
+ * the cluster. After the faults have ended, the service stops, and each of its leases must expire
+ * on time or within the guard's limits.
  */
 final class SimulationRun {
 
@@ -220,7 +220,8 @@ final class SimulationRun {
   }
 
   /**
-   * Waits for everything that the clients have started. It waits for the requests first, because one of them may grant a lease.
+   * Waits for everything that the clients have started. It waits for the requests first, because
+   * one of them may grant a lease.
    */
   private void awaitQuiescence() {
     world.await("every call ends", CONVERGE_NS, world.transport::isIdle);
@@ -232,7 +233,8 @@ final class SimulationRun {
 
   /**
    * Whether NOSPACE has cleared or is justified. Without faults, only live data may keep the alarm
-   * active. With a quota as small as the simulator's, the alarm clears only once usage is below half of the quota. If compaction cannot achieve that, the leader keeps the history.
+   * active. With a quota as small as the simulator's, the alarm clears only once usage is below
+   * half of the quota. If compaction cannot achieve that, the leader keeps the history.
    */
   private boolean isWritableOrFull() {
     Switches switches = world.settings.switches();

@@ -9,7 +9,8 @@ import java.util.List;
 /**
  * A healthy client that continuously renews a short lease through all members. Only a fault may
  * cause that lease to expire, never a quota, alarm, compaction, membership change or leadership
- * transfer. {@link LeaseHistory} checks the renewals that succeeded, while this class also detects renewals that should have succeeded but did not.
+ * transfer. {@link LeaseHistory} checks the renewals that succeeded, while this class also detects
+ * renewals that should have succeeded but did not.
  */
 final class SteadyLeaseHolder {
 

@@ -13,12 +13,12 @@ import java.util.SplittableRandom;
  *   <li>One in three seeds has a quota of 16 to 64 KiB, which the history soon fills. Three in four
  *       of those enable space-based compaction.
  *   <li>One in four seeds compacts history older than 1 to 5 s.
- *   <li>One in four seeds restarts members gracefully during the faults. A leader transfers leadership
- *       first.
+ *   <li>One in four seeds restarts members gracefully during the faults. A leader transfers
+ *       leadership first.
  *   <li>In half of the seeds, a removed member exits, and is restarted until it is deleted.
- *   <li>In one in six seeds, half of the processes act as the previous release, and a restart may upgrade
- *       or roll back a member. They run the current code, but the network clears the message fields
- *       that the previous release doesn't know.
+ *   <li>In one in six seeds, half of the processes act as the previous release, and a restart may
+ *       upgrade or roll back a member. They run the current code, but the network clears the
+ *       message fields that the previous release doesn't know.
  * </ul>
  *
  * @param quotaBytes each member's quota; 0 for none

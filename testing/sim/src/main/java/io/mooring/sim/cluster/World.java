@@ -257,7 +257,8 @@ final class World implements AutoCloseable {
   }
 
   /**
-   * Handles a fatal error. A corrupt member exits, and gets a corruption marker if the cause proves the corruption. Any other fatal error fails the run.
+   * Handles a fatal error. A corrupt member exits, and gets a corruption marker if the cause proves
+   * the corruption. Any other fatal error fails the run.
    */
   void fatal(SimulatedMember member, String where, Throwable cause) {
     Corruption proven = Corruption.provenBy(cause);
@@ -349,7 +350,8 @@ final class World implements AutoCloseable {
   }
 
   /**
-   * Handles a Raft log failure. A member whose disk failed a sync crashes and loses its unsynced data (S2). A member that ran out of disk space stops.
+   * Handles a Raft log failure. A member whose disk failed a sync crashes and loses its unsynced
+   * data (S2). A member that ran out of disk space stops.
    */
   void onLogFailure(LogException thrown) {
     boolean wasInjected = false;

@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a driver in this JVM, inside the {@link ServerLoader}.
  *
- * <p>Each call runs on a new thread. This gives the server and its threads their own context class loader, and keeps their thread-locals separate from the test's. It also prevents an interrupt of the test from closing one of the server's files.
+ * <p>Each call runs on a new thread. This gives the server and its threads their own context class
+ * loader, and keeps their thread-locals separate from the test's. It also prevents an interrupt of
+ * the test from closing one of the server's files.
  */
 final class IsolatedServer implements DriverHost {
 

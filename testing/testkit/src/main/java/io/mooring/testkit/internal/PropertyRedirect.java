@@ -11,9 +11,9 @@ import java.util.List;
  * <p>System properties are JVM-wide, so a class loader alone cannot isolate the test's {@code
  * io.netty.*} and {@code vertx.*} properties from those of the server's Netty and Vert.x, in either
  * direction. Each of the few static JDK methods that access properties has a counterpart in {@link
- * #TARGET}. The rewrite appends the name of {@code TARGET} to the constant pool and redirects the method
- * references to it. No instructions change, so no bytecode library is needed. See JVMS §4.4 for the
- * format.
+ * #TARGET}. The rewrite appends the name of {@code TARGET} to the constant pool and redirects the
+ * method references to it. No instructions change, so no bytecode library is needed. See JVMS §4.4
+ * for the format.
  */
 final class PropertyRedirect {
 

@@ -11,10 +11,10 @@ import java.util.jar.JarFile;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the server and its libraries in isolation from the test's classes. Its parent is the platform class
- * loader, so it sees none of the test's classes, services or configuration files, with two
- * exceptions: it shares the {@code bridge} package, and it defines the {@code server} package from
- * the test kit's class files.
+ * Loads the server and its libraries in isolation from the test's classes. Its parent is the
+ * platform class loader, so it sees none of the test's classes, services or configuration files,
+ * with two exceptions: it shares the {@code bridge} package, and it defines the {@code server}
+ * package from the test kit's class files.
  *
  * <p>All clusters share one loader, which keeps the code warm and loads native libraries only once.
  */
@@ -67,7 +67,8 @@ final class ServerLoader extends URLClassLoader {
   }
 
   /**
-   * Bypasses the parent for server classes. Class loading dominates the first startup, and the parent would throw an exception for each class.
+   * Bypasses the parent for server classes. Class loading dominates the first startup, and the
+   * parent would throw an exception for each class.
    */
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {

@@ -43,7 +43,8 @@ public final class StubRegistrations implements AutoCloseable {
   }
 
   /**
-   * Sets whether new registrations are tracked as stubs. Registrations made between tests are not stubs, because they belong to a test class's setup.
+   * Sets whether new registrations are tracked as stubs. Registrations made between tests are not
+   * stubs, because they belong to a test class's setup.
    */
   public synchronized void setTracking(boolean on) {
     tracking = on;

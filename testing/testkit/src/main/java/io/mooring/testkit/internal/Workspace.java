@@ -126,9 +126,9 @@ final class Workspace {
   }
 
   /**
-   * Deletes the workspaces left behind by other JVMs. This process's own workspaces are skipped, because
-   * closing any channel to a file would release the process's lock on it. A process has several
-   * workspaces if a framework loads the test kit more than once.
+   * Deletes the workspaces left behind by other JVMs. This process's own workspaces are skipped,
+   * because closing any channel to a file would release the process's lock on it. A process has
+   * several workspaces if a framework loads the test kit more than once.
    */
   private static void deleteAbandoned(Path ownDirectory, String ownPrefix) throws IOException {
     try (DirectoryStream<Path> all =

@@ -101,8 +101,7 @@ class SingleMemberDamageIT {
         refused++;
       }
     }
-    System.out.printf(
-        "%s, %s: %s refused, %s harmless%n", engine, folder, refused, seed - refused);
+    System.out.printf("%s, %s: %s refused, %s harmless%n", engine, folder, refused, seed - refused);
     assertThat(refused == 0).isEqualTo(recovers);
   }
 

@@ -22,7 +22,8 @@ public final class ExpiryLeases {
   private final NavigableMap<Long, CompletableFuture<Long>> byEndMs = new TreeMap<>();
 
   /**
-   * The origin for monotonic times. With the wall clock, a clock jump could give an entry a lease that expires too early.
+   * The origin for monotonic times. With the wall clock, a clock jump could give an entry a lease
+   * that expires too early.
    */
   private final long originNs = System.nanoTime();
 

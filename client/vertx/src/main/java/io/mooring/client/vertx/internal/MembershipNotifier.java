@@ -6,7 +6,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies Vert.x when nodes join and leave. Vert.x's listener runs on a dedicated thread, because it blocks while taking over a node's verticles, which in turn register consumers. The node list is also updated on that thread, so all nodes see the same list during an event, as Vert.x requires.
+ * Notifies Vert.x when nodes join and leave. Vert.x's listener runs on a dedicated thread, because
+ * it blocks while taking over a node's verticles, which in turn register consumers. The node list
+ * is also updated on that thread, so all nodes see the same list during an event, as Vert.x
+ * requires.
  */
 public final class MembershipNotifier {
   private final SerialExecutor events = new SerialExecutor("mooring-vertx-membership");

@@ -39,7 +39,9 @@ final class NodeLease {
     return current;
   }
 
-  /** Drops the current lease if a failed call shows that the lease is gone or the client is closed. */
+  /**
+   * Drops the current lease if a failed call shows that the lease is gone or the client is closed.
+   */
   void onFailure(CompletableFuture<Lease> used, @Nullable Throwable failure) {
     if (isCurrent(used) && VertxFutures.isReason(failure, Reason.NOT_FOUND)) {
       current = null;

@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Runs tasks one at a time and in order, on a thread that exits when idle. It needs no shutdown and
- * never rejects a task, which matters because Vert.x keeps calling a cluster manager after the node has left the cluster.
+ * never rejects a task, which matters because Vert.x keeps calling a cluster manager after the node
+ * has left the cluster.
  */
 public final class SerialExecutor implements Executor {
   static final System.Logger LOG = System.getLogger("io.mooring.client.vertx");

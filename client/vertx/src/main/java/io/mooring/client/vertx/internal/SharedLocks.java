@@ -43,7 +43,8 @@ public final class SharedLocks {
   private final Map<String, CompletableFuture<?>> requests = new HashMap<>();
 
   /**
-   * Pending releases by lock name. Vert.x callers cannot await a release, so this node's next request for the lock waits for the release instead.
+   * Pending releases by lock name. Vert.x callers cannot await a release, so this node's next
+   * request for the lock waits for the release instead.
    */
   private final Map<String, CompletableFuture<?>> releases = new HashMap<>();
 

@@ -37,7 +37,9 @@ public final class AgentTable {
   }
 
   /**
-   * A service or check ID. Several instances on a node can have the same ID: they may share a check ID, and a renamed service stays registered under its old name until a second write, which may fail, removes it.
+   * A service or check ID. Several instances on a node can have the same ID: they may share a check
+   * ID, and a renamed service stays registered under its old name until a second write, which may
+   * fail, removes it.
    */
   public record LocalId(Kind kind, String text) {
 

@@ -322,7 +322,8 @@ public final class AgentWrites {
   }
 
   /**
-   * Removes the check from a previous run. If that was the instance's only check and had a TTL or probe, returns null to deregister the instance, which would otherwise pass indefinitely.
+   * Removes the check from a previous run. If that was the instance's only check and had a TTL or
+   * probe, returns null to deregister the instance, which would otherwise pass indefinitely.
    */
   private static @Nullable InstanceDraft surrenderCheck(InstanceDraft draft, String checkId) {
     HealthCheck removedCheck = draft.check(checkId);
@@ -438,7 +439,8 @@ public final class AgentWrites {
   }
 
   /**
-   * Applies the write to the instances that the caller may write. If there are none, tries all of {@code names}, so that the caller gets the permission error.
+   * Applies the write to the instances that the caller may write. If there are none, tries all of
+   * {@code names}, so that the caller gets the permission error.
    */
   private Future<Boolean> applyToAll(
       ConsulRequest call, List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {

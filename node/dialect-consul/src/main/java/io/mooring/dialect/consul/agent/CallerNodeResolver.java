@@ -25,12 +25,14 @@ import java.util.stream.StreamSupport;
  * name as a peer's host name. The first rule that applies wins:
  *
  * <ol>
- *   <li>The node named after the caller's host name, as resolved by this member, if that node has instances.
+ *   <li>The node named after the caller's host name, as resolved by this member, if that node has
+ *       instances.
  *   <li>The node named after the address, if it has instances. This keeps heartbeats working after
  *       {@code --consul-nodes} changes.
  *   <li>The node that the host used under an earlier name: a node with this address that is not
- *       external and has instances or checks. If all of its instances and checks have failed, the address may have
- *       been reassigned to another host, so that node is used only for requests that name an ID.
+ *       external and has instances or checks. If all of its instances and checks have failed, the
+ *       address may have been reassigned to another host, so that node is used only for requests
+ *       that name an ID.
  *   <li>The resolved host name, unless the node named after the address has a record and the node
  *       with the host name has none.
  *   <li>If the address has no host name, any node with that address: preferably one with instances,

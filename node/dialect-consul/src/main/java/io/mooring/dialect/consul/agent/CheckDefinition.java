@@ -85,7 +85,8 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   }
 
   /**
-   * Parses a check sent to {@code catalog/register}. Only another registration can change the check's status.
+   * Parses a check sent to {@code catalog/register}. Only another registration can change the
+   * check's status.
    */
   public static CheckDefinition ofCatalog(Fields fields) {
     State state = parseState(fields.text("Status", State.CRITICAL.text()));
@@ -223,7 +224,8 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   }
 
   /**
-   * Adds the check to a draft. As in Consul, a TTL or probe check that is re-registered with the same target keeps its status.
+   * Adds the check to a draft. As in Consul, a TTL or probe check that is re-registered with the
+   * same target keeps its status.
    *
    * @param earlier the stored check with the same ID, or null
    */

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * therefore appears immediately in reads under {@code agent}, but is stored only after five
  * minutes.
  *
- * <p>The output is cached only on the member that received the heartbeat, in that member's {@link HttpMemory}. Thread-safe.
+ * <p>The output is cached only on the member that received the heartbeat, in that member's {@link
+ * HttpMemory}. Thread-safe.
  */
 public final class CheckOutputCache {
 

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  *     APIs
  * @param labels check labels by check ID
  * @param maintenance the reason for maintenance mode, or empty if it is off
- * @param nodeFailure why the node takes the instance out of service. Empty unless the instance is at its check limit, which leaves no room for the {@link NodeEffects} mirror check
+ * @param nodeFailure why the node takes the instance out of service. Empty unless the instance is
+ *     at its check limit, which leaves no room for the {@link NodeEffects} mirror check
  */
 public record ConsulDetails(
     Node node,

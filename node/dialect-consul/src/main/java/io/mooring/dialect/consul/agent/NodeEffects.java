@@ -75,7 +75,8 @@ public record NodeEffects(String failure, String address) {
   }
 
   /**
-   * If the instance's node is in maintenance mode, returns a message that explains how to disable it. Otherwise, returns an empty string.
+   * If the instance's node is in maintenance mode, returns a message that explains how to disable
+   * it. Otherwise, returns an empty string.
    */
   public static String maintenanceMessage(InstanceDraft instance) {
     if (!storedIn(instance).failure.equals(IN_MAINTENANCE)) {

@@ -37,7 +37,8 @@ public record NodeEntry(
     long index) {
 
   /**
-   * In Consul, this check fails when the node's agent is down. Mooring has no agents, so it always passes.
+   * In Consul, this check fails when the node's agent is down. Mooring has no agents, so it always
+   * passes.
    */
   public static final String AGENT_CHECK = "serfHealth";
 

@@ -27,7 +27,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Consul-specific fields of a stored node; see {@link Nodes} for the key layout. A node is stored as an instance whose checks are the node's checks and whose metadata is its {@code NodeMeta}.
+ * The Consul-specific fields of a stored node; see {@link Nodes} for the key layout. A node is
+ * stored as an instance whose checks are the node's checks and whose metadata is its {@code
+ * NodeMeta}.
  *
  * <p>A record is optional. A node that has never been named in {@code catalog/register} and has no
  * checks of its own exists implicitly through its services. Not thread-safe.
@@ -210,8 +212,8 @@ public final class NodeRecord {
   }
 
   /**
-   * Returns the address that the node's instances inherit, or an empty string if each instance uses the
-   * address that it registered from.
+   * Returns the address that the node's instances inherit, or an empty string if each instance uses
+   * the address that it registered from.
    */
   String addressOfInstances() {
     return isInCatalog() ? address() : "";

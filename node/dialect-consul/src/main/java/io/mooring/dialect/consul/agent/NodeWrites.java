@@ -103,8 +103,8 @@ public final class NodeWrites {
   }
 
   /**
-   * Stores the caller's current address in the record of the caller's node, as an agent does for its own
-   * node. Does nothing if the caller may not write the record.
+   * Stores the caller's current address in the record of the caller's node, as an agent does for
+   * its own node. Does nothing if the caller may not write the record.
    *
    * @param view from a linearizable read
    */

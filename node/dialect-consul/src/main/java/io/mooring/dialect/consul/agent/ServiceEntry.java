@@ -91,7 +91,8 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
   // Conversion from the catalog.
 
   /**
-   * Converts an instance. An operator's weight override takes precedence over the registered weight.
+   * Converts an instance. An operator's weight override takes precedence over the registered
+   * weight.
    */
   public static ServiceEntry of(NamedInstance named, CatalogReading reading, String datacenter) {
     Instance instance = named.instance();

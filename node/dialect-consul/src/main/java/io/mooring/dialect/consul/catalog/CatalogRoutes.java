@@ -84,7 +84,8 @@ public final class CatalogRoutes {
   private record PartKey(String selector, String service) {}
 
   /**
-   * The version of a cached part. It covers the instances' nodes too, because the part includes them.
+   * The version of a cached part. It covers the instances' nodes too, because the part includes
+   * them.
    *
    * @param nodePermissions the caller's permissions, or null if the caller may read all nodes
    */

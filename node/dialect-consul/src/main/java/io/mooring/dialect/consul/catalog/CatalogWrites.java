@@ -37,8 +37,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The write routes under {@code catalog}, which can target any node. A request to remove something that is listed on a node is never ignored, whichever API registered it: the request either removes it or is rejected. As in
- * Consul, removing something that does not exist succeeds. Confined to its event loop.
+ * The write routes under {@code catalog}, which can target any node. A request to remove something
+ * that is listed on a node is never ignored, whichever API registered it: the request either
+ * removes it or is rejected. As in Consul, removing something that does not exist succeeds.
+ * Confined to its event loop.
  */
 public final class CatalogWrites {
 
@@ -153,7 +155,8 @@ public final class CatalogWrites {
     }
 
     /**
-     * Writes the node record. If the caller may not write the record and the request does not need one, the node stays implicit, so permission for the service alone is enough.
+     * Writes the node record. If the caller may not write the record and the request does not need
+     * one, the node stays implicit, so permission for the service alone is enough.
      */
     private Future<?> writeNode() {
       String address = currentAddress();

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * successful probe. It is removed after being idle for a week, unless it is {@linkplain
  * NodeRecord#isPermanent permanent}.
  *
- * <p>The start of the idle period is stored as a mark in the node's record, so a new leader can resume the countdown; see {@link Retention}. Confined to its event loop.
+ * <p>The start of the idle period is stored as a mark in the node's record, so a new leader can
+ * resume the countdown; see {@link Retention}. Confined to its event loop.
  */
 public final class IdleNodeCollector implements LeaderTask.Duty {
 

@@ -22,7 +22,8 @@ import java.util.Set;
 /**
  * Reconciles instances with their nodes' {@link NodeEffects} in the cases that no request handles:
  * a probe result, a TTL expiry, a request that failed partway, or a registration that raced with a
- * node change. The reconciler also examines the changes caused by its own writes, so the state converges.
+ * node change. The reconciler also examines the changes caused by its own writes, so the state
+ * converges.
  *
  * <p>It performs no reads if no node is stored. Confined to its event loop.
  */

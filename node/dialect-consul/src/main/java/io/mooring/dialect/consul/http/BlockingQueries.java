@@ -31,9 +31,10 @@ import java.util.concurrent.TimeUnit;
  *   <li>A response with no change is allowed at any time. With {@code ?consistent}, it comes from a
  *       fresh read, and may be that read's error.
  *   <li>Only {@code ?stale} queries keep waiting on a member that has lost the leader or is
- *       lagging. A blocking query is a lock holder's only way to learn that it has lost the lock, and such a member would never see the loss. Other waits end long before the shortest session
- *       can expire, with a "no leader" error or, for service queries in the default mode, with the
- *       last known list.
+ *       lagging. A blocking query is a lock holder's only way to learn that it has lost the lock,
+ *       and such a member would never see the loss. Other waits end long before the shortest
+ *       session can expire, with a "no leader" error or, for service queries in the default mode,
+ *       with the last known list.
  * </ol>
  *
  * <p>Requests with the same selection, user and mode share a <i>topic</i>, which performs one read
@@ -59,7 +60,10 @@ public final class BlockingQueries {
    */
   private static final int PAUSE_FACTOR = 2;
 
-  /** The minimum time that a query waits on a leaderless member before it gets the last known result. A client sends its next query immediately, so an earlier response would make it spin. */
+  /**
+   * The minimum time that a query waits on a leaderless member before it gets the last known
+   * result. A client sends its next query immediately, so an earlier response would make it spin.
+   */
   private static final long MIN_LEADERLESS_WAIT_NS = TimeUnit.SECONDS.toNanos(3);
 
   private static final long LEADER_CHECK_NS = TimeUnit.SECONDS.toNanos(1);
@@ -93,7 +97,9 @@ public final class BlockingQueries {
     Runnable subscribe(long afterRevision, Subscriber subscriber);
 
     /**
-     * Returns whether a greater index alone counts as a change, as it does for KV reads. It does not for an instance list, whose index also increases for instances that the query does not select.
+     * Returns whether a greater index alone counts as a change, as it does for KV reads. It does
+     * not for an instance list, whose index also increases for instances that the query does not
+     * select.
      */
     boolean hasExactIndex();
 

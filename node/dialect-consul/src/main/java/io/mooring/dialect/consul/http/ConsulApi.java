@@ -175,8 +175,8 @@ public final class ConsulApi implements WebApi {
   }
 
   /**
-   * Normalizes the paths that Consul redirects. Responding to them with 404 would make the client conclude that there are
-   * no keys.
+   * Normalizes the paths that Consul redirects. Responding to them with 404 would make the client
+   * conclude that there are no keys.
    */
   @Override
   public String routedPath(String rawPath) {

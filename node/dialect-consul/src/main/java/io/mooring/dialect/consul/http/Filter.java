@@ -30,7 +30,8 @@ public final class Filter {
   private static final int MAX_DEPTH = 32;
 
   /**
-   * Limits the product of a regular expression's repetition counts, because compilation expands counted repetitions.
+   * Limits the product of a regular expression's repetition counts, because compilation expands
+   * counted repetitions.
    */
   private static final int MAX_REPEATS = 1_000;
 

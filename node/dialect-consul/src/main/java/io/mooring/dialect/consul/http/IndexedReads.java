@@ -30,8 +30,8 @@ public final class IndexedReads {
   private static final long MAX_WAIT_NS = TimeUnit.MINUTES.toNanos(10);
 
   /**
-   * Each wait is extended by random jitter of up to 1/16 of its length, so that clients
-   * do not all return at the same time.
+   * Each wait is extended by random jitter of up to 1/16 of its length, so that clients do not all
+   * return at the same time.
    */
   private static final int JITTER_DIVISOR = 16;
 
@@ -105,7 +105,8 @@ public final class IndexedReads {
       return Future.succeededFuture(toReply(first));
     }
     // The topic key includes the status, because the keys that a source watches may depend on
-    // whether anything was found. The key also includes the credentials, because a topic reads with the credentials of its first query.
+    // whether anything was found. The key also includes the credentials, because a topic reads with
+    // the credentials of its first query.
     String credentialsFingerprint = call.requester().fingerprint();
     String topic =
         JsonArray.of(call.selector(), credentialsFingerprint, variant, first.reply().status())

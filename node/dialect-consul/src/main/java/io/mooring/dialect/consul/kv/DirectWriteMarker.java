@@ -182,7 +182,9 @@ public final class DirectWriteMarker implements LeaderTask.Duty, KeyWatch.Listen
   }
 
   /**
-   * Returns whether the write still needs marks. A put only has to advance {@link ConsulKeys#LAST_WRITE}. Any later update of that mark also covers the put, so one read settles all pending puts up to the mark's revision.
+   * Returns whether the write still needs marks. A put only has to advance {@link
+   * ConsulKeys#LAST_WRITE}. Any later update of that mark also covers the put, so one read settles
+   * all pending puts up to the mark's revision.
    */
   private Future<Boolean> needsMarks(Write write) {
     if (write.deleted()) {

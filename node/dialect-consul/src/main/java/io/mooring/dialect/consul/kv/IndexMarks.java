@@ -68,7 +68,9 @@ final class IndexMarks {
     return mark(new TxnBuilder().ifAbsent(Keys.prefix(directory)), directory);
   }
 
-  /** Marks the directory. If the directory is empty, deletes its marks and marks its parent instead. */
+  /**
+   * Marks the directory. If the directory is empty, deletes its marks and marks its parent instead.
+   */
   private static TxnBuilder mark(TxnBuilder ifEmpty, String directory) {
     return markEmptied(ifEmpty, directory)
         .otherwise(new TxnBuilder().touch(ConsulKeys.deleteMark(directory)));

@@ -58,7 +58,9 @@ public record KvMeta(long flags, long lockIndex, String session) {
   }
 
   /**
-   * Adds the value's put to a transaction that changes this metadata to {@code next}. A lock release is allowed even when the store is full. The exception is a release that grows the value beyond {@link #RELEASE_VALUE_BYTES}, because that counts as new data.
+   * Adds the value's put to a transaction that changes this metadata to {@code next}. A lock
+   * release is allowed even when the store is full. The exception is a release that grows the value
+   * beyond {@link #RELEASE_VALUE_BYTES}, because that counts as new data.
    */
   TxnBuilder putValue(TxnBuilder transaction, StoredKey stored, ByteString value, KvMeta next) {
     transaction.put(stored.key(), value);

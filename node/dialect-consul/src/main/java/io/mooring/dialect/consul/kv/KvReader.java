@@ -136,7 +136,9 @@ final class KvReader {
     }
 
     /**
-     * Returns the scope's index. A delete through the etcd API is marked asynchronously, so it needs a separate check. If the marks show no change since the client's result, then no key has been put, so a lower key count reveals such a delete.
+     * Returns the scope's index. A delete through the etcd API is marked asynchronously, so it
+     * needs a separate check. If the marks show no change since the client's result, then no key
+     * has been put, so a lower key count reveals such a delete.
      */
     long indexIn(ReadResult found, Read values) {
       long marked = markedIndex(found, values);

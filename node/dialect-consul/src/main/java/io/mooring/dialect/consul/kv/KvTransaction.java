@@ -246,7 +246,8 @@ final class KvTransaction {
     }
 
     /**
-     * Records a failure for each lock whose key is in its lock delay. Consul checks lock delays first, and runs no operations if any is in effect.
+     * Records a failure for each lock whose key is in its lock delay. Consul checks lock delays
+     * first, and runs no operations if any is in effect.
      */
     private void checkLockDelays() {
       lockReads.forEach(

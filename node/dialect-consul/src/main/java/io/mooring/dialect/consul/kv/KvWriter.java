@@ -25,7 +25,8 @@ import java.util.function.Function;
 public final class KvWriter {
 
   /**
-   * Comparing a value in the transaction puts a second copy of it in the Raft log. Up to this size, that is cheaper than reading the key first.
+   * Comparing a value in the transaction puts a second copy of it in the Raft log. Up to this size,
+   * that is cheaper than reading the key first.
    */
   private static final int SMALL_VALUE_BYTES = 4 << 10;
 

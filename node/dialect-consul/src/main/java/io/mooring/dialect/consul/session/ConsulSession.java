@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 /**
  * A Consul session, both as a client defines it and as it is stored.
  *
- * @param lockDelayNs how long the session's keys cannot be locked after the session is invalidated, which gives the holder time to notice
+ * @param lockDelayNs how long the session's keys cannot be locked after the session is invalidated,
+ *     which gives the holder time to notice
  * @param ttl as sent by the client; empty for a session that lasts until it is destroyed
  * @param anchored whether deleting the namespace's {@link ConsulKeys#anchorOf anchor} invalidates
  *     the session. False for sessions created by earlier releases

@@ -37,7 +37,9 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWriteMarker
 
   private static final int KEYS_PER_STEP = 32;
 
-  /** A tick stops after this many pages without orphans. Pages that contain orphans do not count. */
+  /**
+   * A tick stops after this many pages without orphans. Pages that contain orphans do not count.
+   */
   private static final int IDLE_STEPS_PER_TICK = 8;
 
   private static final Future<Boolean> NOT_ORPHANED = Future.succeededFuture(false);

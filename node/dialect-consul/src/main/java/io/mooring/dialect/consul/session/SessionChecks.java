@@ -43,12 +43,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Invalidates sessions that depend on checks or on a node. Such a session has a {@link ConsulKeys#dependencies} key, and is invalidated when one of its checks becomes critical, even briefly, or is removed, or when its node is deregistered.
+ * Invalidates sessions that depend on checks or on a node. Such a session has a {@link
+ * ConsulKeys#dependencies} key, and is invalidated when one of its checks becomes critical, even
+ * briefly, or is removed, or when its node is deregistered.
  *
  * <p>As a background task, it reads those keys only after a check has failed, recovered or been
  * removed. A check may fail and recover between two ticks. The check then records its {@linkplain
  * HealthCheck#lastFailure last failure}, which survives an election or a burst of changes. That
- * record is missing if the instance was replaced in the meantime, or was written by a release that does not record failures, so failures seen in the catalog's change stream also count.
+ * record is missing if the instance was replaced in the meantime, or was written by a release that
+ * does not record failures, so failures seen in the catalog's change stream also count.
  *
  * <p>Anything missing from an incomplete catalog may merely have been omitted, so its absence
  * invalidates no session until the namespace is complete again. Confined to its event loop.
@@ -86,7 +89,8 @@ public final class SessionChecks implements LeaderTask.Duty {
   }
 
   /**
-   * Reports the checks that sessions depend on to the expiry guard. Deferring the failure of such a check would keep its session alive.
+   * Reports the checks that sessions depend on to the expiry guard. Deferring the failure of such a
+   * check would keep its session alive.
    */
   public static final class DependentsFormat implements Dependents.Format {
 

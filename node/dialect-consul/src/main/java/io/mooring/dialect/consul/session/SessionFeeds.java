@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class SessionFeeds {
 
   /**
-   * Maximum number of records to read per batch of changes, which amounts to 1 MiB of maximum-size sessions. A
-   * larger batch wakes all queries.
+   * Maximum number of records to read per batch of changes, which amounts to 1 MiB of maximum-size
+   * sessions. A larger batch wakes all queries.
    */
   private static final int MAX_READS = 256;
 

@@ -30,7 +30,8 @@ import java.util.function.Predicate;
 /**
  * The routes under {@code session}. A session is visible only in its own namespace, where users can
  * list, renew and destroy their own sessions, and root can access all of them. A session created
- * before authentication was enabled belongs to the user named in its token. If the token named no user, any user who knows the session ID may use it.
+ * before authentication was enabled belongs to the user named in its token. If the token named no
+ * user, any user who knows the session ID may use it.
  */
 public final class SessionRoutes {
 

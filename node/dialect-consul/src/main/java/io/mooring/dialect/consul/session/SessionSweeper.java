@@ -32,7 +32,8 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
   private static final Logger LOG = LoggerFactory.getLogger(SessionSweeper.class);
 
   /**
-   * Delay before sweeping. A request that destroys a session releases the session's locks itself, usually within this time.
+   * Delay before sweeping. A request that destroys a session releases the session's locks itself,
+   * usually within this time.
    */
   private static final long SWEEP_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests readers on other threads during commits, compaction and space reclamation. The small tables
- * are tested separately, because their rows have no revisions, so a read cannot use a revision to exclude newer rows.
+ * are tested separately, because their rows have no revisions, so a read cannot use a revision to
+ * exclude newer rows.
  */
 abstract class ConcurrencyCases extends MetamorphicCases {
 

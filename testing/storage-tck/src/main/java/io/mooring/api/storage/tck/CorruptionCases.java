@@ -39,9 +39,10 @@ abstract class CorruptionCases extends CrashCases {
   }
 
   /**
-   * If a file is missing or truncated, an engine may either reject the directory or open an older state. The member accepts an older state only if its Raft log reaches back that far. Either way, the other files must remain usable. The
-   * directory is opened twice because a supervisor restarts the member, and the second attempt sees
-   * whatever the first left behind.
+   * If a file is missing or truncated, an engine may either reject the directory or open an older
+   * state. The member accepts an older state only if its Raft log reaches back that far. Either
+   * way, the other files must remain usable. The directory is opened twice because a supervisor
+   * restarts the member, and the second attempt sees whatever the first left behind.
    */
   @Test
   @Tag("gate")

@@ -20,7 +20,8 @@ import java.util.ServiceLoader;
 /**
  * The child process that {@link EngineCrashTck} kills. It applies the entries of {@link CrashModel}
  * to an engine, starting from the engine's applied index, until it is killed. Whenever the engine
- * reports a durable index, this process prints the line {@code durable <index>} before the listener returns.
+ * reports a durable index, this process prints the line {@code durable <index>} before the listener
+ * returns.
  *
  * <p>Arguments: engine name, directory, seed.
  */

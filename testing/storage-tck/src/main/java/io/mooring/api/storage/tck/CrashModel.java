@@ -7,7 +7,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The expected content of a store after each entry, computed from a seed alone. The child process and the test that checks its store each compute the model independently.
+ * The expected content of a store after each entry, computed from a seed alone. The child process
+ * and the test that checks its store each compute the model independently.
  *
  * <p>Entry i writes main revision i + 1. Payloads are recomputed from their revision instead of
  * being stored. History below the compact revision is dropped, which keeps the model small in long
@@ -165,7 +166,8 @@ final class CrashModel {
   }
 
   /**
-   * Returns the key with the given number. The keys are a mix of short and long ones, and some are padded with 0x00 or 0xff.
+   * Returns the key with the given number. The keys are a mix of short and long ones, and some are
+   * padded with 0x00 or 0xff.
    */
   private byte[] key(int number) {
     byte[] key = new byte[number % 37 == 0 ? 700 + number : 2 + number % 9];

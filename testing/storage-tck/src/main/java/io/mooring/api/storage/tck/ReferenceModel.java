@@ -37,7 +37,8 @@ public final class ReferenceModel {
   }
 
   /**
-   * The state after a commit. The keys are not included, because they follow from the changes up to its revision.
+   * The state after a commit. The keys are not included, because they follow from the changes up to
+   * its revision.
    */
   public record Commit(
       long appliedIndex,

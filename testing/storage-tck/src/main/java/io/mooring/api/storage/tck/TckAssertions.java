@@ -96,7 +96,8 @@ public final class TckAssertions {
   }
 
   /**
-   * Asserts that a heap-only lookup matches the model. An unknown result is also accepted, unless the engine is heap-resident.
+   * Asserts that a heap-only lookup matches the model. An unknown result is also accepted, unless
+   * the engine is heap-resident.
    */
   public static void assertPeek(
       MvccEngine engine, ReferenceModel model, byte[] key, long revision) {

@@ -22,7 +22,8 @@ final class ClusterTopology {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /**
-   * The poll interval grows by 1/32 of the time already waited, so a wait may overshoot by that fraction.
+   * The poll interval grows by 1/32 of the time already waited, so a wait may overshoot by that
+   * fraction.
    */
   private static final long POLL_DIVISOR = 32;
 
@@ -140,7 +141,8 @@ final class ClusterTopology {
   }
 
   /**
-   * Whether the majority follows this leader, and the leader has applied an entry from its own term. It has then also applied all entries from earlier terms.
+   * Whether the majority follows this leader, and the leader has applied an entry from its own
+   * term. It has then also applied all entries from earlier terms.
    */
   private static boolean isEstablishedLeader(MemberSlot leader, List<MemberSlot> majority) {
     long term = leader.member().term();

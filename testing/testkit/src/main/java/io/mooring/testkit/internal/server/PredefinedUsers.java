@@ -32,7 +32,8 @@ final class PredefinedUsers {
   private final List<AuthCommand.Builder> installCommands = new ArrayList<>();
 
   /**
-   * The auth state after the last installation. The current state differs from it if a test has changed a user or role, or has enabled or disabled authentication.
+   * The auth state after the last installation. The current state differs from it if a test has
+   * changed a user or role, or has enabled or disabled authentication.
    */
   private @Nullable AuthState installed;
 

@@ -13,9 +13,11 @@ import java.net.URI;
 /**
  * A free port that stays reserved for its member while the member is down.
  *
- * <p>The port is held by a socket that is bound but not listening. The OS then assigns the port neither to a process that asks for a free port nor to an outgoing connection. Connections to the port are refused, as after a crash. Linux lets the member listen on the port anyway, because both sockets
- * set SO_REUSEADDR. Other systems do not, so on those {@link FreePorts} keeps the port free for one
- * minute instead.
+ * <p>The port is held by a socket that is bound but not listening. The OS then assigns the port
+ * neither to a process that asks for a free port nor to an outgoing connection. Connections to the
+ * port are refused, as after a crash. Linux lets the member listen on the port anyway, because both
+ * sockets set SO_REUSEADDR. Other systems do not, so on those {@link FreePorts} keeps the port free
+ * for one minute instead.
  */
 final class ReservedPort {
 
