@@ -37,8 +37,8 @@ public final class ClassPreloader {
       unused.gauge("gauge", "", () -> 0);
       unused.counter("counter_total", "", () -> 0);
       logging.join();
-      Check.present(Json.CODEC, "no codec for JSON");
-      Check.that(!EtcdApi.METHODS.isEmpty(), "an API without methods");
+      Check.present(Json.CODEC, "the JSON codec is missing");
+      Check.that(!EtcdApi.METHODS.isEmpty(), "the etcd API has no methods");
     } catch (RuntimeException | LinkageError e) {
       // Startup will hit the same failure and report it.
     }

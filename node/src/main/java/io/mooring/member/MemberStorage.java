@@ -129,7 +129,7 @@ public final class MemberStorage implements Environment.Storage {
 
   @Override
   public MvccEngine engine() {
-    return Check.present(engine, "the engine belongs to the replica");
+    return Check.present(engine, "the engine has already been passed to the replica");
   }
 
   /**

@@ -92,7 +92,7 @@ public final class GrpcMetrics {
   private static double receiveFailures(GrpcStats stats, String method) {
     String path = "/etcdserverpb." + method;
     return stats
-        .method(Check.present(EtcdApi.byPath(path), "an RPC that the API lacks"))
+        .method(Check.present(EtcdApi.byPath(path), "unknown RPC method"))
         .receiveFailures
         .sum();
   }

@@ -75,7 +75,7 @@ public final class PinRegistry {
 
     /** Returns the engine that was passed to {@link #tryPin}. */
     public MvccEngine engine() {
-      return Objects.requireNonNull(engine, "pinned in no engine");
+      return Objects.requireNonNull(engine, "the pin has no engine");
     }
 
     /** Extends the deadline after the owner has made progress. Has no effect on a broken pin. */

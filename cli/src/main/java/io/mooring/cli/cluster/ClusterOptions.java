@@ -148,7 +148,7 @@ final class ClusterOptions {
 
   private static String defaultEngine() {
     Flag flag = FlagCatalogue.instance().find("storage-engine");
-    return Check.present(flag, "no flag storage-engine").defaultValue();
+    return Check.present(flag, "the storage-engine flag is not defined").defaultValue();
   }
 
   /**

@@ -257,7 +257,7 @@ public final class Logging {
     String extension = dot > 0 ? fileName.substring(dot) : "";
     String ending = extension + (rotation.compress() ? ".gz" : "");
     String zone = rotation.localTime() ? "" : "{UTC}";
-    Path directory = Check.present(file.getParent(), "an absolute path of a file");
+    Path directory = Check.present(file.getParent(), "the log file has no parent directory");
     return RollingFileAppender.newBuilder()
         .setFileName(file.toString())
         .setFilePattern(directory.resolve(stem) + "-%d{yyyy-MM-dd'T'HH-mm-ss.SSS}" + zone + ending)

@@ -106,7 +106,7 @@ public final class MemberProcess {
     }
     HeapGrowthLimiter.install(
         MemberFolder.engine(config).equals("memory"),
-        Check.present(node, "no member after its start")::isLargeDeleteRunning,
+        Check.present(node, "member is missing after startup")::isLargeDeleteRunning,
         this::fatal);
   }
 

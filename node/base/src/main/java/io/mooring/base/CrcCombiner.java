@@ -26,7 +26,7 @@ public enum CrcCombiner {
    * enough that the result is worth caching.
    */
   public int shiftOf(int byteCount) {
-    Check.that(byteCount >= 0, "a negative length", byteCount);
+    Check.that(byteCount >= 0, "negative length", byteCount);
     int shift = ONE;
     int square = X_TO_THE_8TH;
     for (int rest = byteCount; rest > 0; rest >>>= 1) {

@@ -71,7 +71,7 @@ public final class HealthWarnings {
    */
   public HealthWarning declare(String id, String title) {
     HealthWarning warning = new HealthWarning(id, title);
-    Check.that(declared.putIfAbsent(id, warning) == null, "a danger is declared twice");
+    Check.that(declared.putIfAbsent(id, warning) == null, "duplicate health warning ID");
     return warning;
   }
 

@@ -152,7 +152,7 @@ public final class MemoryLedger {
    *     thread-safe
    */
   public void lendIdle(MemoryUse use, LongSupplier usedBytes) {
-    Check.that(use.kind() == Kind.SET_ASIDE, "only what is set aside is measured");
+    Check.that(use.kind() == Kind.SET_ASIDE, "only a set-aside account can lend memory");
     lenders = Stream.concat(lenders.stream(), Stream.of(new Lender(use, usedBytes))).toList();
   }
 

@@ -179,11 +179,11 @@ public final class ClientShares {
   }
 
   FairShares of(Resource resource) {
-    return Check.present(countedShares.get(resource), "a resource that is not counted");
+    return Check.present(countedShares.get(resource), "resource is not limited by count");
   }
 
   FairShares of(MemoryAccount account) {
-    return Check.present(memory.get(account), "an account of another ledger");
+    return Check.present(memory.get(account), "account belongs to another ledger");
   }
 
   boolean tryAcquire(ClientIdentity holder, Resource resource) {

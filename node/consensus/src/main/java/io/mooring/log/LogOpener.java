@@ -253,7 +253,7 @@ final class LogOpener {
     }
     if (!segment.name().equals(name)) {
       throw LogException.corrupt(
-          name, 0, segment.firstIndex(), "the file was written as " + segment.name());
+          name, 0, segment.firstIndex(), "file name mismatch: the header says " + segment.name());
     }
   }
 
@@ -266,7 +266,7 @@ final class LogOpener {
     }
     if (segment.previousId() != before.id()) {
       throw LogException.corrupt(
-          segment.name(), 0, segment.firstIndex(), "it does not continue " + before.name());
+          segment.name(), 0, segment.firstIndex(), "previous segment ID does not match " + before.name());
     }
   }
 
@@ -329,7 +329,7 @@ final class LogOpener {
         || tail.groupNumber() != recorded.groupNumber()
         || !tail.last().equals(recorded.last())) {
       throw corrupt(
-          segment, tail, tail.position(), "the next segment continues after " + next.previous());
+          segment, tail, tail.position(), "the segment's end does not match the header of the next segment, which starts after " + next.previous());
     }
   }
 

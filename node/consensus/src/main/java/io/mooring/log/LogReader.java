@@ -68,7 +68,7 @@ public final class LogReader implements AutoCloseable {
     this.position = position;
     this.truncatedSuffixes = truncatedSuffixes;
     segmentNumber = this.segments.indexOf(position.segment());
-    Check.that(segmentNumber >= 0, "the position is in no segment");
+    Check.that(segmentNumber >= 0, "the position's segment is not in the log");
   }
 
   private TruncatedSuffixes findTruncatedSuffixes(List<Segment> from) {

@@ -122,7 +122,7 @@ record Segment(
     out.putLong(before.hardState().term()).putLong(before.hardState().vote());
     out.putLong(before.commitIndex()).putLong(before.groupNumber());
     out.putInt(before.chain()).putLong(0);
-    Check.that(out.position() == CRC_OFFSET, "segment header layout", out.position());
+    Check.that(out.position() == CRC_OFFSET, "unexpected segment header length", out.position());
     out.putInt(crc(out));
     return out.flip();
   }

@@ -178,7 +178,7 @@ public final class SegmentLog {
    * longer exists in any log, and the anchor itself is returned.
    */
   public EntryId entryBeforeAnchorSegment() {
-    EntryId anchor = Check.present(opened.anchor(), "the log does not have its anchor (S10)");
+    EntryId anchor = Check.present(opened.anchor(), "the log is missing the last applied entry (S10)");
     Segment anchorSegment = segments.get(0);
     for (Segment segment : segments) {
       if (segment.previous().index() <= anchor.index()) {
@@ -251,8 +251,8 @@ public final class SegmentLog {
     } catch (IOException e) {
       throw LogException.io(activeSegment().name(), "writing at offset " + tail.position(), e);
     }
-    Check.that(tail.last().equals(append.persisted().last()), "the log ends elsewhere (R11)");
-    Check.that(tail.hardState().equals(append.persisted().hardState()), "another hard state (R3)");
+    Check.that(tail.last().equals(append.persisted().last()), "last entry mismatch after append (R11)");
+    Check.that(tail.hardState().equals(append.persisted().hardState()), "hard state mismatch after append (R3)");
     failed = false;
   }
 
@@ -288,10 +288,10 @@ public final class SegmentLog {
    * @param hardState the latest term and vote, which may not be durable yet
    */
   public void restart(EntryId installed, HardState hardState) {
-    Check.that(!failed, "restart after a failure (S2)");
-    Check.that(installed.index() >= tail.commitIndex(), "old snapshot (R24)", installed.index());
-    Check.that(hardState.term() >= tail.hardState().term(), "term fell (R2)", hardState.term());
-    Check.that(installed.term() <= hardState.term(), "entry above the term (R6)", installed.term());
+    Check.that(!failed, "reset after a failure (S2)");
+    Check.that(installed.index() >= tail.commitIndex(), "snapshot is older than the commit index (R24)", installed.index());
+    Check.that(hardState.term() >= tail.hardState().term(), "term decreased (R2)", hardState.term());
+    Check.that(installed.term() <= hardState.term(), "entry term exceeds the current term (R6)", installed.term());
     failed = true;
     background.execute(committedReader::close);
     List<Segment> old = List.copyOf(segments);
@@ -380,7 +380,7 @@ public final class SegmentLog {
     }
     buffer.clear();
     HardState hardState = append.hardState() == null ? tail.hardState() : append.hardState();
-    Check.that(hardState.term() >= tail.hardState().term(), "term fell (R2)", hardState.term());
+    Check.that(hardState.term() >= tail.hardState().term(), "term decreased (R2)", hardState.term());
     long number = tail.groupNumber() + 1;
     byte[] group = new byte[RecordFormat.GROUP_PAYLOAD_BYTES];
     ByteBuffer.wrap(group)
@@ -395,16 +395,16 @@ public final class SegmentLog {
       if (entry == append.entries().get(0) && entry.index() <= last.index()) {
         // A new leader is replacing uncommitted entries; see TruncatedSuffixes.
         Check.that(
-            entry.index() > tail.commitIndex(), "replaces a committed entry (R9)", entry.index());
+            entry.index() > tail.commitIndex(), "append would replace a committed entry (R9)", entry.index());
       } else {
         Check.that(entry.index() == last.index() + 1, "gap in the log (R26)", entry.index());
-        Check.that(entry.term() >= last.term(), "term fell along the log (R6)", entry.term());
+        Check.that(entry.term() >= last.term(), "entry term is below the previous entry's (R6)", entry.term());
       }
-      Check.that(entry.term() <= hardState.term(), "entry above the term (R6)", entry.term());
+      Check.that(entry.term() <= hardState.term(), "entry term exceeds the current term (R6)", entry.term());
       encoder.add(RecordFormat.type(entry.kind()), entry.index(), entry.term(), entry.data());
       last = EntryId.of(entry);
     }
-    Check.that(buffer.position() == bytes, "group length (S4)", buffer.position(), bytes);
+    Check.that(buffer.position() == bytes, "group length mismatch (S4)", buffer.position(), bytes);
     buffer.flip();
     return new LogTail(
         tail.position() + bytes, encoder.chain(), number, last, hardState, append.commitIndex());

@@ -76,7 +76,7 @@ final class SegmentScanner {
     ByteBuffer in = window.buffer();
     if (in.get(at + 4) != RecordFormat.TYPE_GROUP
         || in.getInt(at) != RecordFormat.GROUP_PAYLOAD_BYTES) {
-      return corrupt(start, "a record outside a group");
+      return corrupt(start, "expected a group record");
     }
     int payload = at + RecordFormat.HEADER_BYTES;
     long end = start + in.getLong(payload);
@@ -87,7 +87,7 @@ final class SegmentScanner {
     if (number != tail.groupNumber() + 1
         || previousEnd != start
         || hardState.term() < tail.hardState().term()) {
-      return corrupt(start, "the group does not follow the one before");
+      return corrupt(start, "the group does not follow the previous group");
     }
     if (end < start + RecordFormat.GROUP_BYTES || end > window.size()) {
       return corrupt(start, "the group is truncated");

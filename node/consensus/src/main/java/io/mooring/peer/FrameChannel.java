@@ -177,7 +177,7 @@ final class FrameChannel {
     try {
       frame.writeTo(CodedOutputStream.newInstance(bytes, Integer.BYTES, length));
     } catch (IOException e) {
-      throw new AssertionError("a frame is longer than its size", e);
+      throw new AssertionError("frame exceeds its computed size", e);
     }
     channel.writeAndFlush(Unpooled.wrappedBuffer(bytes), channel.voidPromise());
   }

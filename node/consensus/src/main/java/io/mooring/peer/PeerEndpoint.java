@@ -59,7 +59,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
 
   /** See {@link PeerNetwork#serve}. */
   void serve(PeerMethod<?, ?> method, PeerMethod.Handler<?, ?> handler) {
-    Check.that(handlers.replace(method.name(), handler) != null, "an undeclared peer method");
+    Check.that(handlers.replace(method.name(), handler) != null, "peer method was not declared");
   }
 
   /** See {@link PeerNetwork#receiveSnapshots}. */

@@ -253,7 +253,7 @@ class LogDamageTest {
     h.store.put(second, foreign.store.bytes(second));
     assertThatThrownBy(h::open)
         .isInstanceOf(LogException.class)
-        .hasMessageContaining("does not continue");
+        .hasMessageContaining("previous segment ID does not match");
   }
 
   @Test

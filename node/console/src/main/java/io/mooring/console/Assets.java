@@ -150,7 +150,7 @@ public final class Assets {
       Asset asset =
           new Asset(
               Buffer.buffer(content),
-              Check.present(TYPES.get(matcher.group(3)), "a file of an unknown type"),
+              Check.present(TYPES.get(matcher.group(3)), "unknown file type"),
               '"' + sha256(content) + '"',
               name.equals(INDEX)
                   ? CONTENT_SECURITY_POLICY.formatted(sha256(importMap(content)))

@@ -66,7 +66,7 @@ final class KeyHistory {
   }
 
   private static JsonObject row(Version version, long oldest) {
-    byte[] payload = Check.present(version.payload(), "a version without its payload");
+    byte[] payload = Check.present(version.payload(), "version has no payload");
     return KeyRows.putValuePreview(new JsonObject(), KeyValueCodec.value(payload))
         .put("revision", Long.toString(version.modRevision()))
         .put("readAt", Long.toString(Math.max(oldest, version.modRevision())))

@@ -104,7 +104,7 @@ public final class TrafficSampler {
           }
         });
     GrpcMethod renew =
-        Check.present(EtcdApi.byPath("/etcdserverpb.Lease/LeaseKeepAlive"), "an RPC of the API");
+        Check.present(EtcdApi.byPath("/etcdserverpb.Lease/LeaseKeepAlive"), "unknown RPC path");
     // All other HTTP reads and writes go through the etcd services, which already count them.
     List<DurationsByResult> reads = new ArrayList<>(http.durations(HttpTraffic.Type.LIST));
     reads.addAll(List.of(services.rangeRequests, services.readOnlyTxns));

@@ -87,7 +87,7 @@ public record ChangeHistory(PersistentTree<Change> changes, long end, long compl
         bytes += change.sizeBytes();
       }
       while (changes.size() > Limits.CATALOGUE_CHANGES || bytes > maxBytes) {
-        Change oldest = Check.present(changes.remove(key(end - changes.size())), "a change");
+        Change oldest = Check.present(changes.remove(key(end - changes.size())), "the oldest change is missing from the history");
         bytes -= oldest.sizeBytes();
         markIncompleteUpTo(oldest.revision());
       }

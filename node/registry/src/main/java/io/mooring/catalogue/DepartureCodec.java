@@ -22,7 +22,7 @@ public final class DepartureCodec {
 
   public static JsonObject encode(Change departure) {
     Instance instance = departure.instance();
-    DeleteCause cause = Check.present(departure.cause(), "the cause of a departure");
+    DeleteCause cause = Check.present(departure.cause(), "departure has no cause");
     InstanceRecord ownFields = InstanceRecord.of(new JsonObject(), true);
     ownFields.setVia(instance.origin().via());
     ownFields.setChecks(instance.checks().stream().map(HealthCheck::toStored).toList());

@@ -148,10 +148,10 @@ public final class DepartureLog {
   }
 
   private void remove(byte[] position) {
-    Change departure = Check.present(departures.remove(position), "a departure");
+    Change departure = Check.present(departures.remove(position), "no departure at this position");
     bytes -= sizeBytes(departure);
     NavigableSet<byte[]> positions =
-        Check.present(byService.get(departure.service()), "the service of a departure");
+        Check.present(byService.get(departure.service()), "departure is missing from the per-service index");
     largestFirst.remove(positions);
     positions.remove(position);
     if (positions.isEmpty()) {

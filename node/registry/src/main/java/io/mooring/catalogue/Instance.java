@@ -99,7 +99,7 @@ public final class Instance {
   }
 
   Instance(byte[] key, Source source, long leaseId, long modRevision, Decoded decoded) {
-    Endpoint main = Check.present(Endpoint.parse(decoded.urls().get(0)), "a decoded address");
+    Endpoint main = Check.present(Endpoint.parse(decoded.urls().get(0)), "invalid main endpoint");
     this.key = key;
     this.source = source;
     this.layout = decoded.layout();
@@ -197,7 +197,7 @@ public final class Instance {
 
   /** Returns the main endpoint. */
   public Endpoint endpoint() {
-    return Check.present(Endpoint.parse(urls().get(0)), "a decoded address");
+    return Check.present(Endpoint.parse(urls().get(0)), "invalid main endpoint");
   }
 
   /** Returns the first HTTP or HTTPS endpoint, or the main endpoint if there is none. */

@@ -174,7 +174,7 @@ public record Probe(
 
   /** Returns the endpoint that the probe connects to. */
   public Endpoint target() {
-    return Check.present(Endpoint.parse(url), "a checked URL");
+    return Check.present(Endpoint.parse(url), "invalid probe URL");
   }
 
   /** Returns the URL's path and query, with a leading slash. */

@@ -280,7 +280,7 @@ final class Reloader {
 
   /** Returns the value of a version that was read with its payload. */
   static byte[] valueOf(Version version) {
-    byte[] payload = Check.present(version.payload(), "a version without its payload");
+    byte[] payload = Check.present(version.payload(), "version was read without its payload");
     return KeyValueCodec.parse(payload).getValue().toByteArray();
   }
 

@@ -71,7 +71,7 @@ public record Service(
         rest.next();
         rest = instances.cursor(from, null)) {
       ByteString directory = ByteString.copyFrom(rest.key(), 0, KeyNames.lastSegmentAt(rest.key()));
-      byte[] end = Check.present(KeyRange.ofPrefix(directory).to(), "a key without a slash");
+      byte[] end = Check.present(KeyRange.ofPrefix(directory).to(), "instance key contains no slash");
       if (rest.value().source().idIsAddress()) {
         addWithAddress(instances.cursor(from, end), id, found);
       } else {

@@ -155,8 +155,8 @@ public final class NodeIndex {
       }
       List<NamedInstance> instances = new ArrayList<>();
       for (TreeCursor<ServiceName> all = node.instances.cursor(); all.next(); ) {
-        Service service = Check.present(view.service(all.value()), "an indexed service");
-        Instance instance = Check.present(service.instances().get(all.key()), "an indexed key");
+        Service service = Check.present(view.service(all.value()), "indexed service is missing from the view");
+        Instance instance = Check.present(service.instances().get(all.key()), "indexed instance is missing from its service");
         instances.add(new NamedInstance(all.value(), instance));
       }
       return instances;

@@ -65,7 +65,7 @@ final class CheckTask {
 
   /** Returns the probe's interval. */
   long intervalNs() {
-    return TimeUnit.MILLISECONDS.toNanos(Check.present(check.probe(), "no probe").intervalMs());
+    return TimeUnit.MILLISECONDS.toNanos(Check.present(check.probe(), "check has no probe").intervalMs());
   }
 
   /** Returns when the check will remove its instance if it stays critical. */

@@ -135,7 +135,7 @@ final class IndirectProbes {
 
   private static ProbeResult parseResult(JsonObject response) {
     return new ProbeResult(
-        Check.present(HealthCheck.State.named(response.getString("status")), "a known status"),
+        Check.present(HealthCheck.State.named(response.getString("status")), "unknown check status in the probe response"),
         response.getString("reason"));
   }
 }

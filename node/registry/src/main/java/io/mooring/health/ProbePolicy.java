@@ -42,7 +42,7 @@ public final class ProbePolicy {
    */
   private static final List<IpNetwork> FORBIDDEN =
       Stream.of("0.0.0.0/8", "100.100.100.200", "168.63.129.16", "fd00:ec2::254", "fd20:ce::254")
-          .map(text -> Check.present(IpNetwork.parse(text), "a network"))
+          .map(text -> Check.present(IpNetwork.parse(text), "invalid built-in network"))
           .toList();
 
   private final List<IpNetwork> networks;
@@ -181,7 +181,7 @@ public final class ProbePolicy {
           ? InetAddress.getByAddress(address.getAddress())
           : address;
     } catch (UnknownHostException e) {
-      throw new IllegalStateException("an address of another length", e);
+      throw new IllegalStateException("invalid IP address length", e);
     }
   }
 

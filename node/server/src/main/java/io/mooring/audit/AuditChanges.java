@@ -185,7 +185,7 @@ public final class AuditChanges {
     DeferredReads deferred = applied.deferred();
     return Check.present(
         deferred == null ? (TxnResponse) applied.response() : deferred.txn(),
-        "a transaction without a reply");
+        "missing transaction response");
   }
 
   private static void addBranchThatRan(

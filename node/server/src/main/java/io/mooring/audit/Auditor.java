@@ -130,7 +130,7 @@ public final class Auditor {
    */
   public <T> Future<T> administer(
       CallContext context, JsonObject change, Supplier<Future<T>> call) {
-    AdminCallOrigin adminOrigin = new AdminCallOrigin(Check.present(context.origin(), "origin"));
+    AdminCallOrigin adminOrigin = new AdminCallOrigin(Check.present(context.origin(), "missing call origin"));
     context.setOrigin(adminOrigin);
     boolean authEnabled = access.enabled();
     Future<String> user =

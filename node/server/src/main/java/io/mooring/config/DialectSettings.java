@@ -76,7 +76,7 @@ public record DialectSettings(
   }
 
   public String option(String option) {
-    return Check.present(options.get(option), "an option that is not declared");
+    return Check.present(options.get(option), "undeclared option");
   }
 
   /** Omits the options, which may contain passwords. */

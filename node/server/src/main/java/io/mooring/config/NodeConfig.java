@@ -115,7 +115,7 @@ public record NodeConfig(
 
   private static Path readDataDir(Setting setting, String name) {
     String path = setting.value().isEmpty() ? name + ".mooring" : setting.value();
-    return Check.present(setting.path(path), "an empty path");
+    return Check.present(setting.path(path), "the data directory path is empty");
   }
 
   private static final Set<String> FEATURE_GATES =

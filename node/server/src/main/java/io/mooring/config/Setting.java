@@ -169,7 +169,7 @@ public record Setting(
   /** Parses a duration, where 0 selects the flag's default. */
   long durationOrDefaultNs() {
     long ns = durationNs();
-    return ns == 0 ? Check.present(GoDuration.parse(flag.defaultValue()), "no duration") : ns;
+    return ns == 0 ? Check.present(GoDuration.parse(flag.defaultValue()), "the flag's default is not a duration") : ns;
   }
 
   /** Parses a comma-separated list, omitting empty and duplicate items. */

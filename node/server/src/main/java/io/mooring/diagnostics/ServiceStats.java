@@ -103,11 +103,11 @@ public final class ServiceStats {
 
   /** Returns the durations of one kind of write, from proposal to outcome. */
   public DurationsByResult writes(Command.BodyCase kind) {
-    return Check.present(writes.get(kind), "every kind of command is timed");
+    return Check.present(writes.get(kind), "missing histogram for the command type");
   }
 
   void recordProbe(boolean readiness, HealthProbes.Check check, boolean pass) {
-    Check.present((readiness ? ready : live).get(check), "a check of this probe").add(pass);
+    Check.present((readiness ? ready : live).get(check), "the check does not belong to this probe").add(pass);
   }
 
   /** Returns the number of proposals that have no outcome yet. */

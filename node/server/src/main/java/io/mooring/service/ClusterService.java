@@ -241,6 +241,6 @@ public final class ClusterService {
         .submit(context, command)
         .map(
             outcome ->
-                proposer.reply(Check.present(outcome.response(), "outcome with neither form"), 0));
+                proposer.reply(Check.present(outcome.response(), "the outcome has no response"), 0));
   }
 }

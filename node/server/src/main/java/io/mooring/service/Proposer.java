@@ -249,7 +249,7 @@ public final class Proposer {
    *     response does not fit in the response memory; the command remains applied
    */
   public ReplyBuffer reply(Outcome outcome) {
-    MessageLite response = Check.present(outcome.response(), "outcome with neither form");
+    MessageLite response = Check.present(outcome.response(), "the outcome has no response");
     ReplyBuffer reply =
         ReplyBuffer.forWrite(headers.encode(response, outcome.revision()), replyMemory);
     if (!reply.reserve()) {

@@ -121,7 +121,7 @@ public final class BackupRestore {
       boolean exists = Files.exists(target);
       Path sibling = target.resolveSibling("." + target.getFileName() + DataFile.RESTORING.path());
       Path staging = exists ? DataFile.RESTORING.in(target) : sibling;
-      Path parent = Check.present(staging.getParent(), "a staging directory without a parent");
+      Path parent = Check.present(staging.getParent(), "the staging directory has no parent");
       if (!Files.isDirectory(parent)) {
         Files.createDirectories(parent);
       }
@@ -226,7 +226,7 @@ public final class BackupRestore {
   }
 
   private static List<Member> initialMembers(Bootstrap bootstrap) {
-    return Check.present(bootstrap.bootstrapEntry(), "a restore makes a new cluster")
+    return Check.present(bootstrap.bootstrapEntry(), "a restored member must have a bootstrap entry")
         .getFoundCluster()
         .getMembersList();
   }

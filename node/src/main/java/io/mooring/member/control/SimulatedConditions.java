@@ -88,7 +88,7 @@ final class SimulatedConditions implements Hooks {
   }
 
   private void awaitDelay() {
-    Delay current = Check.present(delay.get(), "no delay");
+    Delay current = Check.present(delay.get(), "the fsync delay is not set");
     try {
       current.replaced.await(current.ns, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {

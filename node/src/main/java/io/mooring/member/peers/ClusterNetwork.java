@@ -341,7 +341,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   private RaftDriver raft() {
-    return Check.present(raft, "the network is not connected with Raft");
+    return Check.present(raft, "the network is not connected to the Raft driver");
   }
 
   static PeerIdentity identity(NodeConfig config, long clusterId, long memberId, TlsSupport tls) {

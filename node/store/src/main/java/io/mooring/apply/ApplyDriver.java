@@ -565,8 +565,8 @@ public final class ApplyDriver implements Applier {
   private void publish(@Nullable KeyRange unlisted) {
     View before = view;
     View newView = machine.view(engine);
-    Check.that(newView.revision() >= before.revision(), "revision fell (M7)");
-    Check.that(newView.compactRevision() >= before.compactRevision(), "compact revision fell (M6)");
+    Check.that(newView.revision() >= before.revision(), "the revision went backward (M7)");
+    Check.that(newView.compactRevision() >= before.compactRevision(), "the compact revision went backward (M6)");
     view = newView;
     if (newView.compactRevision() > before.compactRevision()) {
       meter.compactionBegan(newView.compactRevision(), loop.nowNs());

@@ -57,7 +57,7 @@ public final class ApplyMeter {
   }
 
   private DurationsByResult durations(Command.BodyCase kind) {
-    return Check.present(applyNs.get(kind), "kind of command without a timer");
+    return Check.present(applyNs.get(kind), "no duration histogram for this command type");
   }
 
   void committed(long tookNs, long batchPutBytes) {

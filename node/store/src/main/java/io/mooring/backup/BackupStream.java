@@ -95,11 +95,11 @@ final class BackupStream implements AutoCloseable {
    * ready.
    */
   OutgoingBackup.Batch next() {
-    Check.that(!digestSent, "a chunk after the last");
+    Check.that(!digestSent, "next() called after the last chunk");
     while (chunks.isEmpty() && !allPagesWritten) {
       if (Check.present(writingPass, "not prepared").next()) {
         Check.present(writer, "not prepared").finish();
-        Check.that(writtenBytes == fileBytes, "a file of another size", writtenBytes, fileBytes);
+        Check.that(writtenBytes == fileBytes, "the bytes written differ from the computed file size", writtenBytes, fileBytes);
         allPagesWritten = true;
       }
     }

@@ -82,7 +82,7 @@ final class EtcdDatabase implements AutoCloseable {
 
   /** Starts a pass over the content. */
   DatabaseListing list(Sink sink) {
-    Check.that(unsorted == null, "a database whose old versions are not sorted");
+    Check.that(unsorted == null, "list() called before the old versions were sorted");
     RevisionSorter.Cursor old = sorter.cursor();
     HistoryScan.ChangeScan changes =
         history.new ChangeScan(view.compactRevision(), view.revision(), at -> listChange(at, sink));

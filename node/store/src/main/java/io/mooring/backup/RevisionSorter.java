@@ -89,7 +89,7 @@ public final class RevisionSorter implements AutoCloseable {
    *     file
    */
   public void add(long main, int sub, ByteBuffer body) {
-    Check.that(!sorted, "a record after the sort");
+    Check.that(!sorted, "cannot add a record after sorting");
     int recordBytes = HEADER_BYTES + body.remaining();
     if (count > 0 && memory.position() + (long) recordBytes > memoryBytes) {
       spill();
@@ -118,7 +118,7 @@ public final class RevisionSorter implements AutoCloseable {
     int bufferBytes = memoryBytes / (spilledRuns.size() + 1);
     bufferBytes = Math.max(SMALLEST_BUFFER_BYTES, Math.min(LARGEST_BUFFER_BYTES, bufferBytes));
     for (SpilledRun run : spilledRuns) {
-      runs.add(new FileRun(Check.present(file, "stored runs without a file"), run, bufferBytes));
+      runs.add(new FileRun(Check.present(file, "runs were spilled, but the temporary file is not open"), run, bufferBytes));
     }
     return new Cursor(runs);
   }
@@ -395,7 +395,7 @@ public final class RevisionSorter implements AutoCloseable {
       try {
         while (to.hasRemaining()) {
           int count = file.read(to, from + to.position());
-          Check.that(count > 0, "the temporary file of a sort is too short", from);
+          Check.that(count > 0, "the temporary sort file is truncated", from);
         }
       } catch (IOException e) {
         throw new UncheckedIOException("a temporary file of a sort", e);

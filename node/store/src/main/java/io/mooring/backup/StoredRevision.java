@@ -32,7 +32,7 @@ record StoredRevision(long main, int sub, boolean tombstone) {
     int from = key.position();
     boolean tombstone = length == BYTES + 1 && key.get(from + BYTES) == 't';
     if ((length != BYTES && !tombstone) || key.get(from + Long.BYTES) != '_') {
-      throw BoltReader.corrupt("a revision of " + length + " bytes in bucket " + bucket);
+      throw BoltReader.corrupt("invalid revision key of " + length + " bytes in bucket " + bucket);
     }
     long main = key.getLong(from);
     long sub = key.getLong(from + Long.BYTES + 1);

@@ -81,7 +81,7 @@ public final class ComparisonDecision {
       return new Conclusion(Verdict.DISPUTED, before);
     }
     CompareAnswer localVote =
-        Check.present(hashes.get(memberId), "a comparison without the own hash");
+        Check.present(hashes.get(memberId), "this member's hash is missing from the comparison");
     HashMismatch hashMismatch = withoutObsoleteDissent(cluster, before);
     List<CompareAnswer> agreeing = new ArrayList<>();
     for (long voterId : cluster.voters) {

@@ -134,7 +134,7 @@ final class Checkpointer {
    *     entry was committed in another term
    */
   Future<Void> clear(List<Long> ids, long knownIndex) {
-    Check.that(term != 0, "a checkpoint without leading (P21)", term);
+    Check.that(term != 0, "only the leader may clear checkpoints (P21)", term);
     long proposalTerm = term;
     return submit(ids.stream().map(id -> checkpoint(id, 0)).toList(), knownIndex)
         .compose(

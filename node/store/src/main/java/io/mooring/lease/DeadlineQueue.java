@@ -200,7 +200,7 @@ final class DeadlineQueue {
    * Extends a deadline. The due time is unchanged, except that it is capped at the new deadline.
    */
   void extend(int slot, long deadline) {
-    Check.that(deadline - deadlineNs(slot) >= 0, "a deadline moved closer (P18)", id(slot));
+    Check.that(deadline - deadlineNs(slot) >= 0, "a lease deadline must not move earlier (P18)", id(slot));
     page(slot).deadlineNs[offsetInPage(slot)] = deadline;
     if (dueNs(slot) - deadline > 0) {
       setDueTime(slot, deadline);

@@ -279,7 +279,7 @@ final class ExpiryGuard {
   }
 
   private RunningOutLease runningOut(int slot) {
-    return Check.present(runningOut.get(slot), "the lease does not run out");
+    return Check.present(runningOut.get(slot), "the lease is not tracked as running out");
   }
 
   private long runningOutAtNs(int slot) {

@@ -74,6 +74,6 @@ public final class LeaseVerticle<T extends LeaseVerticle.Tasks> extends Verticle
   }
 
   private Deployed<T> deployed() {
-    return Check.present(deployed, "the lease clock is not deployed");
+    return Check.present(deployed, "the lease verticle is not deployed");
   }
 }

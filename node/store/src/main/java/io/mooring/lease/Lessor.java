@@ -457,7 +457,7 @@ final class Lessor {
 
   /** Proposes revocations and checkpoints for the due leases, as far as the limits allow. */
   void processDue() {
-    Check.that(term != 0, "expiry without leading (P21)", term);
+    Check.that(term != 0, "only the leader may expire leases (P21)", term);
     detectPauseOrJump.run();
     if (consensus.status().term() != term) {
       return; // the next tick will demote this member
@@ -641,7 +641,7 @@ final class Lessor {
   }
 
   static long secondsToNanos(long count) {
-    Check.that(count > 0, "a TTL is positive", count);
+    Check.that(count > 0, "a TTL must be positive", count);
     return TimeUnit.SECONDS.toNanos(count); // the longest TTL, 9e9 s, just fits in a long
   }
 

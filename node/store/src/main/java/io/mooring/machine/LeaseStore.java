@@ -77,7 +77,7 @@ final class LeaseStore {
    * keys.
    */
   void keyAttached(long leaseId) {
-    leases.put(Check.present(get(leaseId), "a key of an unknown lease (L1)").withKeyAttached());
+    leases.put(Check.present(get(leaseId), "key attached to an unknown lease (L1)").withKeyAttached());
     table = null;
   }
 

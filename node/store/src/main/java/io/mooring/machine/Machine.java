@@ -113,7 +113,7 @@ public final class Machine {
    */
   public Machine preview(MvccEngine engine) {
     EngineState state = engine.state();
-    Check.that(state.appliedIndex() == appliedIndex, "engine and machine differ (S9)");
+    Check.that(state.appliedIndex() == appliedIndex, "applied index mismatch between engine and state machine (S9)");
     StateHash unknown = StateHash.unknown();
     return new Machine(
         state,
@@ -184,8 +184,8 @@ public final class Machine {
   }
 
   private void advance(long index, long term) {
-    Check.that(index == appliedIndex + 1, "entry applied out of step (R26)", appliedIndex, index);
-    Check.that(term >= appliedTerm, "term of entries fell (R6)", appliedTerm, term);
+    Check.that(index == appliedIndex + 1, "entry applied out of order (R26)", appliedIndex, index);
+    Check.that(term >= appliedTerm, "entry term decreased (R6)", appliedTerm, term);
     appliedIndex = index;
     appliedTerm = term;
   }
@@ -345,7 +345,7 @@ public final class Machine {
     TxnExecutor.Result result =
         TxnExecutor.write(request, batch, writer, compactRevision, leases::exists, budget);
     if (result.rejection() != null) {
-      Check.that(!writer.changed(), "a refused transaction has written (M8)");
+      Check.that(!writer.changed(), "a rejected transaction modified the store (M8)");
       return Outcome.rejected(revision, result.rejection());
     }
     return result.deferred() == null
@@ -360,7 +360,7 @@ public final class Machine {
     if (request.getRevision() > revision) {
       return Outcome.rejected(revision, EtcdError.FUTURE_REVISION);
     }
-    Check.that(request.getRevision() > compactRevision, "compact revision fell (M6)");
+    Check.that(request.getRevision() > compactRevision, "compact revision did not increase (M6)");
     compactRevision = request.getRevision();
     hash.compact(compactRevision);
     return done(CompactionResponse.getDefaultInstance());

@@ -85,7 +85,7 @@ final class MembershipStore {
    * data may be all that is left.
    */
   void createCluster(WriteBatch batch, FoundCluster request) {
-    Check.that(request.getMembersCount() > 0, "a cluster without members (R21)");
+    Check.that(request.getMembersCount() > 0, "a new cluster must have at least one member (R21)");
     if (!request.getForce()) {
       Check.that(members.list().isEmpty(), "the cluster exists already (R21)");
     }

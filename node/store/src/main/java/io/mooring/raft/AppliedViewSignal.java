@@ -39,7 +39,7 @@ final class AppliedViewSignal {
 
   /** Publishes a view, and wakes the loop if it is waiting. Called on the apply thread. */
   void published(View newView) {
-    Check.that(newView.appliedIndex() >= view.appliedIndex(), "applied index fell (R9)");
+    Check.that(newView.appliedIndex() >= view.appliedIndex(), "applied index decreased (R9)");
     view = newView;
     if (awaited) {
       onNewView.schedule();

@@ -43,7 +43,7 @@ public final class CommandEntry {
       case COMMAND -> entry.data();
       case CONFIG -> {
         ConfigChange change =
-            Check.present(ConfigChange.decode(entry.data()), "unreadable change (R18)");
+            Check.present(ConfigChange.decode(entry.data()), "cannot decode configuration change (R18)");
         yield change.isLeave() ? null : change.context();
       }
     };
@@ -60,7 +60,7 @@ public final class CommandEntry {
       command.writeTo(out);
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new IllegalStateException("a command does not fit its own size", e);
+      throw new IllegalStateException("encoded command exceeds its computed size", e);
     }
     return entry;
   }

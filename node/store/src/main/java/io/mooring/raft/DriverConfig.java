@@ -48,8 +48,8 @@ public record DriverConfig(
     Check.that(maxEntryBytes > 0, "maxEntryBytes", maxEntryBytes);
     Check.that(tickNs > 0, "tickNs", tickNs);
     Check.that(requestTimeoutNs > 0, "requestTimeoutNs", requestTimeoutNs);
-    Check.that(maxApplyGapPrivileged >= maxApplyGap, "privileged bound below the ordinary one");
-    Check.that(maxWaitingBytes >= maxEntryBytes, "the largest entry never fits (R28)");
+    Check.that(maxApplyGapPrivileged >= maxApplyGap, "maxApplyGapPrivileged is below maxApplyGap");
+    Check.that(maxWaitingBytes >= maxEntryBytes, "maxWaitingBytes is below maxEntryBytes (R28)");
     Check.that(maxWaiting > 0, "maxWaiting", maxWaiting);
   }
 

@@ -73,7 +73,7 @@ public final class InitialEntries {
   }
 
   private static void append(SegmentLog log, HardState hardState, Command command) {
-    Check.that(command.hasFoundCluster(), "only a founding entry bypasses consensus (R21)");
+    Check.that(command.hasFoundCluster(), "only a FoundCluster command may bypass consensus (R21)");
     long index = log.last().index() + 1;
     byte[] data = CommandEntry.encode(0, 0, command);
     Entry entry = new Entry(index, hardState.term(), Entry.Kind.COMMAND, data);

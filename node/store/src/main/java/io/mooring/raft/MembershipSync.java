@@ -100,7 +100,7 @@ final class MembershipSync {
 
   private void apply(Raft core, Change change) {
     Configuration result = core.applyConfigChange(change.index, change.accepted);
-    Check.that(!result.isJoint(), "the member table cannot store two majorities (R19)");
+    Check.that(!result.isJoint(), "the member table cannot store a joint configuration (R19)");
     boolean matchesTable =
         result.voters().equals(ascending(change.membership.voters()))
             && result.learners().equals(ascending(change.membership.learners()));

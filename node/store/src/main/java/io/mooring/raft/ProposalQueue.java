@@ -228,7 +228,7 @@ final class ProposalQueue {
       }
       Proposal first = queuedChanges.getFirst();
       CommandEntry.setSequence(first.entry(), sequence + 1);
-      MembershipChange change = Check.present(first.change(), "not a change of members");
+      MembershipChange change = Check.present(first.change(), "not a membership change");
       Rejection rejection =
           raft.proposeConfChange(
               sequence + 1, new ConfigChange(List.of(step(change)), first.entry()));

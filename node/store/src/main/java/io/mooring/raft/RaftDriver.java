@@ -823,7 +823,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     }
     core.step(snapshot);
     if (core.isInstalling()) {
-      Check.that(installReply == null, "two snapshots at once (R24)");
+      Check.that(installReply == null, "a received snapshot is already pending (R24)");
       installReply = reply;
     } else {
       reply.tryComplete(false);
@@ -872,7 +872,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     long index = snapshot.last().index();
     Check.that(
         view.appliedIndex() == index && view.appliedTerm() == snapshot.last().term(),
-        "another state was installed (R24)",
+        "installed state does not match the snapshot (R24)",
         view.appliedIndex(),
         index);
     installing = null;
@@ -964,7 +964,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   private Raft core() {
-    return Check.present(raft, "the core does not run yet");
+    return Check.present(raft, "the Raft core has not started");
   }
 
   /** Runs a task on the Raft event loop, unless the driver has stopped by then. Any thread. */

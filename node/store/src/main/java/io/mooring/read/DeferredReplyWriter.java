@@ -80,7 +80,7 @@ final class DeferredReplyWriter {
     } catch (BudgetExceededException e) {
       return false;
     }
-    Check.that(!writer.items.hasNext(), "a deferred read has no place in the reply");
+    Check.that(!writer.items.hasNext(), "a deferred read has no placeholder in the response");
     return reply.reserve();
   }
 
@@ -168,7 +168,7 @@ final class DeferredReplyWriter {
         response.boolField(RangeResponse.MORE_FIELD_NUMBER, result.more());
         response.int64Field(RangeResponse.COUNT_FIELD_NUMBER, result.count());
       }
-      case PUT -> Check.that(keyValueCount == 1, "a put replaced one version", keyValueCount);
+      case PUT -> Check.that(keyValueCount == 1, "a put must have exactly one previous version", keyValueCount);
       case DELETE -> response.int64Field(DeleteRangeResponse.DELETED_FIELD_NUMBER, keyValueCount);
     }
   }

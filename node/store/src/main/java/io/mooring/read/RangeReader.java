@@ -310,7 +310,7 @@ public final class RangeReader {
     if (read.reply != null) {
       read.promise.complete(read.reply);
     } else {
-      Throwable failure = Check.present(read.failure, "a read without reply or failure");
+      Throwable failure = Check.present(read.failure, "read finished with neither a reply nor a failure");
       retryIfCompacted(read.request, failure).onComplete(read.promise);
     }
   }
@@ -485,7 +485,7 @@ public final class RangeReader {
           TxnExecutor.read(request, snapshot, view.revision(), compactRevision);
       DeferredReads reads = result.deferred();
       if (reads == null) {
-        throw Check.present(result.rejection(), "result with neither form").exception();
+        throw Check.present(result.rejection(), "transaction result has neither reads nor a rejection").exception();
       }
       ReplyBuffer reply = ReplyBuffer.forRead(new WireBuffer(POINT_CHUNK_BYTES), budget, client);
       return encode(reply, view.revision(), reads, snapshot, ReplyBuffer.REJECTION);
@@ -501,7 +501,7 @@ public final class RangeReader {
    * @return the encoded response, which the caller owns
    */
   public Future<ReplyBuffer> readDeferred(Outcome outcome) {
-    DeferredReads reads = Check.present(outcome.deferred(), "the reply is complete already");
+    DeferredReads reads = Check.present(outcome.deferred(), "the outcome has no deferred reads");
     PinRegistry.Pin pin = Check.present(outcome.pin(), "deferred reads without a pin");
     return readers
         .submit(loop, () -> readPinned(reads, outcome.revision(), pin), ReplyBuffer.WRITE_APPLIED)

@@ -209,7 +209,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    * rejected. The buffer must come from {@link #forWrite}.
    */
   public void reserveAlways() {
-    Check.that(client == null, "the reply to a read can be refused");
+    Check.that(client == null, "a read's response must not bypass the budget");
     long missingBytes = bytes.size() - reservedBytes;
     if (budget != null && bytes.size() > UNCHARGED_BYTES && missingBytes > 0) {
       budget.acquire(missingBytes);

@@ -105,7 +105,7 @@ public final class StreamedRange implements AutoCloseable {
    *     budget is exhausted
    */
   Chunk next(long nowNs) {
-    Check.that(!done, "a chunk after the last");
+    Check.that(!done, "chunk requested after the last one");
     boolean pinned = nowNs - pinUntilNs + PIN_MARGIN_NS < 0;
     if (!pinned) {
       pin.close();
@@ -187,7 +187,7 @@ public final class StreamedRange implements AutoCloseable {
     RangeResult result = scan(snapshot, query.page(nextKey, limit), page);
     sentKeyCount += reply.keyValueCount();
     if (result.more() && (query.limit() == 0 || sentKeyCount < query.limit())) {
-      nextKey = KeyRange.successor(Check.present(page.lastKey, "a full page has a last key"));
+      nextKey = KeyRange.successor(Check.present(page.lastKey, "full page has no last key"));
       adaptKeysPerChunk(reply.size());
       return chunk(reply, false);
     }

@@ -114,7 +114,7 @@ public final class RestoredReplica {
     }
 
     private Replica replica() {
-      return Check.present(joined, "an entry was applied without Raft");
+      return Check.present(joined, "an entry was applied before Raft was created");
     }
   }
 

@@ -315,7 +315,7 @@ final class CatchUp {
 
   /** Merges two groups at the lower one's position. */
   private static Group merge(Group lower, Group upper) {
-    Check.that(lower.nextRevision <= upper.nextRevision, "the lower group is the higher one");
+    Check.that(lower.nextRevision <= upper.nextRevision, "groups to merge are in the wrong order");
     long upperRevision = upper.nextRevision;
     // The upper group's watchers must not receive the events below its position a second time.
     upper.members.visitAll(

@@ -159,7 +159,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
     boolean last = afterSub > share.lastSub;
     Check.that(
         events.size() > 0 && (last ? afterBytes == share.bytes : afterBytes < share.bytes),
-        "a revision differs from its measurement (P12)",
+        "revision size does not match its measured size (P12)",
         afterBytes,
         share.bytes);
     boolean isWholeResponse = fragmented || (sentBytes == 0 && last);
@@ -195,7 +195,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
 
   private boolean writePiece(WireBuffer events) {
     if (sentBytes > 0) {
-      return Check.present(partialResponse, "a piece without its response").tryWrite(events);
+      return Check.present(partialResponse, "no partial response has been started").tryWrite(events);
     }
     WireBuffer first = responses.eventsHead(headerRevision, watcher.id(), false);
     long responseBytes = first.size() + share.bytes;

@@ -57,11 +57,11 @@ public record WatchLimits(
 
   /** Checks that the limits allow every stage to make progress. */
   public WatchLimits {
-    Check.that(maxQueuedBatches > 0 && maxQueuedBytes > 0, "no batch would be accepted");
-    Check.that(deliveriesPerTurn > 0 && liveFanOut >= 0, "no turn would make progress");
+    Check.that(maxQueuedBatches > 0 && maxQueuedBytes > 0, "event queue limits must be positive");
+    Check.that(deliveriesPerTurn > 0 && liveFanOut >= 0, "invalid deliveries per turn or live fan-out");
     Check.that(
-        sliceRevisions > 0 && sliceBytes > 0 && sliceRows > 0, "a read would return nothing");
-    Check.that(maxSlicesInFlight > 0, "no watcher would catch up");
+        sliceRevisions > 0 && sliceBytes > 0 && sliceRows > 0, "slice limits must be positive");
+    Check.that(maxSlicesInFlight > 0, "maxSlicesInFlight must be positive");
   }
 
   /**

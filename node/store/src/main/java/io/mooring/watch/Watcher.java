@@ -93,7 +93,7 @@ final class Watcher {
 
   /** Sets {@link #minRevision}, which must never decrease. */
   void raiseMinRevision(long revision) {
-    Check.that(revision >= minRevision, "a watcher's position fell (W1)", minRevision, revision);
+    Check.that(revision >= minRevision, "a watcher's position decreased (W1)", minRevision, revision);
     minRevision = revision;
   }
 

@@ -139,7 +139,7 @@ final class LmdbCursor implements StoreCursor {
       pageAheadOfCursor = false;
       ByteBuffer currentKey = transaction.emptyKey().put(page.key()).flip();
       if (!root.get(currentKey, GetOp.MDB_SET_RANGE)) {
-        throw LmdbErrors.corrupt("a row of a page is not in its database");
+        throw LmdbErrors.corrupt("a row read from a leaf page cannot be found by its key");
       }
     }
   }
@@ -187,7 +187,7 @@ final class LmdbCursor implements StoreCursor {
     cursor.key().get(fragmentOffset, fragment);
     long node = cursor.val().getLong(0);
     if (!path.isEmpty() && node <= currentNode()) { // possible cycle: child numbers must increase
-      throw LmdbErrors.corrupt("a long key leads back to node " + node);
+      throw LmdbErrors.corrupt("cycle in the long key trie at node " + node);
     }
     path.add(new Level(node, fragment));
     return nodes().get(transaction.emptyKey().putLong(node).flip(), GetOp.MDB_SET_RANGE);

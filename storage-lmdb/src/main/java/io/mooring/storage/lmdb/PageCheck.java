@@ -219,7 +219,7 @@ final class PageCheck implements FileCheck {
         byte[] key = row == 0 && !leaf ? low : key(page, LmdbPageFormat.node(page, row));
         boolean ascends = row == 0 ? !isBelow(key, low) : isBelow(keys[row - 1], key);
         if (!ascends || !isBelow(key, high)) {
-          throw file.corrupt(page.getLong(0), "has a key that does not belong there");
+          throw file.corrupt(page.getLong(0), "has a key that is out of order or out of bounds");
         }
         keys[row] = key;
       }

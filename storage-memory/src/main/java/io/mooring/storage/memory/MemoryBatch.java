@@ -140,7 +140,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
 
   private void advanceRevision(Revision at) {
     checkOpen();
-    require(at.compareTo(newest) > 0, "revisions must rise");
+    require(at.compareTo(newest) > 0, "revisions must increase");
     newest = at;
   }
 
@@ -222,11 +222,11 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
       long appliedIndex, long appliedTerm, long revision, long compactRevision) {
     checkOpen();
     EngineState old = base.state();
-    require(appliedIndex >= old.appliedIndex(), "the applied index fell");
-    require(revision >= old.revision() && revision >= newest.main(), "the revision fell");
+    require(appliedIndex >= old.appliedIndex(), "the applied index decreased");
+    require(revision >= old.revision() && revision >= newest.main(), "the revision decreased");
     require(
         compactRevision >= old.compactRevision() && compactRevision <= revision,
-        "the compact revision fell or is above the revision");
+        "the compact revision decreased or exceeds the revision");
     if (engine.isOpening() && appliedIndex > 0) {
       HistoryIndexer.index(history.window(), live, dead);
     }

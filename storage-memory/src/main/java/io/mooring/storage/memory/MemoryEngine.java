@@ -162,7 +162,7 @@ final class MemoryEngine implements MvccEngine {
   public WriteBatch begin() {
     checkWritable();
     if (batchOpen) {
-      throw new IllegalStateException("a batch is open already");
+      throw new IllegalStateException("a batch is already open");
     }
     if (!opening && heapUsed(root) > config.heapBytes() / PRESSURE_HEAP_DIVISOR) {
       // During log replay, batches are applied faster than the maintain() calls between them can
@@ -286,7 +286,7 @@ final class MemoryEngine implements MvccEngine {
   public boolean maintain() {
     checkOpen();
     if (batchOpen) {
-      throw new IllegalStateException("maintain while a batch is open");
+      throw new IllegalStateException("maintain() was called while a batch is open");
     }
     long before = reclaimer.reclaimedRevision();
     Root next = reclaimer.runSlice(root);

@@ -35,7 +35,7 @@ final class RefCount {
   void releaseReference() {
     int left = count.decrementAndGet();
     if (left < 0) {
-      throw new IllegalStateException("more users left a resource than entered it");
+      throw new IllegalStateException("reference count is negative");
     }
     if (left == 0) {
       onLastRelease.run();

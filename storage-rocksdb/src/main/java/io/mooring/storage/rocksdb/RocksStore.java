@@ -445,7 +445,7 @@ final class RocksStore implements OrderedStore {
   @Override
   public void defragment() {
     FileCompactor.Usage currentUsage =
-        Objects.requireNonNull(usage, "compactWhenQuiet comes first");
+        Objects.requireNonNull(usage, "compactWhenQuiet must be called first");
     compactorThread.runAndWait(
         () -> {
           try {

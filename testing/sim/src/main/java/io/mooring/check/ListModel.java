@@ -69,12 +69,12 @@ final class ListModel implements ObjectModel<ListModel.State> {
           operation.observed() == null || state.matches(operation.observed()) ? state : null;
       case APPEND -> {
         if (operation.value() == null) {
-          throw new IllegalArgumentException("appends nothing: " + operation);
+          throw new IllegalArgumentException("append without a value: " + operation);
         }
         State next = state.append(new Version(operation.value(), operation.revision()));
         yield operation.observed() == null || next.matches(operation.observed()) ? next : null;
       }
-      case PUT, CAS, DELETE -> throw new IllegalArgumentException("not of a list: " + operation);
+      case PUT, CAS, DELETE -> throw new IllegalArgumentException("not a list operation: " + operation);
     };
   }
 }

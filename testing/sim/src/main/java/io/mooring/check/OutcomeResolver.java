@@ -107,7 +107,7 @@ final class OutcomeResolver {
     }
     String expected = valueByModRevision.get(operation.expectedMod());
     if (expected == null) {
-      throw new IllegalArgumentException("expects what nobody saw: " + operation);
+      throw new IllegalArgumentException("compare-and-set expects a revision that no response contained: " + operation);
     }
     if (operation.outcome() == Outcome.DONE) {
       firstSeenNsByValue.merge(expected, operation.returnNs(), Math::min);

@@ -37,7 +37,7 @@ final class RegisterModel implements ObjectModel<List<Version>> {
 
   private static List<Version> written(Operation operation) {
     if (operation.value() == null) {
-      throw new IllegalArgumentException("writes nothing: " + operation);
+      throw new IllegalArgumentException("write without a value: " + operation);
     }
     return List.of(new Version(operation.value(), operation.revision()));
   }

@@ -72,7 +72,7 @@ final class EngineLoader implements TransferSink {
     batch = null;
     if (loaded.keyCount() != state.keyCount()) {
       throw TransferFormat.corrupt(
-          "it announced " + state.keyCount() + " keys but contained " + loaded.keyCount());
+          "key count mismatch: expected " + state.keyCount() + ", loaded " + loaded.keyCount());
     }
   }
 

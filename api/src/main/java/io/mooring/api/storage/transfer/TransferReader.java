@@ -155,7 +155,7 @@ public final class TransferReader implements AutoCloseable {
 
   private void readHeader(byte[] chunk) {
     if (chunk.length != TransferFormat.HEADER_BYTES) {
-      throw TransferFormat.corrupt("header of " + chunk.length + " bytes");
+      throw TransferFormat.corrupt("invalid header size: " + chunk.length + " bytes");
     }
     ByteBuffer header = ByteBuffer.wrap(chunk);
     long magic = header.getLong();
@@ -185,7 +185,7 @@ public final class TransferReader implements AutoCloseable {
     sequence++;
     int end = chunk.length - 4;
     if (end < TransferFormat.CHUNK_HEADER_BYTES) {
-      throw TransferFormat.corrupt("chunk " + sequence + " of " + chunk.length + " bytes");
+      throw TransferFormat.corrupt("chunk " + sequence + " is too short: " + chunk.length + " bytes");
     }
     ByteBuffer in = ByteBuffer.wrap(chunk);
     if (in.getInt(end) != TransferFormat.crc(chunk, 0, end)) {
@@ -220,7 +220,7 @@ public final class TransferReader implements AutoCloseable {
     boolean afterChange = lastKind == TransferFormat.PUT || lastKind == TransferFormat.TOMBSTONE;
     if ((state == null) != (kind == TransferFormat.STATE)
         || (kind < lastKind && !(change && afterChange))) {
-      throw TransferFormat.corrupt("record kind " + kind + " after kind " + lastKind);
+      throw TransferFormat.corrupt("unexpected record kind " + kind + " after kind " + lastKind);
     }
     switch (kind) {
       case TransferFormat.STATE -> state(in);
@@ -284,7 +284,7 @@ public final class TransferReader implements AutoCloseable {
     byte[] key = bytes(in, keyBytes);
     byte[] payload = bytes(in, payloadBytes);
     if (key.length == 0 || version < 1 || create < 1 || create > at.main()) {
-      throw TransferFormat.corrupt("version " + version + " at revision " + at.main());
+      throw TransferFormat.corrupt("invalid key record: version " + version + " at revision " + at.main());
     }
     if (kind == TransferFormat.PUT) {
       checkChangeOrder(at);
@@ -323,7 +323,7 @@ public final class TransferReader implements AutoCloseable {
     byte @Nullable [] declaredDigest =
         endsWithDigest ? bytes(in, TransferFormat.DIGEST_BYTES) : null;
     if (declaredRecords != records) {
-      throw TransferFormat.corrupt(records + " records where " + declaredRecords + " were sent");
+      throw TransferFormat.corrupt(records + " records were read, but " + declaredRecords + " were expected");
     }
     byte @Nullable [] computed = digest == null ? null : digest.digest();
     if (endsWithDigest && !Arrays.equals(declaredDigest, computed)) {

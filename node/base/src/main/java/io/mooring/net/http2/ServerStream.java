@@ -311,7 +311,7 @@ public final class ServerStream {
 
   /** Sends the next queued frame, and requests another turn if more remain. */
   void sendNextFrame() {
-    ArrayDeque<QueuedWrite> waiting = Check.present(queue, "a turn without anything to send");
+    ArrayDeque<QueuedWrite> waiting = Check.present(queue, "stream was scheduled with no queued frames");
     if (waiting.getFirst() instanceof Data data) {
       int length = Math.min(data.remainingBytes, availableWindow(FrameWriter.MAX_PAYLOAD_BYTES));
       if (length == 0 && data.remainingBytes > 0) {

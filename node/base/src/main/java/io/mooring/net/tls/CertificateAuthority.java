@@ -124,7 +124,7 @@ public record CertificateAuthority(CertifiedKey key) {
       }
       return sign(renewed, key.key());
     } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
-      throw new IllegalStateException("renewing " + certificate.getSubjectX500Principal(), e);
+      throw new IllegalStateException("cannot renew " + certificate.getSubjectX500Principal(), e);
     }
   }
 
@@ -165,7 +165,7 @@ public record CertificateAuthority(CertifiedKey key) {
       X509Certificate signed = sign(certificate, issuer == null ? pair.getPrivate() : issuer.key());
       return new CertifiedKey(pair.getPrivate(), List.of(signed));
     } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
-      throw new IllegalStateException("making a certificate for " + name, e);
+      throw new IllegalStateException("cannot create a certificate for " + name, e);
     }
   }
 

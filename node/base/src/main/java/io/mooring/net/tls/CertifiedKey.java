@@ -147,7 +147,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     try {
       return pem("CERTIFICATE", certificate.getEncoded());
     } catch (CertificateEncodingException e) {
-      throw new IllegalStateException("a certificate that was parsed or signed here", e);
+      throw new IllegalStateException("cannot encode the certificate", e);
     }
   }
 

@@ -111,7 +111,7 @@ public final class ClientTls {
           null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has TLS", e);
+      throw new IllegalStateException("cannot create a TLS context", e);
     }
   }
 

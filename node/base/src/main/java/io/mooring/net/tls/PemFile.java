@@ -186,6 +186,6 @@ public record PemFile(String flag, Path path) {
   }
 
   private String content(Map<PemFile, String> contents) {
-    return Check.present(contents.get(this), "a file that was not read");
+    return Check.present(contents.get(this), "PEM file was not read before parsing");
   }
 }

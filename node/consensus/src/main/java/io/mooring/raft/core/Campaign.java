@@ -116,7 +116,7 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
 
     /** Requests votes from all voters. */
     void begin(boolean inTransfer) {
-      Check.that(raft.hardState().vote() == raft.memberId(), "campaigns without its own vote (R3)");
+      Check.that(raft.hardState().vote() == raft.memberId(), "candidate has not voted for itself (R3)");
       Elections.requestVotes(raft, raft.term(), false, inTransfer);
     }
 

@@ -41,7 +41,7 @@ public record ConfigChange(List<Step> steps, byte[] context) {
    */
   public record Step(Kind kind, long memberId) {
     public Step {
-      Check.that(memberId != 0, "member id 0 (R21)");
+      Check.that(memberId != 0, "member ID must not be 0 (R21)");
     }
   }
 
@@ -63,7 +63,7 @@ public record ConfigChange(List<Step> steps, byte[] context) {
 
   public ConfigChange {
     steps = List.copyOf(steps);
-    Check.that(steps.size() <= MAX_STEPS, "steps in one change (R19)", steps.size());
+    Check.that(steps.size() <= MAX_STEPS, "too many steps in one change (R19)", steps.size());
   }
 
   /** Returns a single-member change with no context. */

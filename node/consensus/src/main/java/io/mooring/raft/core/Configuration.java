@@ -29,9 +29,9 @@ public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> l
     learners = sorted(learners);
     Check.that(!voters.isEmpty(), "no voters (R10)");
     for (long learner : learners) {
-      Check.that(!voters.contains(learner), "a learner among the voters (R22)", learner);
+      Check.that(!voters.contains(learner), "member is both a voter and a learner (R22)", learner);
     }
-    Check.that(!voters.contains(0L) && !learners.contains(0L), "member id 0 (R21)");
+    Check.that(!voters.contains(0L) && !learners.contains(0L), "member ID must not be 0 (R21)");
   }
 
   /** Returns a configuration with no learners. */
@@ -114,7 +114,7 @@ public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> l
 
   private static List<Long> sorted(List<Long> ids) {
     List<Long> copy = new ArrayList<>(new TreeSet<>(ids));
-    Check.that(copy.size() == ids.size(), "a member twice (R21)", ids.size(), copy.size());
+    Check.that(copy.size() == ids.size(), "duplicate member ID (R21)", ids.size(), copy.size());
     return List.copyOf(copy);
   }
 

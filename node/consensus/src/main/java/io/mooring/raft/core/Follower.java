@@ -151,7 +151,7 @@ final class Follower implements Role {
     if (hasPrevious || previous.index() < log.committedIndex()) {
       LostEntriesException.checkLeader(
           hasPrevious || previous.index() < log.base().index(),
-          "the leader contradicts what is committed (R7)",
+          "the leader's log conflicts with a committed entry (R7)",
           previous.index());
       acceptAppend(append, hasPrevious);
     } else {
@@ -239,7 +239,7 @@ final class Follower implements Role {
     // still being written.
     if (durable > acknowledgedIndex || (ackDue && durable == matchIndex)) {
       Check.that(
-          durable <= log.persistedIndex(), "acknowledges what is not durable (R11)", durable);
+          durable <= log.persistedIndex(), "acknowledged an index that is not durable (R11)", durable);
       acknowledgedIndex = Math.max(acknowledgedIndex, durable);
       ackDue = false;
       raft.send(new Message.Appended(raft.memberId(), leaderId, raft.term(), durable));

@@ -383,7 +383,7 @@ final class Leader implements Role {
   }
 
   private void confirm(ReadIndexQueue.Read read, long index) {
-    Check.that(index >= termStartIndex, "a read before this term's commit (R12)", index);
+    Check.that(index >= termStartIndex, "read confirmed before this term's first commit (R12)", index);
     long backlog = Math.max(0, index - log.appliedIndex());
     if (read.memberId() == raft.memberId()) {
       raft.confirmRead(new ReadState(read.context(), index, backlog));

@@ -96,19 +96,19 @@ final class Output {
   }
 
   void beginInstall(SnapshotMetadata snapshot) {
-    Check.that(installing == null, "two snapshots at once (R24)");
-    Check.that(snapshot.last().index() > log.committedIndex(), "old snapshot (R24)");
+    Check.that(installing == null, "a snapshot is already being installed (R24)");
+    Check.that(snapshot.last().index() > log.committedIndex(), "snapshot is not ahead of the commit index (R24)");
     installing = snapshot;
   }
 
   void pauseAppends(SnapshotMetadata snapshot) {
-    Check.that(snapshot.equals(installing) && installHandedOut, "loaded another snapshot (R24)");
+    Check.that(snapshot.equals(installing) && installHandedOut, "the loaded snapshot is not the one being installed (R24)");
     appendsPaused = true;
   }
 
   void endInstall(SnapshotMetadata snapshot) {
     Check.that(
-        snapshot.equals(installing) && installHandedOut, "the end of another snapshot (R24)");
+        snapshot.equals(installing) && installHandedOut, "the finished snapshot is not the one being installed (R24)");
     installing = null;
     installHandedOut = false;
     appendsPaused = false;
@@ -139,7 +139,7 @@ final class Output {
 
   void persisted(Persisted durable, HardState current) {
     Check.that(inFlight != null, "persisted without an append in flight (R11)");
-    Check.that(durable.equals(inFlight), "persisted another append (R11)", durable.last().index());
+    Check.that(durable.equals(inFlight), "the persisted append is not the one in flight (R11)", durable.last().index());
     inFlight = null;
     inFlightTicks = 0;
     log.persisted(durable.last());
@@ -183,7 +183,7 @@ final class Output {
     if (!hardStateChanged && !log.hasUnwritten()) {
       return null;
     }
-    Check.that(hardState.term() >= writtenHardState.term(), "term fell (R2)", hardState.term());
+    Check.that(hardState.term() >= writtenHardState.term(), "term decreased (R2)", hardState.term());
     writtenHardState = hardState;
     List<Entry> entries = log.takeUnwritten();
     inFlight = new Persisted(hardState, log.lastAppending());
@@ -228,7 +228,7 @@ final class Output {
         ready.add(message);
         return;
       }
-      Check.that(message.term() == current.term(), "sent in another term (R2)", message.term());
+      Check.that(message.term() == current.term(), "message term is not the current term (R2)", message.term());
       if (durable.covers(current)) {
         ready.add(message);
         return;
@@ -244,7 +244,7 @@ final class Output {
      * terms.
      */
     void persisted(HardState hardState, HardState current) {
-      Check.that(hardState.term() >= durable.term(), "durable term fell (R2)", hardState.term());
+      Check.that(hardState.term() >= durable.term(), "durable term decreased (R2)", hardState.term());
       durable = hardState;
       waiting.removeIf(each -> each.message.term() != current.term());
       while (!waiting.isEmpty() && durable.covers(waiting.peek().hardState)) {

@@ -123,7 +123,7 @@ final class Progress {
 
   /** For the leader's own progress: records that its log is durable up to {@code index}. */
   void persistedLocally(long index) {
-    Check.that(index >= matchIndex, "match index fell (R9)", index, matchIndex);
+    Check.that(index >= matchIndex, "match index decreased (R9)", index, matchIndex);
     matchIndex = index;
     nextIndex = index + 1;
   }
@@ -145,7 +145,7 @@ final class Progress {
    * @param commitIndex the higher of the append's commit index and its announced index
    */
   void sent(long lastIndex, long sizeBytes, long commitIndex) {
-    Check.that(state != State.SNAPSHOT, "sent to a member that waits for a snapshot", lastIndex);
+    Check.that(state != State.SNAPSHOT, "append sent to a member that is waiting for a snapshot", lastIndex);
     commitSent = Math.max(commitSent, Math.min(commitIndex, lastIndex));
     if (state == State.PROBE) {
       probeInFlight = true;
@@ -383,9 +383,9 @@ final class Progress {
     }
 
     void add(long lastIndex, long sizeBytes) {
-      Check.that(!isFull(), "sent beyond the window (R28)", sent.size(), bytes);
+      Check.that(!isFull(), "append sent while the in-flight window is full (R28)", sent.size(), bytes);
       Sent newest = sent.peekLast();
-      Check.that(newest == null || newest.lastIndex < lastIndex, "sent twice", lastIndex);
+      Check.that(newest == null || newest.lastIndex < lastIndex, "entries are already in flight", lastIndex);
       sent.add(new Sent(lastIndex, sizeBytes));
       bytes += sizeBytes;
     }
@@ -397,7 +397,7 @@ final class Progress {
         bytes -= first.bytes;
         sent.remove();
       }
-      Check.that(bytes >= 0, "bytes in flight (R28)", bytes);
+      Check.that(bytes >= 0, "negative in-flight bytes (R28)", bytes);
     }
 
     void clear() {

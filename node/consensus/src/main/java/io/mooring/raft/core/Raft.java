@@ -70,7 +70,7 @@ public final class Raft {
     long lastTerm = log.last().term();
     Check.that(
         lastTerm <= hardState.term(),
-        "entry of a term above the stored one (R6)",
+        "last entry's term exceeds the stored term (R6)",
         lastTerm,
         hardState.term());
   }
@@ -170,7 +170,7 @@ public final class Raft {
    * @return null if the request was accepted
    */
   public @Nullable Rejection readIndex(long context) {
-    Check.that(context > lastReadContext, "context used before (R13)", context, lastReadContext);
+    Check.that(context > lastReadContext, "read context did not increase (R13)", context, lastReadContext);
     lastReadContext = context;
     if (role instanceof Leader leader) {
       return leader.read(context) ? null : Rejection.FULL;
@@ -295,8 +295,8 @@ public final class Raft {
    */
   public Configuration applyConfigChange(long index, boolean accepted) {
     ConfigChange change =
-        Check.present(ConfigChange.decode(log.get(index).data()), "unreadable change (R18)");
-    Check.that(accepted || !change.isLeave(), "a joint configuration must be left (R19)", index);
+        Check.present(ConfigChange.decode(log.get(index).data()), "malformed configuration change (R18)");
+    Check.that(accepted || !change.isLeave(), "the change that leaves a joint configuration was rejected (R19)", index);
     log.configApplied(index);
     Configuration next = accepted ? configuration.after(change) : configuration;
     // A change that is no longer valid for the current configuration is a no-op on every member.
@@ -319,8 +319,8 @@ public final class Raft {
    */
   public void snapshotInstalled(SnapshotMetadata snapshot) {
     EntryId last = snapshot.last();
-    Check.that(output.canRestartLog(), "the log restarted during an append (R24)", last.index());
-    Check.that(last.term() <= hardState.term(), "snapshot of a term above ours (R6)", last.term());
+    Check.that(output.canRestartLog(), "the log was reset during an append (R24)", last.index());
+    Check.that(last.term() <= hardState.term(), "snapshot term exceeds the current term (R6)", last.term());
     output.endInstall(snapshot);
     log.restart(last);
     if (readsFromDisk()) {
@@ -561,7 +561,7 @@ public final class Raft {
   }
 
   void becomeFollower(long term, long leaderId) {
-    Check.that(term >= hardState.term(), "term fell (R2)", term, hardState.term());
+    Check.that(term >= hardState.term(), "term decreased (R2)", term, hardState.term());
     if (term > hardState.term()) {
       // Term and vote are one value, so a new term clears the old vote in the same write (R3).
       hardState = new HardState(term, 0);
@@ -578,8 +578,8 @@ public final class Raft {
   }
 
   void becomeCandidate(boolean inTransfer) {
-    Check.that(role.kind() != Role.Kind.LEADER, "a leader campaigns in its own term (R4)");
-    Check.that(configuration.isVoter(config.memberId()), "only a voter campaigns (R22)");
+    Check.that(role.kind() != Role.Kind.LEADER, "a leader must not campaign (R4)");
+    Check.that(configuration.isVoter(config.memberId()), "only a voter may campaign (R22)");
     hardState = new HardState(hardState.term() + 1, config.memberId());
     Campaign.Candidate next = new Campaign.Candidate(this);
     setRole(next);
@@ -588,9 +588,9 @@ public final class Raft {
 
   void becomeLeader() {
     Check.that(role.kind() == Role.Kind.CANDIDATE, "only a candidate may lead (R1)");
-    Check.that(hardState.vote() == config.memberId(), "leads without its own vote (R3)");
+    Check.that(hardState.vote() == config.memberId(), "became leader without voting for itself (R3)");
     Check.that(
-        output.durableHardState().equals(hardState), "leads on a vote that is not durable (R3)");
+        output.durableHardState().equals(hardState), "became leader before its vote was durable (R3)");
     Leader next = new Leader(this);
     setRole(next);
     next.begin();
@@ -600,7 +600,7 @@ public final class Raft {
    * Becomes a follower of this term's leader on its first message, and then handles that message.
    */
   void follow(Message message) {
-    Check.that(message.term() == hardState.term(), "leader of another term (R1)", message.term());
+    Check.that(message.term() == hardState.term(), "the leader's term is not the current term (R1)", message.term());
     becomeFollower(hardState.term(), message.from());
     role.step(message);
   }

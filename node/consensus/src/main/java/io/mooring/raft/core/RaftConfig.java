@@ -21,7 +21,7 @@ public record RaftConfig(
     Check.that(heartbeatTicks > 0, "heartbeatTicks", heartbeatTicks);
     Check.that(
         electionTicks > heartbeatTicks,
-        "an election timeout needs several heartbeats",
+        "electionTicks must exceed heartbeatTicks",
         electionTicks,
         heartbeatTicks);
   }

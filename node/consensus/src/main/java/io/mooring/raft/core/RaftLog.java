@@ -139,7 +139,7 @@ final class RaftLog {
 
   void append(Entry entry) {
     long before = term(lastIndex());
-    Check.that(entry.term() >= before, "term fell along the log (R6)", entry.term(), before);
+    Check.that(entry.term() >= before, "entry term is below the previous entry's (R6)", entry.term(), before);
     window.append(entry);
     unappliedBytes += entry.sizeBytes();
     if (entry.index() > committedIndex) {
@@ -181,7 +181,7 @@ final class RaftLog {
     persistedIndex = Math.min(persistedIndex, index);
     appendingIndex = Math.min(appendingIndex, index);
     lastValidAppendingIndex = Math.min(lastValidAppendingIndex, index);
-    Check.that(uncommittedBytes >= 0, "uncommitted bytes (R28)", uncommittedBytes);
+    Check.that(uncommittedBytes >= 0, "negative uncommitted bytes (R28)", uncommittedBytes);
   }
 
   /**
@@ -256,17 +256,17 @@ final class RaftLog {
   void persisted(EntryId last) {
     Check.that(
         lastValidAppendingIndex <= last.index(),
-        "persisted what was not written (R11)",
+        "the persisted append ends before the written entries (R11)",
         last.index(),
         lastValidAppendingIndex);
     Check.that(
         lastValidAppendingIndex < last.index() || term(lastValidAppendingIndex) == last.term(),
-        "persisted another entry (R11)",
+        "persisted entry term mismatch (R11)",
         last.index(),
         last.term());
     Check.that(
         lastValidAppendingIndex >= persistedIndex,
-        "persisted index fell (R9)",
+        "persisted index decreased (R9)",
         lastValidAppendingIndex,
         persistedIndex);
     persistedIndex = lastValidAppendingIndex;
@@ -276,7 +276,7 @@ final class RaftLog {
 
   /** Records that all entries up to {@code index} are durable on a quorum. */
   void commit(long index) {
-    Check.that(index >= committedIndex, "commit index fell (R9)", index, committedIndex);
+    Check.that(index >= committedIndex, "commit index decreased (R9)", index, committedIndex);
     Check.that(index <= lastIndex(), "commit index beyond the log (R9)", index, lastIndex());
     for (long i = committedIndex + 1; i <= index; i++) {
       Entry entry = window.get(i);
@@ -286,7 +286,7 @@ final class RaftLog {
       }
     }
     committedIndex = index;
-    Check.that(uncommittedBytes >= 0, "uncommitted bytes (R28)", uncommittedBytes);
+    Check.that(uncommittedBytes >= 0, "negative uncommitted bytes (R28)", uncommittedBytes);
   }
 
   /**
@@ -324,7 +324,7 @@ final class RaftLog {
   void configApplied(long index) {
     Check.that(
         index == pendingConfigIndex,
-        "another configuration change (R18)",
+        "the applied configuration change is not the pending one (R18)",
         index,
         pendingConfigIndex);
     pendingConfigIndex = 0;
@@ -336,12 +336,12 @@ final class RaftLog {
    * @param maxRetainedBytes the size of the applied entries to keep in memory for lagging members
    */
   void applied(long index, long maxRetainedBytes) {
-    Check.that(index >= appliedIndex, "applied index fell (R9)", index, appliedIndex);
+    Check.that(index >= appliedIndex, "applied index decreased (R9)", index, appliedIndex);
     Check.that(
-        index <= applyingIndex, "applied what was not handed out (R26)", index, applyingIndex);
+        index <= applyingIndex, "applied an entry that was not handed out (R26)", index, applyingIndex);
     Check.that(
         pendingConfigIndex == 0 || index < pendingConfigIndex,
-        "a change was applied unseen (R21)",
+        "configuration change was applied without being reported (R21)",
         pendingConfigIndex);
     for (long i = appliedIndex + 1; i <= index; i++) {
       long size = window.get(i).sizeBytes();
@@ -352,12 +352,12 @@ final class RaftLog {
     appliedIndex = index;
     Check.that(
         appliedIndex <= committedIndex, "applied beyond the commit index (R9)", appliedIndex);
-    Check.that(applyingBytes >= 0, "applying bytes (R28)", applyingBytes);
+    Check.that(applyingBytes >= 0, "negative applying bytes (R28)", applyingBytes);
     // Drop only applied entries: a new leader may still have to commit an earlier leader's entries.
     while (retainedBytes > maxRetainedBytes) {
       retainedBytes -= window.dropFirst().sizeBytes();
     }
-    Check.that(window.base().index() <= appliedIndex, "dropped what is not applied (R25)");
+    Check.that(window.base().index() <= appliedIndex, "dropped an unapplied entry (R25)");
   }
 
   /** Whether a configuration change is known to be committed but has not been applied. */
@@ -372,7 +372,7 @@ final class RaftLog {
 
   /** Resets the log to start after an installed snapshot, discarding all entries. */
   void restart(EntryId installed) {
-    Check.that(installed.index() > committedIndex, "old snapshot (R24)", installed.index());
+    Check.that(installed.index() > committedIndex, "snapshot is not ahead of the commit index (R24)", installed.index());
     window = new EntryWindow(installed);
     appliedIndex = installed.index();
     applyingIndex = appliedIndex;

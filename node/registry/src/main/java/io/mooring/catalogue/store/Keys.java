@@ -18,7 +18,7 @@ public record Keys(ByteString first, ByteString end) {
   /** Returns the range of all keys with a prefix, which must not be empty. */
   public static Keys prefix(String prefix) {
     ByteString first = ByteString.copyFromUtf8(prefix);
-    byte[] end = Check.present(KeyRange.ofPrefix(first).to(), "an empty prefix");
+    byte[] end = Check.present(KeyRange.ofPrefix(first).to(), "prefix must not be empty");
     return new Keys(first, ByteString.copyFrom(end));
   }
 
@@ -28,7 +28,7 @@ public record Keys(ByteString first, ByteString end) {
 
   /** Returns the part of this range after {@code last}, for reading the next page. */
   public Keys after(StoredKey last) {
-    Check.that(!end.isEmpty(), "one key has no further page");
+    Check.that(!end.isEmpty(), "cannot paginate a single key");
     return new Keys(ByteString.copyFrom(KeyRange.successor(last.keyBytes().toByteArray())), end);
   }
 

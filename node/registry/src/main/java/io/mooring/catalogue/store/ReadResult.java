@@ -49,7 +49,7 @@ public final class ReadResult {
 
   private RangeResponse responseTo(Read read) {
     int position = reads.indexOf(read);
-    Check.that(position >= 0, "the result of a read that was not made");
+    Check.that(position >= 0, "read is not part of this result");
     return response.getResponses(position).getResponseRange();
   }
 }

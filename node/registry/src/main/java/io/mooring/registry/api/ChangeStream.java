@@ -168,7 +168,7 @@ final class ChangeStream {
       return;
     }
     Buffer lines = Buffer.buffer();
-    CatalogueCursor cursor = Check.present(subscription, "a started stream").cursor();
+    CatalogueCursor cursor = Check.present(subscription, "the stream has not been started").cursor();
     CatalogueView view = cursor.deliver(new BatchEncoder(lines));
     if (!cursor.isCaughtUp(view)) {
       schedule();

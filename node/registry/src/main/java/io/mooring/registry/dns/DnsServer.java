@@ -87,7 +87,7 @@ public final class DnsServer implements AutoCloseable {
       LabelFile labels,
       MemoryLedger ledger,
       String threadName) {
-    this.address = Check.present(settings.listen(), "an address for DNS");
+    this.address = Check.present(settings.listen(), "missing DNS listen address");
     this.labels = labels;
     LabelOwners owners = new LabelOwners(labels, settings.labelOwners(), meter);
     BoundedCache subsets = new BoundedCache(ledger.account(MemoryUse.DNS_CACHE));

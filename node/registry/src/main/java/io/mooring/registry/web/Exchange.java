@@ -100,7 +100,7 @@ public final class Exchange {
   /** Returns the decoded value of a path parameter in the route's pattern. */
   public String path(String name) {
     return decode(
-        Check.present(call.route, "a request without a route").parameterIn(call.path, name));
+        Check.present(call.route, "the request has no route").parameterIn(call.path, name));
   }
 
   /** Returns the query parameters. Names are case-sensitive, and semicolons are not separators. */

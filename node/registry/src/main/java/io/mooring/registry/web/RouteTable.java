@@ -152,7 +152,7 @@ public final class RouteTable {
       node = node.child(segment);
     }
     Map<String, Route> byMethod = hasWildcard ? node.wildcardRoutes : node.exactRoutes;
-    Check.that(byMethod.put(method, route) == null, "a route with two handlers");
+    Check.that(byMethod.put(method, route) == null, "duplicate route");
     routes.add(route);
     return route;
   }

@@ -64,6 +64,6 @@ class RouteTableTest {
   @Test
   void aRouteHasOneHandler() {
     assertThatThrownBy(() -> routes.add("GET", "/apps/{name}", ANY))
-        .hasMessageContaining("two handlers");
+        .hasMessageContaining("duplicate route");
   }
 }

@@ -51,7 +51,7 @@ final class ChunkJoiner extends ChannelOutboundHandlerAdapter {
    */
   static void beginChunk(HttpServerRequest request, long lengthBytes) {
     ChannelPipeline pipeline =
-        Check.present(NettyChannel.of(request.connection()), "a connection without a channel")
+        Check.present(NettyChannel.of(request.connection()), "the connection has no channel")
             .pipeline();
     ChannelHandlerContext encoder = pipeline.context(HttpResponseEncoder.class);
     if (encoder == null) {

@@ -92,14 +92,14 @@ final class GatewayRoutes {
     Map<String, Route> routes = new HashMap<>();
     for (String row : TABLE.lines().toList()) {
       String[] columns = row.split(" +", 2);
-      GrpcMethod method = Check.present(EtcdApi.byPath(columns[1]), "a route to an unknown RPC");
+      GrpcMethod method = Check.present(EtcdApi.byPath(columns[1]), "route refers to an unknown RPC");
       MethodDescriptor descriptor = EtcdApi.descriptor(method);
       Route route =
           new Route(
               method,
               MessageType.of(descriptor.getInputType(), types),
               MessageType.of(descriptor.getOutputType(), types));
-      Check.that(routes.put(columns[0], route) == null, "a path with two routes");
+      Check.that(routes.put(columns[0], route) == null, "duplicate gateway path");
     }
     return Map.copyOf(routes);
   }

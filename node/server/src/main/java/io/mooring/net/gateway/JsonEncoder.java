@@ -134,7 +134,7 @@ final class JsonEncoder {
       }
       return false;
     } catch (IOException e) {
-      throw new UncheckedIOException("a reply that is no protobuf message", e);
+      throw new UncheckedIOException("the response is not a valid protobuf message", e);
     }
   }
 

@@ -36,7 +36,7 @@ final class MessageType {
 
     /** Returns the type of a message field. */
     MessageType nested() {
-      return Check.present(message, "a field that is no message");
+      return Check.present(message, "not a message field");
     }
   }
 
@@ -64,9 +64,9 @@ final class MessageType {
   }
 
   private void addFields(Map<Descriptor, MessageType> typeCache) {
-    Check.that(descriptor.getFields().size() <= MAX_FIELDS, "a message with too many fields");
+    Check.that(descriptor.getFields().size() <= MAX_FIELDS, "the message type has too many fields");
     for (FieldDescriptor field : descriptor.getFields()) {
-      Check.that(!field.isMapField(), "maps have no JSON form here");
+      Check.that(!field.isMapField(), "map fields are not supported");
       boolean message = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;
       byte[] key = ('"' + field.getName() + "\":").getBytes(StandardCharsets.US_ASCII);
       Field added =

@@ -245,7 +245,7 @@ public final class EtcdRoutes {
       return auth::authenticate;
     }
     return (context, request) -> {
-      CallOrigin origin = Check.present(context.origin(), "origin");
+      CallOrigin origin = Check.present(context.origin(), "missing call origin");
       return auth.authenticate(context, request)
           .onFailure(
               cause -> auditor.loginFailed(context.loop(), origin, request.getName(), cause));

@@ -160,8 +160,8 @@ public final class GrpcRoutes {
 
   private GrpcRoutes add(String path, GrpcMethod.Kind kind, Function<GrpcMethod, Route<?>> route) {
     GrpcMethod method = Check.present(EtcdApi.byPath(path), "the API has no such RPC");
-    Check.that(method.kind() == kind, "the method has another kind than its RPC");
-    Check.that(byPath.put(path, route.apply(method)) == null, "the RPC has two routes");
+    Check.that(method.kind() == kind, "the handler kind does not match the RPC");
+    Check.that(byPath.put(path, route.apply(method)) == null, "duplicate route for the RPC");
     return this;
   }
 }

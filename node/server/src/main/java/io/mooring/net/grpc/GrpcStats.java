@@ -55,7 +55,7 @@ public final class GrpcStats {
 
   /** Returns the counters of an RPC. */
   public MethodStats method(GrpcMethod method) {
-    return Check.present(methods.get(method.path()), "an RPC without counters");
+    return Check.present(methods.get(method.path()), "missing counters for the RPC");
   }
 
   /**

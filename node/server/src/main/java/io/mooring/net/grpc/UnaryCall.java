@@ -40,7 +40,7 @@ final class UnaryCall<Q extends Message> extends Call<Q> {
       CallContext context,
       @Nullable WireError rejection) {
     super(calls, route, transport, context, rejection);
-    this.method = Check.present(route.unary(), "route without a unary method");
+    this.method = Check.present(route.unary(), "the route has no unary method");
   }
 
   @Override

@@ -348,7 +348,7 @@ public final class ClientConnections {
 
   /** Counts a connection that the server is closing. Logs a warning if the client is at fault. */
   void recordClose(Reason reason, Channel channel) {
-    Check.present(recordClose.get(reason), "a reason without a count").increment();
+    Check.present(recordClose.get(reason), "missing counter for the close reason").increment();
     LOG.atLevel(reason.abuse ? Level.WARN : Level.DEBUG)
         .log("closing connection from {}: {}", channel.remoteAddress(), reason.text);
   }

@@ -124,7 +124,7 @@ final class ClientVerticle extends VerticleBase {
     if (listener.tls() != null) {
       listener.tls().onAccepted(connection);
     }
-    Channel channel = Check.present(NettyChannel.of(connection), "a connection without a channel");
+    Channel channel = Check.present(NettyChannel.of(connection), "the connection has no channel");
     channel
         .config()
         .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()

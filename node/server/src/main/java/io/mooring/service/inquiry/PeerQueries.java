@@ -71,7 +71,7 @@ public final class PeerQueries {
   public void register(String topic, Privilege requiredPrivilege, Handler handler) {
     Check.that(
         topics.put(topic, new Topic(requiredPrivilege, handler)) == null,
-        "a topic with two handlers");
+        "duplicate topic");
   }
 
   /**

@@ -186,7 +186,7 @@ public final class KeyQueue {
     }
 
     private LocalClient.Session session() {
-      return Check.present(session, "a candidate without a session");
+      return Check.present(session, "the candidate's session is not open");
     }
 
     /**

@@ -257,7 +257,7 @@ public final class LocalClient {
      */
     public Watch watch(KeyRange watched, long fromRevision, WatchListener listener) {
       return new Watch(
-          Check.present(hub, "a watch without a hub"), call, watched, fromRevision, listener);
+          Check.present(hub, "cannot watch: this client has no watch hub"), call, watched, fromRevision, listener);
     }
   }
 

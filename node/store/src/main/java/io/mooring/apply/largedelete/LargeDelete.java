@@ -203,7 +203,7 @@ final class LargeDelete {
   /** Applies and commits a large delete. Runs on the delete thread. */
   private void delete(Entry entry, @Nullable Reply<Outcome> reply) {
     long beganNs = config.loop().nowNs();
-    byte[] data = Check.present(CommandEntry.command(entry), "a delete without a command");
+    byte[] data = Check.present(CommandEntry.command(entry), "the large delete's entry contains no command");
     InlineReadBudget budget = InlineReadBudget.of(reply != null);
     WriteBatch batch = engine.begin();
     Outcome outcome =

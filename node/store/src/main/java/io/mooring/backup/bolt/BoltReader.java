@@ -70,7 +70,7 @@ public final class BoltReader implements AutoCloseable {
             PageFormat.BUCKET_ELEMENT,
             (name, value) -> {
               if (value.remaining() < PageFormat.BUCKET_VALUE_BYTES) {
-                throw new BoltException("a bucket of " + value.remaining() + " bytes");
+                throw new BoltException("invalid bucket value of " + value.remaining() + " bytes");
               }
               ByteBuffer inline = PageFormat.allocate(value.remaining());
               inline.put(value).flip();
@@ -280,7 +280,7 @@ public final class BoltReader implements AutoCloseable {
     private void branch(long id, ByteBuffer page, int level) throws IOException {
       int count = count(id, page);
       if (count == 0) {
-        throw corrupt(id, "a branch without children");
+        throw corrupt(id, "the branch page has no children");
       }
       for (int i = 0; i < count; i++) {
         int element = PageFormat.HEADER_BYTES + i * PageFormat.ELEMENT_BYTES;

@@ -72,7 +72,7 @@ public final class BoltWriter {
   /** Starts the next bucket. Names must be in ascending order. */
   public void bucket(byte[] name) {
     endBucket();
-    Check.that(name.length > 0, "a bucket without a name");
+    Check.that(name.length > 0, "the bucket name is empty");
     bucketName = name.clone();
   }
 
@@ -83,7 +83,7 @@ public final class BoltWriter {
    * @param value may be empty; its position is not changed
    */
   public void entry(ByteBuffer key, ByteBuffer value) {
-    Check.that(bucketName.length > 0, "an entry outside of a bucket");
+    Check.that(bucketName.length > 0, "an entry was added before any bucket");
     entries.add(key, value);
   }
 
@@ -92,8 +92,8 @@ public final class BoltWriter {
     endBucket();
     buckets.finish();
     Check.that(
-        nextPage == size.pageCount(), "pages differ from the size", nextPage, size.pageCount());
-    Check.that(lastPage == size.rootPage(), "the root differs from the size", lastPage);
+        nextPage == size.pageCount(), "the page count differs from the computed one", nextPage, size.pageCount());
+    Check.that(lastPage == size.rootPage(), "the root page differs from the computed one", lastPage);
   }
 
   private void endBucket() {
@@ -170,7 +170,7 @@ public final class BoltWriter {
     void add(ByteBuffer key, ByteBuffer value) {
       int keyBytes = key.remaining();
       int valueBytes = value.remaining();
-      Check.that(keyBytes > 0 && keyBytes <= MAX_KEY_BYTES, "length of a key", keyBytes);
+      Check.that(keyBytes > 0 && keyBytes <= MAX_KEY_BYTES, "invalid key length", keyBytes);
       layout.entry(keyBytes, valueBytes);
       if (lengthCount == lengths.length) {
         lengths = Arrays.copyOf(lengths, 2 * lengthCount);

@@ -108,7 +108,7 @@ final class TreeLayout {
   }
 
   private void completeBranch(int level, Children waiting, int childCount) {
-    Check.that(childCount >= MIN_CHILDREN, "a branch page with too few children", childCount);
+    Check.that(childCount >= MIN_CHILDREN, "the branch page has too few children", childCount);
     int keyBytes = waiting.keyBytes[0];
     pages.branch(level, childCount, pageCount(waiting.remove(childCount)));
     addChild(level + 1, keyBytes);

@@ -39,7 +39,7 @@ public final class AlarmTable {
     AlarmTable table = EMPTY;
     try (TableCursor rows = reader.tableScan(Table.ALARM, new byte[0], null)) {
       while (rows.next()) {
-        Check.that(rows.key().length == 12, "alarm row key size", rows.key().length);
+        Check.that(rows.key().length == 12, "invalid alarm row key size", rows.key().length);
         ByteBuffer fields = ByteBuffer.wrap(rows.key());
         table =
             table.with(

@@ -65,7 +65,7 @@ public final class MemberTable {
     try {
       Member member = Member.parseFrom(value);
       boolean same = key.length == Long.BYTES && ByteBuffer.wrap(key).getLong() == member.getID();
-      Check.that(same, "a member's row has another id (R21)", member.getID());
+      Check.that(same, "member ID does not match its row key (R21)", member.getID());
       return member;
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a stored member does not decode", e);

@@ -115,12 +115,12 @@ public final class StateHash {
     StateHash hash = new StateHash(true);
     byte[] row = reader.tableGet(Table.META, ROW);
     if (row == null) {
-      Check.that(reader.state().appliedIndex() == 0, "a used engine without a state hash (M15)");
+      Check.that(reader.state().appliedIndex() == 0, "state hash missing from an engine with applied entries (M15)");
       return hash;
     }
-    Check.that(row.length >= HEADER_BYTES, "state hash row size (M15)", row.length);
+    Check.that(row.length >= HEADER_BYTES, "state hash row is too short (M15)", row.length);
     ByteBuffer fields = ByteBuffer.wrap(row);
-    Check.that(fields.get() == HASH_VERSION, "state hash has another version (M15)", row[0]);
+    Check.that(fields.get() == HASH_VERSION, "unsupported state hash version (M15)", row[0]);
     hash.writes = fields.getLong();
     hash.live = fields.getLong();
     hash.rows = fields.getLong();
@@ -204,7 +204,7 @@ public final class StateHash {
     append(written.modRevision());
     append(written.modSub());
     // The payload contains the key, revisions, version, lease and value.
-    append(digest.of(Check.present(written.payload(), "a put without its payload (M15)")));
+    append(digest.of(Check.present(written.payload(), "put is missing its payload (M15)")));
   }
 
   /** Updates the hash for the deletion of a live version. */

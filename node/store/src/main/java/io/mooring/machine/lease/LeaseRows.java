@@ -43,8 +43,8 @@ public final class LeaseRows {
 
   /** Decodes a lease row. */
   public static Lease lease(byte[] key, byte[] value) {
-    Check.that(key.length == Long.BYTES, "lease row key size (L3)", key.length);
-    Check.that(value.length == VALUE_BYTES, "lease row value size (L3)", value.length);
+    Check.that(key.length == Long.BYTES, "invalid lease row key size (L3)", key.length);
+    Check.that(value.length == VALUE_BYTES, "invalid lease row value size (L3)", value.length);
     ByteBuffer fields = ByteBuffer.wrap(value);
     long id = ByteBuffer.wrap(key).getLong() ^ Long.MIN_VALUE;
     return new Lease(id, fields.getLong(), fields.getLong(), fields.getLong());

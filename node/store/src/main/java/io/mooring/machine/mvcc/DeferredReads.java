@@ -127,7 +127,7 @@ public final class DeferredReads {
     }
     Check.that(
         baseRevision <= snapshot.state().revision(),
-        "a snapshot older than the command",
+        "the engine snapshot is older than the command",
         baseRevision);
     VersionReader reader =
         item.changesBefore() == 0

@@ -50,7 +50,7 @@ public final class KeyValueCodec {
       at += valueSize;
     }
     at = writeLease(out, at, leaseId);
-    Check.that(at == out.length, "key-value size was computed wrongly", at, out.length);
+    Check.that(at == out.length, "encoded key-value size mismatch", at, out.length);
     return out;
   }
 
@@ -122,9 +122,9 @@ public final class KeyValueCodec {
 
   private static int sizeWithoutValue(
       int keySize, long create, long mod, long version, long leaseId) {
-    Check.that(keySize > 0, "an empty key is never stored");
-    Check.that(create > 0 && mod >= create, "revisions of a version (M1)", create, mod);
-    Check.that(version > 0, "version counts from 1 (M1)", version);
+    Check.that(keySize > 0, "a stored key must not be empty");
+    Check.that(create > 0 && mod >= create, "invalid create or mod revision (M1)", create, mod);
+    Check.that(version > 0, "version must be at least 1 (M1)", version);
     return 1
         + varintSize(keySize)
         + keySize

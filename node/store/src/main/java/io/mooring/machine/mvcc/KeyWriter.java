@@ -222,7 +222,7 @@ public final class KeyWriter {
       for (byte[] key : page) {
         Version deleted = batch.latest(key, sink.wantsPrevious());
         Check.that(
-            deleted != null && deleted.leaseId() == leaseId, "lease row without its key (L1)");
+            deleted != null && deleted.leaseId() == leaseId, "attached key is missing or has another lease (L1)");
         delete(Check.present(deleted, "an attached key is missing"));
       }
       byte[] next = KeyRange.successor(page.get(page.size() - 1));

@@ -78,7 +78,7 @@ abstract class MixedCursor implements ChangeCursor {
     if (onHeap == null) {
       return stored().payload();
     }
-    byte[] payload = Check.present(onHeap.payload(), "a version without its payload");
+    byte[] payload = Check.present(onHeap.payload(), "version is missing its payload");
     return ByteBuffer.wrap(payload).asReadOnlyBuffer();
   }
 

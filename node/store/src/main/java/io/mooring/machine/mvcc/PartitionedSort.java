@@ -31,7 +31,7 @@ public final class PartitionedSort {
    * @param maxHeldBytes the maximum heap size of one part
    */
   public PartitionedSort(RangeQuery query, long atRevision, long maxHeldBytes) {
-    Check.that(query.needsSort(), "parts of a range that needs no sort");
+    Check.that(query.needsSort(), "the query does not need sorting");
     this.query = query;
     this.atRevision = atRevision;
     this.maxHeldBytes = maxHeldBytes;

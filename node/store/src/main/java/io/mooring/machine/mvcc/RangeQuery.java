@@ -108,7 +108,7 @@ public record RangeQuery(
    * @param pageLimit the maximum number of key-values; at least 1
    */
   public RangeQuery page(byte[] from, long pageLimit) {
-    Check.that(!needsSort(), "a page needs a range in key order");
+    Check.that(!needsSort(), "only a range in key order can be paged");
     return new RangeQuery(
         keys.point() ? keys : new KeyRange(from, keys.to(), false),
         pageLimit,

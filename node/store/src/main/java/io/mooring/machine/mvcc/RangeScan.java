@@ -105,7 +105,7 @@ public final class RangeScan implements AutoCloseable {
 
   /** Returns the count and {@code more}. Available after the last slice. */
   public RangeResult result() {
-    Check.that(phase == Phase.DONE, "result of an unfinished range");
+    Check.that(phase == Phase.DONE, "the range scan has not finished");
     return new RangeResult(scanned, more);
   }
 

@@ -382,7 +382,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
     @Override
     public void seed(
         Revision at, byte[] key, long createRevision, long version, long leaseId, byte[] payload) {
-      throw new IllegalStateException("only an empty store takes seeds");
+      throw new IllegalStateException("only an empty store can be seeded");
     }
 
     @Override

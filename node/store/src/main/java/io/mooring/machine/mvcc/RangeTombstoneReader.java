@@ -281,7 +281,7 @@ abstract class RangeTombstoneReader implements VersionReader {
         } else if (key == null) {
           return false;
         } else {
-          VersionCursor at = Check.present(stored, "a key without its cursor");
+          VersionCursor at = Check.present(stored, "stored key has no open cursor");
           if (at.leaseId() == 0 || !laterTombstones.hides(key, at.leaseId())) {
             return moveTo(at);
           }

@@ -99,7 +99,7 @@ public final class TxnExecutor {
       long compactRevision,
       LongPredicate leaseExists,
       InlineReadBudget budget) {
-    Check.that(!writer.changed(), "a transaction must begin a revision");
+    Check.that(!writer.changed(), "the writer already has changes");
     TxnExecutor txn =
         new TxnExecutor(batch, writer.revision(), compactRevision, leaseExists, writer, budget);
     writer.recordChangesIn(budget.hasCaller() ? txn.deferred : null);
@@ -194,7 +194,7 @@ public final class TxnExecutor {
                 ResponseOp.newBuilder()
                     .setResponseTxn(execute(branch.nested().get(nested++), true))
                     .build();
-            case REQUEST_NOT_SET -> throw new IllegalStateException("operation without a variant");
+            case REQUEST_NOT_SET -> throw new IllegalStateException("transaction operation has no request set");
           });
     }
     return response.build();
@@ -250,7 +250,7 @@ public final class TxnExecutor {
   }
 
   private KeyWriter writer() {
-    return Check.present(writer, "a read-only transaction writes");
+    return Check.present(writer, "write attempted in a read-only transaction");
   }
 
   /** Returns a header that contains only the revision after the current operation. */

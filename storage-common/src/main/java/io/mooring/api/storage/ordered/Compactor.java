@@ -63,7 +63,7 @@ final class Compactor {
           return phase;
         }
       }
-      throw new IllegalStateException("no phase of compaction has the number " + number);
+      throw new IllegalStateException("unknown compaction phase " + number);
     }
   }
 

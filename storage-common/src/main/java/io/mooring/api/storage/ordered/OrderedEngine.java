@@ -261,7 +261,7 @@ public final class OrderedEngine implements MvccEngine {
     checkOpen();
     backlog.checkNotFailed();
     if (batch != null) {
-      throw new IllegalStateException("the last batch is neither committed nor discarded");
+      throw new IllegalStateException("the previous batch is still open");
     }
     if (excessBytes > maxExcessBytes) {
       backlog.awaitMerged();

@@ -128,7 +128,7 @@ final class Row extends HeapRow {
     }
     byte[] own = payload;
     if (own == null) {
-      throw new IllegalStateException("row without payload");
+      throw new IllegalStateException("the row has no payload");
     }
     return own;
   }
@@ -174,7 +174,7 @@ final class Row extends HeapRow {
     }
     Links own = links;
     if (own == null) {
-      throw new IllegalStateException("row without links");
+      throw new IllegalStateException("the row has no links");
     }
     return own;
   }

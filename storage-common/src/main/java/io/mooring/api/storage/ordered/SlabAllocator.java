@@ -127,7 +127,7 @@ final class SlabAllocator {
       return;
     }
     if (--slab.liveRows < 0) {
-      throw new IllegalStateException("a row left its slab twice");
+      throw new IllegalStateException("a row was released from its slab twice");
     }
     if (slab.liveRows == 0 && slab != current) {
       emptied.add(slab);

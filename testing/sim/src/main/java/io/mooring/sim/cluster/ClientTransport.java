@@ -132,7 +132,7 @@ final class ClientTransport {
       payload.close();
       return parser.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new AssertionError("a reply that cannot be parsed", e);
+      throw new AssertionError("cannot parse the response", e);
     }
   }
 
@@ -145,7 +145,7 @@ final class ClientTransport {
       return Outcome.UNKNOWN;
     }
     if (!(cause instanceof EtcdException rejected)) {
-      throw new AssertionError("a reply that is no refusal", cause);
+      throw new AssertionError("request failed with an unexpected exception", cause);
     }
     return switch (rejected.error().code()) {
       case UNKNOWN ->

@@ -208,7 +208,7 @@ final class EngineStorage implements EngineDirectories {
 
   @Override
   public void switchToNext() {
-    live = java.util.Objects.requireNonNull(next, "no engine was announced");
+    live = java.util.Objects.requireNonNull(next, "no engine was marked complete");
     flaw = incomingFlaw;
     next = null;
     completedEntry = null;

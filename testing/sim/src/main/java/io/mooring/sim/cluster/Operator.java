@@ -62,7 +62,7 @@ final class Operator {
     if (world.settings.switches().exitOnRemoval()) {
       ReferenceStore.that(
           world.reference.members().wasRemoved(incarnation.member.id),
-          incarnation.member + " exits, and was not removed");
+          incarnation.member + " exited although it was not removed");
       world.count("exit after a removal");
       restart(incarnation.member); // as a supervisor would, until the member is deleted
     }

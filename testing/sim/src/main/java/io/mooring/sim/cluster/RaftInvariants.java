@@ -86,7 +86,7 @@ final class RaftInvariants {
 
   void onSend(Incarnation incarnation, Message message) {
     SimulatedMember member = incarnation.member;
-    that(message.from() == member.id, "sent in the name of another");
+    that(message.from() == member.id, "the message's sender ID is not that of the sending member");
     if (message.isPreVote()) {
       return;
     }
@@ -329,7 +329,7 @@ final class RaftInvariants {
   private boolean checkLogMatching(Entry entry) {
     int hash = Arrays.hashCode(entry.data()) * 31 + entry.kind().id();
     Integer existing = entryHashes.putIfAbsent(EntryId.of(entry), hash);
-    that(existing == null || existing == hash, () -> "R5 two entries as " + EntryId.of(entry));
+    that(existing == null || existing == hash, () -> "R5 two different entries have the ID " + EntryId.of(entry));
     return existing == null;
   }
 
@@ -355,13 +355,13 @@ final class RaftInvariants {
       that(
           current.commitIndex() >= old.commitIndex(),
           () -> "R9 the commit index of " + member + " fell");
-      that(current.appliedIndex() >= old.appliedIndex(), () -> "R9 " + member + " applied less");
+      that(current.appliedIndex() >= old.appliedIndex(), () -> "R9 " + member + " decreased its applied index");
       that(
           current.appliedIndex() <= current.commitIndex(),
-          () -> "R9 " + member + " applied too much");
+          () -> "R9 " + member + " applied beyond its commit index");
       that(
           current.commitIndex() <= current.lastIndex(),
-          () -> "R9 " + member + " commits what it lacks");
+          () -> "R9 " + member + " committed beyond the end of its log");
       boolean wasLeader = old.leaderId() == member.id && old.term() == current.term();
       if (!wasLeader && current.leaderId() == member.id) {
         that(

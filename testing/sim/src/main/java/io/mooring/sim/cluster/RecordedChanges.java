@@ -53,7 +53,7 @@ final class RecordedChanges implements Effects {
               kv.getCreateRevision(),
               kv.getVersion()));
     } catch (InvalidProtocolBufferException e) {
-      throw new AssertionError("a stored payload that cannot be parsed", e);
+      throw new AssertionError("cannot parse a stored payload", e);
     }
   }
 

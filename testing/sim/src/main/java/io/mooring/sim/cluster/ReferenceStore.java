@@ -127,10 +127,10 @@ final class ReferenceStore implements AutoCloseable {
       long index = snapshot.state().appliedIndex();
       that(
           index <= entries.size(),
-          () -> "R9 member " + memberId + " applied what nobody committed");
+          () -> "R9 member " + memberId + " applied an uncommitted entry");
       that(
           hasStateAt(index, view, snapshot),
-          () -> "P25 member " + memberId + " has another state at index " + index);
+          () -> "P25 member " + memberId + " has a state hash mismatch at index " + index);
       that(
           view.revision() == revisions.get((int) view.appliedIndex() - 1),
           () ->
@@ -188,7 +188,7 @@ final class ReferenceStore implements AutoCloseable {
       that(
           view.engine() instanceof RangeTombstoneEngine
               || StateHash.computeSums(snapshot).equals(StateHash.restore(snapshot).sums()),
-          () -> "M10 member " + memberId + " stores something else than it says");
+          () -> "M10 member " + memberId + " has content that does not match its stored checksums");
       checkHistory(memberId, snapshot);
     }
   }

@@ -190,7 +190,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
     public Future<Outgoing> open(Loop caller) {
       Future<Outgoing> opened = source.open(caller);
       if (incarnation.replica.comparison().hasMismatch()) {
-        ReferenceStore.that(opened.failed(), member + " gives away a disputed store");
+        ReferenceStore.that(opened.failed(), member + " sends a Raft snapshot despite a state hash mismatch");
         world.count("snapshot refused in a dispute");
         world.corruption.needsSnapshot(to);
       }

@@ -215,7 +215,7 @@ final class SimulationRun {
       boolean leads = incarnation.raft.status().leaderId() == member.id;
       that(
           leads || !world.network.isSendingSnapshot(member),
-          member + " sends a state and does not lead");
+          member + " is sending a Raft snapshot but is not the leader");
     }
   }
 

@@ -232,7 +232,7 @@ final class WatchingClient {
       try {
         queued.add(WatchResponse.parseFrom(response.toByteArray()));
       } catch (InvalidProtocolBufferException e) {
-        throw new AssertionError("a response that cannot be parsed", e);
+        throw new AssertionError("cannot parse a watch response", e);
       }
       takeLater();
     }

@@ -326,7 +326,7 @@ final class World implements AutoCloseable {
       throw new CancellationException("the run was canceled");
     }
     try {
-      that(scheduler.step(), "nothing is left to do");
+      that(scheduler.step(), "the scheduler has no tasks left");
     } catch (SimCrash diskFailure) {
       onDiskCrash();
     } catch (LogException diskFailure) {

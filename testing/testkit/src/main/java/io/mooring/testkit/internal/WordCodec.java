@@ -52,7 +52,7 @@ final class WordCodec {
         try {
           write(component.getAccessor().invoke(value), words);
         } catch (ReflectiveOperationException e) {
-          throw new IllegalStateException("reading " + component, e);
+          throw new IllegalStateException("cannot read " + component, e);
         }
       }
     } else {
@@ -119,7 +119,7 @@ final class WordCodec {
     try {
       return type.getConstructor(erased).newInstance(read(generic, words));
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("creating a " + type, e);
+      throw new IllegalStateException("cannot instantiate " + type, e);
     }
   }
 }
