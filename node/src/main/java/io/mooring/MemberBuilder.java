@@ -411,14 +411,14 @@ public final class MemberBuilder {
   EmbeddedMember.Listener listener() {
     return new EmbeddedMember.Listener() {
       @Override
-      public void failed(EmbeddedMember.Fault fault) {
+      public void onFatalError(EmbeddedMember.Fault fault) {
         if (onFatal != null) {
           onFatal.accept(MemberException.of(fault));
         }
       }
 
       @Override
-      public void removed() {
+      public void onRemoved() {
         onRemoved.run();
       }
     };

@@ -69,8 +69,8 @@ public final class MooringMember implements AutoCloseable {
       MemberException interrupted = new MemberException("interrupted during member startup", e);
       try {
         starting.member.close(false);
-      } catch (RuntimeException notClosed) {
-        interrupted.addSuppressed(notClosed);
+      } catch (RuntimeException closeFailure) {
+        interrupted.addSuppressed(closeFailure);
       }
       Thread.currentThread().interrupt();
       throw interrupted;

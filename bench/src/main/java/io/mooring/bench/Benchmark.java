@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /** One run of {@code mooring bench}: executes a {@link Plan} and writes the report. */
 public final class Benchmark {
 
-  private static final double CEILING_SECONDS = 3;
+  private static final double CALIBRATION_SECONDS = 3;
 
   private final Plan plan;
-  private final HostApplication program;
+  private final HostApplication application;
   private final PrintStream out;
   private final ProgressDisplay progress;
   private final InterruptHandler interruptHandler;
@@ -33,14 +33,14 @@ public final class Benchmark {
   private Benchmark(
       Plan plan,
       String commandLine,
-      HostApplication program,
+      HostApplication application,
       PrintStream out,
       ProgressDisplay progress) {
     this.plan = plan;
-    this.program = program;
+    this.application = application;
     this.out = out;
     this.progress = progress;
-    this.results = new Results(plan, commandLine, program.commit());
+    this.results = new Results(plan, commandLine, application.commit());
     this.interruptHandler = InterruptHandler.install(out, progress);
   }
 
@@ -48,7 +48,7 @@ public final class Benchmark {
    * Runs the workloads and writes the report.
    *
    * @param commandLine the command that the report shows for reproducing the run
-   * @param ignored receives each option that has no effect, with the reason
+   * @param onIgnoredOption receives each option that has no effect, with the reason
    * @throws IllegalArgumentException if a workload or option is invalid; the message names it and
    *     says what is allowed
    * @throws IOException if every target has failed; the report then contains the results so far
@@ -58,14 +58,14 @@ public final class Benchmark {
       RawOptions arguments,
       CredentialSource credentialSource,
       String commandLine,
-      HostApplication program,
+      HostApplication application,
       PrintStream out,
-      BiConsumer<String, String> ignored)
+      BiConsumer<String, String> onIgnoredOption)
       throws IOException {
     ProgressDisplay progress = new ProgressDisplay(out);
-    Plan plan = new Plan(workloads, arguments, credentialSource, program, progress);
-    plan.ignored.forEach(ignored);
-    Benchmark benchmark = new Benchmark(plan, commandLine, program, out, progress);
+    Plan plan = new Plan(workloads, arguments, credentialSource, application, progress);
+    plan.ignoredOptions.forEach(onIgnoredOption);
+    Benchmark benchmark = new Benchmark(plan, commandLine, application, out, progress);
     try (benchmark.interruptHandler) {
       benchmark.run();
     }
@@ -83,12 +83,12 @@ public final class Benchmark {
       progress.end();
       Report partial = results.partialReport();
       if (partial.hasResults()) {
-        interruptHandler.write(() -> publish(partial));
+        interruptHandler.writeReport(() -> publish(partial));
       }
       throw e;
     }
     progress.end();
-    interruptHandler.write(() -> publish(results.report()));
+    interruptHandler.writeReport(() -> publish(results.report()));
   }
 
   private void printPlan() {
@@ -99,10 +99,10 @@ public final class Benchmark {
           "%s has served %,d operations since startup. Equivalent workload:%n",
           plan.run.mixSource(),
           observed.operations());
-      out.printf("%n    mooring bench %s%n%n%s%n%n", observed.mix(), ObservedMix.LIMITS);
+      out.printf("%n    mooring bench %s%n%n%s%n%n", observed.mix(), ObservedMix.LIMITATIONS);
     }
     plan.warnings.forEach(warning -> out.println("! " + warning));
-    double seconds = CEILING_SECONDS;
+    double seconds = CALIBRATION_SECONDS;
     for (Step step : plan.steps) {
       double workloadSeconds =
           step.workloads().stream().mapToDouble(Workload::expectedSeconds).sum();
@@ -114,21 +114,21 @@ public final class Benchmark {
             : Math.round(seconds / 60) + " minutes";
     out.printf(
         "Benchmarking %s with %s%s. Press Ctrl-C to stop and keep the results so far.%n",
-        count(plan.targetCount(), "target"),
-        count(plan.steps.get(0).workloads().size(), "workload"),
+        pluralize(plan.targetCount(), "target"),
+        pluralize(plan.steps.get(0).workloads().size(), "workload"),
         Double.isNaN(seconds) ? "" : "; this takes about " + time);
   }
 
-  private static String count(int number, String noun) {
+  private static String pluralize(int number, String noun) {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 
   /** Warms up the load generator and measures its maximum throughput on this machine. */
   private void calibrateLoadGenerator(GrpcConnector connector) throws IOException {
-    progress.step("calibrating the load generator");
+    progress.startStep("calibrating the load generator");
     WorkloadContext context = plan.steps.get(0).context();
     Mix put = Mix.parse("put", context.keySpace());
-    double half = CEILING_SECONDS / 2;
+    double half = CALIBRATION_SECONDS / 2;
     try (NullServer server = new NullServer();
         ClientPool load = context.connect(connector, List.of(server.endpoint()))) {
       load.run(put, 0, half, ClientPool.PhaseListener.NONE);
@@ -140,17 +140,17 @@ public final class Benchmark {
   private void measure(Step step, GrpcConnector connector) throws IOException {
     List<Workload> workloads = step.workloads();
     try (Targets targets =
-        new Targets(plan, step.context(), program, connector, interruptHandler, results)) {
+        new Targets(plan, step.context(), application, connector, interruptHandler, results)) {
       for (int i = 0; i < workloads.size(); i++) {
-        Workload load = workloads.get(i);
+        Workload workload = workloads.get(i);
         if (i == 0) {
-          targets.start(load);
+          targets.start(workload);
         } else {
           Rounds.runOnce(targets.connectedTargets(), workloads.get(i - 1)::restore);
-          Rounds.runOnce(targets.connectedTargets(), load::warmUp);
+          Rounds.runOnce(targets.connectedTargets(), workload::warmUp);
         }
-        results.begin(step, load);
-        load.measure(targets.connectedTargets());
+        results.begin(step, workload);
+        workload.measure(targets.connectedTargets());
         results.finish();
         savePartialReport();
       }

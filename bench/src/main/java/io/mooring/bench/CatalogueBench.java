@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
             + " catalog's cost in heap and put throughput. Uses lmdb unless --engines is set.")
 final class CatalogueBench extends Workload {
 
-  private static final int LOADING_SECONDS = 300;
+  private static final int LOAD_TIMEOUT_SECONDS = 300;
 
   /** The hot paths of DNS and the catalog are small, so the JIT compiles them quickly. */
   private static final int SHORT_WARM_UP_SECONDS = 2;
@@ -44,9 +44,9 @@ final class CatalogueBench extends Workload {
 
   private final Latencies latenciesToDns = new Latencies("Change propagation to DNS");
 
-  private final Metric addresses =
+  private final Metric aQueries =
       Metric.rate("DNS answers, A", "each response lists all addresses of a service");
-  private final Metric services =
+  private final Metric srvQueries =
       Metric.rate("DNS answers, SRV", "including the addresses of the targets");
   private final Metric gets =
       Metric.rate("Gets", "on the same member, alternating with DNS queries");
@@ -57,9 +57,9 @@ final class CatalogueBench extends Workload {
       Metric.bytes(
           "Heap for an instance",
           "extra live heap compared with a member without a catalog, including DNS records");
-  private final Metric putsOn =
+  private final Metric putsWithCatalog =
       Metric.rate("Puts with catalogue", "to keys outside the catalog's prefixes");
-  private final Metric putsOff =
+  private final Metric putsWithoutCatalog =
       Metric.rate("Puts without catalogue", "alternating with the puts that have a catalog");
 
   CatalogueBench(WorkloadContext context) {
@@ -79,13 +79,13 @@ final class CatalogueBench extends Workload {
   void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
       throws IOException {
     String target = connectedTarget.name();
-    progress.step(target + ": starting with and without the catalog");
+    progress.startStep(target + ": starting with and without the catalog");
     InetSocketAddress address = LocalServers.freeDnsAddress();
     try (ConnectedTarget withCatalog = start(connectedTarget, "on", DnsLoad.serverFlags(address));
         ConnectedTarget withoutCatalog =
             start(connectedTarget, "off", List.of("--catalogue=false"));
         DnsLoad dns = new DnsLoad(address, instances())) {
-      dns.awaitAll(LOADING_SECONDS);
+      dns.awaitAll(LOAD_TIMEOUT_SECONDS);
       measureHeap(target, withCatalog, withoutCatalog);
       measurePuts(target, withCatalog, withoutCatalog);
       measureResponses(target, withCatalog, dns);
@@ -103,18 +103,26 @@ final class CatalogueBench extends Workload {
                 + " load.",
             instanceCount,
             instances().services(),
-            DnsLoad.WINDOW,
+            DnsLoad.MAX_IN_FLIGHT,
             clients.describe(),
             store.data().describe(),
-            ChangeProbe.PER_SECOND);
+            ChangeProbe.CHANGES_PER_SECOND);
     Metric putsKept =
         new Metric(
                 "Puts with it, in %",
                 "as a percentage of the puts without a catalog", Unit.COUNT, true)
-            .addQuotients(100, putsOn, putsOff);
+            .addQuotients(100, putsWithCatalog, putsWithoutCatalog);
     List<Metric> metrics =
         List.of(
-            addresses, services, gets, toDns, toStream, heapPerInstance, putsOn, putsOff, putsKept);
+            aQueries,
+            srvQueries,
+            gets,
+            toDns,
+            toStream,
+            heapPerInstance,
+            putsWithCatalog,
+            putsWithoutCatalog,
+            putsKept);
     return section(description, metrics).withLatencies(latenciesToDns);
   }
 
@@ -122,13 +130,13 @@ final class CatalogueBench extends Workload {
       throws IOException {
     ConnectedTarget connectedTarget = baseTarget.startVariant(suffix, List.of(flags));
     connectedTarget.fill();
-    connectedTarget.load().register(instances());
+    connectedTarget.clientPool().register(instances());
     return connectedTarget;
   }
 
   private void measureHeap(
       String target, ConnectedTarget withCatalog, ConnectedTarget withoutCatalog) {
-    progress.step("catalogue: heap, " + target);
+    progress.startStep("catalogue: heap, " + target);
     double with = LiveHeap.bytes(withCatalog.target.processes().get(0), warnings);
     double without = LiveHeap.bytes(withoutCatalog.target.processes().get(0), warnings);
     heapPerInstance.add(target, Math.max(0, with - without) / instanceCount);
@@ -140,7 +148,7 @@ final class CatalogueBench extends Workload {
     List<ConnectedTarget> both = List.of(withCatalog, withoutCatalog);
     for (ConnectedTarget connectedTarget : both) {
       // Warm up both for the same time, because a store with more history is slower.
-      progress.step(connectedTarget.name() + ": warming up");
+      progress.startStep(connectedTarget.name() + ": warming up");
       connectedTarget.put(warmUp.maxSeconds(), ClientPool.PhaseListener.NONE);
       connectedTarget.takeCompactionWarnings(); // discard warnings from the warm-up
     }
@@ -148,8 +156,8 @@ final class CatalogueBench extends Workload {
       roundRunner.announce("catalogue: puts", round, target);
       for (ConnectedTarget connectedTarget : Rounds.order(round, both)) {
         ConnectedTarget.awaitIdle(both);
-        (connectedTarget.equals(withCatalog) ? putsOn : putsOff)
-            .add(target, perSecond(connectedTarget, "put"));
+        (connectedTarget.equals(withCatalog) ? putsWithCatalog : putsWithoutCatalog)
+            .add(target, measureRate(connectedTarget, "put"));
       }
     }
   }
@@ -159,15 +167,15 @@ final class CatalogueBench extends Workload {
     Mix get = Mix.parse("get", withCatalog.keySpace);
     warmUp.run(
         withCatalog.target,
-        listener -> withCatalog.load().run(get, 0, warmUp.maxSeconds(), listener));
+        listener -> withCatalog.clientPool().run(get, 0, warmUp.maxSeconds(), listener));
     for (DnsLoad.Type type : DnsLoad.Type.values()) {
       dns.run(type, Math.min(SHORT_WARM_UP_SECONDS, warmUp.maxSeconds()));
     }
     for (int round = 0; round < roundRunner.rounds(); round++) {
       roundRunner.announce("catalogue: DNS and gets", round, target);
-      addresses.add(target, perSecond(target, dns, DnsLoad.Type.A));
-      services.add(target, perSecond(target, dns, DnsLoad.Type.SRV));
-      gets.add(target, perSecond(withCatalog, "get"));
+      aQueries.add(target, measureRate(target, dns, DnsLoad.Type.A));
+      srvQueries.add(target, measureRate(target, dns, DnsLoad.Type.SRV));
+      gets.add(target, measureRate(withCatalog, "get"));
     }
   }
 
@@ -186,14 +194,14 @@ final class CatalogueBench extends Workload {
     }
   }
 
-  private double perSecond(ConnectedTarget connectedTarget, String operation) throws IOException {
+  private double measureRate(ConnectedTarget connectedTarget, String operation) throws IOException {
     Mix mix = Mix.parse(operation, connectedTarget.keySpace);
     Recorder phase = connectedTarget.run(mix, 0, seconds, ClientPool.PhaseListener.NONE);
     warnings.addAll(connectedTarget.failureWarnings(phase));
     return phase.succeededCalls() / seconds;
   }
 
-  private double perSecond(String target, DnsLoad dns, DnsLoad.Type type) throws IOException {
+  private double measureRate(String target, DnsLoad dns, DnsLoad.Type type) throws IOException {
     DnsLoad.Outcome outcome = dns.run(type, seconds);
     if (outcome.failed() > 0) {
       warnings.add(

@@ -46,7 +46,7 @@ final class CatchUpBench extends RoundsWorkload {
   void warmUp(ConnectedTarget connectedTarget) throws IOException {
     String target = connectedTarget.name();
     long firstRevision = connectedTarget.revision();
-    progress.step(target + ": writing history");
+    progress.startStep(target + ": writing history");
     while (connectedTarget.revision() - firstRevision < behind) {
       Recorder puts = put(connectedTarget, seconds, ClientPool.PhaseListener.NONE);
       if (puts.succeededCalls() == 0) {
@@ -65,10 +65,10 @@ final class CatchUpBench extends RoundsWorkload {
       throws IOException {
     String target = connectedTarget.name();
     ConnectedTarget.awaitIdle(allTargets);
-    putsWithoutWatcher.add(target, putRate(connectedTarget));
+    putsWithoutWatcher.add(target, measurePutRate(connectedTarget));
     ConnectedTarget.awaitIdle(allTargets); // don't charge the first phase's writes to the second
     try (KeyWatchers watch = watch(connectedTarget)) {
-      putsWithWatcher.add(target, putRate(connectedTarget));
+      putsWithWatcher.add(target, measurePutRate(connectedTarget));
       events.add(target, watch.events() / seconds);
     }
   }
@@ -95,7 +95,7 @@ final class CatchUpBench extends RoundsWorkload {
         connectedTarget.revision() - behind);
   }
 
-  private double putRate(ConnectedTarget connectedTarget) throws IOException {
+  private double measurePutRate(ConnectedTarget connectedTarget) throws IOException {
     Recorder puts = put(connectedTarget, seconds, new Timeline(progress));
     warnings.addAll(connectedTarget.failureWarnings(puts));
     return puts.succeededCalls() / seconds;
@@ -106,7 +106,7 @@ final class CatchUpBench extends RoundsWorkload {
       ConnectedTarget connectedTarget, double seconds, ClientPool.PhaseListener listener)
       throws IOException {
     return connectedTarget
-        .load()
+        .clientPool()
         .run(Mix.parse("put", connectedTarget.keySpace), 0, seconds, listener);
   }
 }

@@ -55,11 +55,11 @@ final class ChecksBench extends Workload {
   void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
       throws IOException {
     InetSocketAddress dns = LocalServers.freeDnsAddress();
-    String probesLoopback = "--health-check-networks=127.0.0.1";
+    String allowLoopbackFlag = "--health-check-networks=127.0.0.1";
     List<List<String>> flags =
-        new ArrayList<>(Collections.nCopies(MEMBERS, List.of(probesLoopback)));
+        new ArrayList<>(Collections.nCopies(MEMBERS, List.of(allowLoopbackFlag)));
     flags.set(0, new ArrayList<>(DnsLoad.serverFlags(dns)));
-    flags.get(0).add(probesLoopback);
+    flags.get(0).add(allowLoopbackFlag);
     try (ConnectedTarget cluster = connectedTarget.startVariant(name(), flags);
         CheckedInstances instances = new CheckedInstances(cluster.endpoint(), dns)) {
       measure(connectedTarget.name(), cluster.target.processes(), instances);
@@ -68,20 +68,21 @@ final class ChecksBench extends Workload {
 
   private void measure(String target, List<Long> members, CheckedInstances instances)
       throws IOException {
-    progress.step("checks: registering instances, " + target);
+    progress.startStep("checks: registering instances, " + target);
     instances.register(instanceCount);
     Waits.pause((long) (1_000 * warmUpSeconds));
     for (int round = 0; round < roundRunner.rounds(); round++) {
       roundRunner.announce("checks:", round, target);
       double cpuMs = ProcessUsage.of(members).cpuMs();
-      long count = instances.probes();
+      long count = instances.probeCount();
       Waits.pause(1_000L * CheckedInstances.INTERVAL_SECONDS);
       cpu.add(
           target,
           (ProcessUsage.of(members).cpuMs() - cpuMs) / 10.0 / CheckedInstances.INTERVAL_SECONDS);
-      probes.add(target, (double) (instances.probes() - count) / CheckedInstances.INTERVAL_SECONDS);
+      probes.add(
+          target, (double) (instances.probeCount() - count) / CheckedInstances.INTERVAL_SECONDS);
     }
-    progress.step("checks: failing instances, " + target);
+    progress.startStep("checks: failing instances, " + target);
     toDns.add(target, (double) instances.measureFailureDetection(FAILING_INSTANCES));
   }
 

@@ -71,26 +71,26 @@ public final class CommandSyntax {
       "Workloads:\n"
           + "  put, get       Write or read a key; combine them with weights, as in put=1,get=9";
 
-  private static final String MIX =
+  private static final String MIX_DESCRIPTION =
       "Measures the throughput and latency of an operation or a mix of operations. The default"
           + " workload is "
-          + MixBench.REGISTRY_CALLS
+          + MixBench.REGISTRY_MIX
           + ", on keys that have leases and watchers.";
 
-  private final HostApplication program;
+  private final HostApplication application;
   private final RawOptions emptyOptions;
   private final Workload mix;
   private final List<Workload> namedWorkloads;
 
-  public CommandSyntax(HostApplication program) {
-    this.program = program;
-    this.emptyOptions = new RawOptions(Map.of(), program);
+  public CommandSyntax(HostApplication application) {
+    this.application = application;
+    this.emptyOptions = new RawOptions(Map.of(), application);
     ProgressDisplay silent =
         new ProgressDisplay(
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
     WorkloadContext defaults =
-        WorkloadContext.of(program, new RunOptions(), new HashMap<>(), false, silent);
-    this.mix = new MixBench(MixBench.REGISTRY_CALLS, defaults);
+        WorkloadContext.of(application, new RunOptions(), new HashMap<>(), false, silent);
+    this.mix = new MixBench(MixBench.REGISTRY_MIX, defaults);
     this.namedWorkloads = Workloads.all(defaults);
   }
 
@@ -118,17 +118,18 @@ public final class CommandSyntax {
         }
       }
       if (OPERATION.matcher(word).matches()) {
-        return helpOf(mix, "[OPERATION[=WEIGHT],...]", List.of(MIX, "", operations()));
+        return helpOf(
+            mix, "[OPERATION[=WEIGHT],...]", List.of(MIX_DESCRIPTION, "", describeOperations()));
       }
     }
     return overview(words.contains(ALL));
   }
 
-  private CommandSpec overview(boolean complete) {
+  private CommandSpec overview(boolean showAll) {
     List<String> text = new ArrayList<>(List.of(INTRODUCTION));
-    text.addAll(complete ? List.of(operations(), "", "Scenarios:") : List.of(SIMPLE_MIXES));
+    text.addAll(showAll ? List.of(describeOperations(), "", "Scenarios:") : List.of(SIMPLE_MIXES));
     for (Workload workload : namedWorkloads) {
-      if (complete || ESSENTIALS.contains(workload.name())) {
+      if (showAll || ESSENTIALS.contains(workload.name())) {
         text.add("  %-15s%s".formatted(workload.name(), annotation(workload).header()[0]));
       }
     }
@@ -139,12 +140,12 @@ public final class CommandSyntax {
         .footer(
             "Each workload has its own options: see `mooring help bench WORKLOAD`. For the default"
                 + " workload, see `mooring help bench put`. "
-                + (complete
+                + (showAll
                     ? "--endpoints and --like accept the same TLS and authentication options as"
                         + " other commands (see `mooring help get`)."
                     : "For all workloads and options, see `mooring help bench all`."));
     runOptions().stream()
-        .filter(option -> complete || ESSENTIALS.contains(option.longestName()))
+        .filter(option -> showAll || ESSENTIALS.contains(option.longestName()))
         .forEach(option -> help.addOption(asText(option).build()));
     return help;
   }
@@ -153,17 +154,17 @@ public final class CommandSyntax {
     CommandSpec help = CommandSpec.create().name("mooring bench " + name);
     Workloads.optionsOf(workload, emptyOptions)
         .forEach(option -> help.addOption(asText(option).build()));
-    List<String> growing =
+    List<String> multiValueOptions =
         RawOptions.MULTI_VALUE_OPTIONS.stream()
             .filter(option -> help.findOption(option) != null)
             .toList();
     List<String> footer = new ArrayList<>();
-    if (!growing.isEmpty()) {
+    if (!multiValueOptions.isEmpty()) {
       footer.add(
           ("To see how results scale, give a list of values such as 100,1000 to"
                   + " %s. Each value gets new members.%s")
               .formatted(
-                  Text.join(growing, "or"),
+                  Text.join(multiValueOptions, "or"),
                   workload instanceof TwoPhaseWorkload
                       ? " Set --rate to measure latency at the same rate for all values."
                       : ""));
@@ -176,7 +177,7 @@ public final class CommandSyntax {
     return help;
   }
 
-  private String operations() {
+  private String describeOperations() {
     return "Operations, which can be combined with weights, as in put=1,get=9:\n"
         + annotation(mix).description()[0].indent(2).stripTrailing();
   }
@@ -197,7 +198,7 @@ public final class CommandSyntax {
               : option.originalStringValues();
       texts.put(option.names()[0], option.isMultiValue() ? all : List.of(all.get(all.size() - 1)));
     }
-    return new RawOptions(texts, program);
+    return new RawOptions(texts, application);
   }
 
   private static Command annotation(Workload workload) {

@@ -32,7 +32,7 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
   static final int TTL_SECONDS = 3_600;
 
   private static final int CONCURRENCY = 64;
-  private static final int READY_SECONDS = 120;
+  private static final int READY_TIMEOUT_SECONDS = 120;
   private static final int POLL_MS = 200;
 
   /** A part of the workload that {@code --jobs} can select. */
@@ -114,7 +114,7 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
             new Report.TargetInfo(protocol.lowerCaseName(), peer.name(), "default settings"));
       }
       for (Server server : servers) {
-        progress.step(protocol.lowerCaseName() + ": registering instances, " + server.name);
+        progress.startStep(protocol.lowerCaseName() + ": registering instances, " + server.name);
         fill(calls, server.port);
       }
       if (isSelected(Job.HEARTBEATS) || isSelected(Job.LISTS)) {
@@ -133,7 +133,7 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
     String description =
         Text.format(
             "One server holds %,d instances, %d per service. %s",
-            instances, RegistryProtocol.PER_SERVICE, ownDescription);
+            instances, RegistryProtocol.INSTANCES_PER_SERVICE, ownDescription);
     List<Metric> metrics = new ArrayList<>(List.of(heartbeats, lists, memory));
     metrics.addAll(ownMetrics);
     return section(description, metrics).withCurves(warmUp.curves());
@@ -179,16 +179,17 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
   private void measureHeartbeatsAndLists(Server server) throws IOException {
     ClientPool.PhaseListener timed = (elapsed, replies) -> elapsed >= seconds;
     if (isSelected(Job.HEARTBEATS)) {
-      heartbeats.add(server.name, rate(server, i -> protocol.heartbeat(server.port, i), timed));
+      heartbeats.add(
+          server.name, measureRate(server, i -> protocol.heartbeat(server.port, i), timed));
     }
     if (isSelected(Job.LISTS)) {
-      lists.add(server.name, rate(server, i -> protocol.list(server.port, i), timed));
+      lists.add(server.name, measureRate(server, i -> protocol.list(server.port, i), timed));
     }
     memory.add(server.name, ProcessUsage.of(server.processes).anonymousKib() * 1024.0);
   }
 
   final void awaitReady(HttpCalls calls, int port) throws IOException {
-    until(calls, protocol.register(port, 0, TTL_SECONDS), reply -> true);
+    awaitResponse(calls, protocol.register(port, 0, TTL_SECONDS), reply -> true);
   }
 
   /** Registers the instances and waits until all are listed. */
@@ -203,10 +204,11 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
 
   /** Waits until the list that contains {@code instance} has {@code expected} healthy instances. */
   final void awaitList(HttpCalls calls, int port, int instance, int expected) throws IOException {
-    until(calls, protocol.list(port, instance), body -> protocol.count(body) == expected);
+    awaitResponse(
+        calls, protocol.list(port, instance), body -> protocol.countHealthy(body) == expected);
   }
 
-  private static void until(HttpCalls calls, Call call, Predicate<Buffer> acceptsBody)
+  private static void awaitResponse(HttpCalls calls, Call call, Predicate<Buffer> acceptsBody)
       throws IOException {
     Waits.Condition isExpected =
         () ->
@@ -217,14 +219,17 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
                         .map(it -> acceptsBody.test(it.body()))
                         .otherwise(false));
     Waits.until(
-        isExpected, POLL_MS, READY_SECONDS, call.path() + " did not return the expected response");
+        isExpected,
+        POLL_MS,
+        READY_TIMEOUT_SECONDS,
+        call.path() + " did not return the expected response");
   }
 
   private void warmUp(Server server, String what, IntFunction<Call> call) throws IOException {
     warmUp.run(
         server.name + " (" + what + ")",
         server::compilerMs,
-        trend -> rate(server, call, untilWarm(trend)));
+        trend -> measureRate(server, call, untilWarm(trend)));
   }
 
   /**
@@ -236,10 +241,10 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
   }
 
   /** Cycles through one request per instance, and returns the responses per second. */
-  private double rate(Server server, IntFunction<Call> call, ClientPool.PhaseListener until)
+  private double measureRate(Server server, IntFunction<Call> call, ClientPool.PhaseListener until)
       throws IOException {
     try (CompatibilityApiLoad requests = new CompatibilityApiLoad(server.port)) {
-      return requests.rate(instances, call, until);
+      return requests.measureRate(instances, call, until);
     }
   }
 }

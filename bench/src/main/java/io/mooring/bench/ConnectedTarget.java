@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /** A target that is ready for requests, together with its clients. */
 final class ConnectedTarget implements AutoCloseable {
 
-  private static final long READY_SECONDS = 60;
-  private static final long WRITE_SECONDS = 300;
+  private static final long READY_TIMEOUT_SECONDS = 60;
+  private static final long WRITE_TIMEOUT_SECONDS = 300;
   private static final int REJECTED_PAUSE_MS = 10;
   private static final int PENDING_PAUSE_MS = 50;
   private static final int POLL_MS = 50;
@@ -53,9 +53,9 @@ final class ConnectedTarget implements AutoCloseable {
   final GrpcConnector admin;
 
   private final WorkloadContext context;
-  private PeriodicCompactor compaction;
+  private PeriodicCompactor compactor;
   private List<Endpoint> recipients;
-  private ClientPool load;
+  private ClientPool clientPool;
 
   boolean filled;
 
@@ -87,11 +87,11 @@ final class ConnectedTarget implements AutoCloseable {
     if (target instanceof ExternalServer) {
       connector.logIn(target.endpoints().get(0));
     }
-    awaitReady(READY_SECONDS, /* isEmpty= */ true);
+    awaitReady(READY_TIMEOUT_SECONDS, /* isEmpty= */ true);
     this.version = Recipients.status(endpoint(), admin).getVersion();
-    this.compaction = newCompaction();
+    this.compactor = newCompactor();
     this.recipients = recipients();
-    this.load = context.connect(connector, recipients);
+    this.clientPool = context.connect(connector, recipients);
   }
 
   private @Nullable ProductionSettings production() {
@@ -101,7 +101,7 @@ final class ConnectedTarget implements AutoCloseable {
   /**
    * Each new store needs a new {@link PeriodicCompactor}, because that object remembers revisions.
    */
-  private PeriodicCompactor newCompaction() {
+  private PeriodicCompactor newCompactor() {
     return new PeriodicCompactor(admin, context.compaction().seconds());
   }
 
@@ -133,10 +133,10 @@ final class ConnectedTarget implements AutoCloseable {
    */
   long fill() throws IOException {
     filled = true;
-    load.grantLeases();
-    compaction = newCompaction();
+    clientPool.grantLeases();
+    compactor = newCompactor();
     long startNs = System.nanoTime();
-    load.putKeys(context.store().versions(), context.store().order());
+    clientPool.putKeys(context.store().versions(), context.store().order());
     long tookNs = System.nanoTime() - startNs;
 
     if (diskUsageAfterLoad == null && target instanceof LocalServers servers) {
@@ -198,18 +198,18 @@ final class ConnectedTarget implements AutoCloseable {
   /** Runs one phase like {@link ClientPool#run}, with periodic compaction. */
   Recorder run(Mix mix, double perSecond, double seconds, ClientPool.PhaseListener listener)
       throws IOException {
-    return load.run(mix, perSecond, seconds, withPeriodicCompaction(seconds, listener));
+    return clientPool.run(mix, perSecond, seconds, withPeriodicCompaction(seconds, listener));
   }
 
   /** Wraps a phase's listener so that it also compacts the target periodically. */
   ClientPool.PhaseListener withPeriodicCompaction(
       double seconds, ClientPool.PhaseListener listener) {
-    return compaction.during(seconds, recipients, listener);
+    return compactor.wrapListener(seconds, recipients, listener);
   }
 
   /** Compacts all history, unless compaction is off. */
   void compactAll() {
-    compaction.compactAll(recipients.get(0));
+    compactor.compactAll(recipients.get(0));
   }
 
   /** Makes the target finish its deferred work: compaction and flushing of buffered writes. */
@@ -223,7 +223,7 @@ final class ConnectedTarget implements AutoCloseable {
 
   /** Waits for any running compaction, then returns and clears the compaction warnings. */
   List<String> takeCompactionWarnings() {
-    return compaction.takeProblems().stream().map(text -> target.name() + ": " + text).toList();
+    return compactor.takeWarnings().stream().map(text -> target.name() + ": " + text).toList();
   }
 
   /**
@@ -242,7 +242,7 @@ final class ConnectedTarget implements AutoCloseable {
    */
   void awaitWrite(Endpoint member) throws IOException {
     PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("bench-probe")).build();
-    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(WRITE_SECONDS);
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(WRITE_TIMEOUT_SECONDS);
     CountDownLatch responded = new CountDownLatch(1);
     try {
       while (System.nanoTime() - deadlineNs < 0) {
@@ -259,22 +259,23 @@ final class ConnectedTarget implements AutoCloseable {
     } catch (InterruptedException e) {
       throw new IOException("interrupted", e);
     }
-    throw new IOException(target.name() + " accepted no writes within " + WRITE_SECONDS + " s");
+    throw new IOException(
+        target.name() + " accepted no writes within " + WRITE_TIMEOUT_SECONDS + " s");
   }
 
   /** Reconnects the clients as if the cluster had only these members. */
-  void connectAmong(List<Endpoint> members) throws IOException {
-    reconnect(context.cluster().recipients().among(members, admin));
+  void reconnectTo(List<Endpoint> members) throws IOException {
+    reconnect(context.cluster().recipients().select(members, admin));
   }
 
   /** Returns the simulated clients. */
-  ClientPool load() {
-    return load;
+  ClientPool clientPool() {
+    return clientPool;
   }
 
   /** Returns the members that the clients should currently send requests to. */
   List<Endpoint> recipients() throws IOException {
-    return context.cluster().recipients().among(target.endpoints(), admin);
+    return context.cluster().recipients().select(target.endpoints(), admin);
   }
 
   /**
@@ -294,21 +295,21 @@ final class ConnectedTarget implements AutoCloseable {
   void startEmpty() throws IOException {
     servers().startEmpty();
     filled = false;
-    compaction = newCompaction();
-    awaitReady(WRITE_SECONDS, /* isEmpty= */ true);
+    compactor = newCompactor();
+    awaitReady(WRITE_TIMEOUT_SECONDS, /* isEmpty= */ true);
     reconnect(recipients());
   }
 
   /** Waits until all members are ready after a restart, and reconnects the clients. */
   void awaitRestart() throws IOException {
-    awaitReady(WRITE_SECONDS, /* isEmpty= */ false); // replay or catch-up can be slow
+    awaitReady(WRITE_TIMEOUT_SECONDS, /* isEmpty= */ false); // replay or catch-up can be slow
     reconnect(recipients());
   }
 
   private void reconnect(List<Endpoint> members) throws IOException {
-    load.close();
+    clientPool.close();
     recipients = members;
-    load = context.connect(connector, recipients);
+    clientPool = context.connect(connector, recipients);
   }
 
   /** Waits until every member responds and knows a leader. */
@@ -320,9 +321,9 @@ final class ConnectedTarget implements AutoCloseable {
   private boolean allReady(Set<Endpoint> serving, boolean isEmpty) throws IOException {
     try {
       checkAlive();
-    } catch (IOException ended) {
-      if (!servers().retryTakenPort(isEmpty)) {
-        throw ended;
+    } catch (IOException exited) {
+      if (!servers().restartIfPortTaken(isEmpty)) {
+        throw exited;
       }
       serving.clear();
     }
@@ -372,7 +373,7 @@ final class ConnectedTarget implements AutoCloseable {
 
   @Override
   public void close() {
-    load.close();
+    clientPool.close();
     target.close();
   }
 }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 final class ConsulBench extends CompatibilityApiBench {
 
   private static final RegistryProtocol CONSUL = RegistryProtocol.CONSUL;
-  private static final int WAKE_WARM_UPS = 2;
+  private static final int BLOCKING_QUERY_WARM_UP_ROUNDS = 2;
 
   /** Time allowed for the server to accept the blocking queries. */
   private static final int SETTLE_MS = 2_000;
@@ -66,8 +66,9 @@ final class ConsulBench extends CompatibilityApiBench {
 
   @Override
   void awaitLists(HttpCalls calls, int port) throws IOException {
-    for (int first = 0; first < instances; first += RegistryProtocol.PER_SERVICE) {
-      awaitList(calls, port, first, Math.min(RegistryProtocol.PER_SERVICE, instances - first));
+    for (int first = 0; first < instances; first += RegistryProtocol.INSTANCES_PER_SERVICE) {
+      awaitList(
+          calls, port, first, Math.min(RegistryProtocol.INSTANCES_PER_SERVICE, instances - first));
     }
   }
 
@@ -83,13 +84,15 @@ final class ConsulBench extends CompatibilityApiBench {
    * The first rounds are a warm-up.
    */
   private void measureBlockingQueries(HttpCalls calls, Server server) throws IOException {
-    int number = (instances / RegistryProtocol.PER_SERVICE + 1) * RegistryProtocol.PER_SERVICE;
-    Call list = CONSUL.list(server.port(), number);
+    int instance =
+        (instances / RegistryProtocol.INSTANCES_PER_SERVICE + 1)
+            * RegistryProtocol.INSTANCES_PER_SERVICE;
+    Call list = CONSUL.list(server.port(), instance);
     try (Http1Connections connections = new Http1Connections(server.port())) {
       calls.run(
-          () -> calls.sendExpectingSuccess(CONSUL.register(server.port(), number, TTL_SECONDS)));
-      for (int round = -WAKE_WARM_UPS; round < roundRunner.rounds(); round++) {
-        progress.step(Text.format("consul: %,d blocking queries, %s", queries, server.name()));
+          () -> calls.sendExpectingSuccess(CONSUL.register(server.port(), instance, TTL_SECONDS)));
+      for (int round = -BLOCKING_QUERY_WARM_UP_ROUNDS; round < roundRunner.rounds(); round++) {
+        progress.startStep(Text.format("consul: %,d blocking queries, %s", queries, server.name()));
         String index = calls.run(() -> calls.sendExpectingSuccess(list)).index();
         byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index, "");
         for (int i = 0; i < queries; i++) {
@@ -98,7 +101,7 @@ final class ConsulBench extends CompatibilityApiBench {
         if (connections.receive(SETTLE_MS) > 0) {
           throw new IOException("a blocking query returned before the change was made");
         }
-        Call change = CONSUL.register(server.port(), number, 2 * TTL_SECONDS + round);
+        Call change = CONSUL.register(server.port(), instance, 2 * TTL_SECONDS + round);
         long startNs = System.nanoTime();
         Future<Reply> changed = calls.start(() -> calls.sendExpectingSuccess(change));
         while (connections.inFlight() > 0) {

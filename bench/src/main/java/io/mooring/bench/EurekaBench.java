@@ -49,7 +49,8 @@ final class EurekaBench extends CompatibilityApiBench {
     if (isSelected(Job.WRITES)) {
       try (HttpCalls calls = new HttpCalls(1)) {
         for (int round = 1; round <= roundRunner.rounds(); round++) {
-          progress.step("eureka: new servers, %s of %s".formatted(round, roundRunner.rounds()));
+          progress.startStep(
+              "eureka: new servers, %s of %s".formatted(round, roundRunner.rounds()));
           measureNewServers(calls, targets.get(0));
         }
       }

@@ -79,7 +79,7 @@ final class EurekaFaultsBench extends Workload {
   }
 
   private void run(String target, ConnectedTarget cluster, HttpCalls calls) throws IOException {
-    progress.step(name() + ": registering instances");
+    progress.startStep(name() + ": registering instances");
     long startNs = System.nanoTime();
     Future<Void> renewals =
         calls.start(() -> calls.repeat(1, round -> !stopped, round -> renewAll(calls)));
@@ -90,21 +90,21 @@ final class EurekaFaultsBench extends Workload {
             sendWithFailover(calls, i, port -> EUREKA.register(port, i, TTL_SECONDS))
                 .onSuccess(status -> registered.incrementAndGet()));
     registration.add(target, (System.nanoTime() - startNs) / 1e3);
-    progress.step(name() + ": killing the leader");
+    progress.startStep(name() + ": killing the leader");
     int leader = cluster.leader();
     cluster.servers().kill(leader);
     Waits.pause((long) (1_000 * seconds));
     stopped = true;
     HttpCalls.await(renewals);
-    double privateKib = cluster.target.usage().anonymousKib();
+    double anonymousKib = cluster.target.usage().anonymousKib();
     Buffer list =
         calls
             .run(
                 () -> calls.sendExpectingSuccess(EUREKA.list(ports.get((leader + 1) % MEMBERS), 0)))
             .body();
     notFoundHeartbeats.add(target, notFoundCount.get());
-    missing.add(target, instances - EUREKA.count(list));
-    memory.add(target, privateKib * 1024.0);
+    missing.add(target, instances - EUREKA.countHealthy(list));
+    memory.add(target, anonymousKib * 1024.0);
   }
 
   /**

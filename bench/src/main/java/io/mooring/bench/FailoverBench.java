@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
         "Kills the leader with SIGKILL, measures the time until another member accepts a put, and"
             + " then measures the new leader's initial throughput. Requires --members 3.")
 final class FailoverBench extends RoundsWorkload {
-  private static final int AFTER_SECONDS = 2;
+  private static final int NEW_LEADER_SECONDS = 2;
 
   @Option(names = "--warm-up", description = "Time to send puts before each kill [15s]")
   private double warmUpSeconds = 15;
@@ -70,8 +70,8 @@ final class FailoverBench extends RoundsWorkload {
     servers.kill(leader);
     connectedTarget.awaitWrite(survivors.get(0));
     outage.add(servers.name(), (System.nanoTime() - killedNs) / 1_000.0);
-    connectedTarget.connectAmong(survivors);
-    newLeaderRate.add(servers.name(), rateInLastSecond(connectedTarget, AFTER_SECONDS));
+    connectedTarget.reconnectTo(survivors);
+    newLeaderRate.add(servers.name(), rateInLastSecond(connectedTarget, NEW_LEADER_SECONDS));
     servers.startMember(leader);
     connectedTarget.awaitRestart();
     connectedTarget.awaitWrite(servers.endpoints().get(leader)); // wait until it has caught up

@@ -43,10 +43,10 @@ final class FleetBench extends RegistryPreset {
       description = "Duration of each phase [5s], or of the warm period with --normal-load [1m]")
   private double seconds;
 
-  private final NormalLoad normal = new NormalLoad(this);
+  private final NormalLoad normalLoad = new NormalLoad(this);
   private final Job replacements = job("Instances replaced", "including event delivery");
   private final Job lists = job("Lists of a service", "linearizable");
-  private final Job starts =
+  private final Job clientStartups =
       job("Programs started", "connect, authenticate, list and watch five services");
   private final Job warmConnections = job("Connections, warm members", "each with five watches");
   private final Job coldConnections = job("Connections, new members", "each with five watches");
@@ -59,30 +59,30 @@ final class FleetBench extends RegistryPreset {
 
   FleetBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS, 10_000);
-    uses(normal, members, roundRunner);
+    uses(normalLoad, members, roundRunner);
     defaultMembers = 3;
     loadsKeys = true;
   }
 
   private Job job(String title, String explanation) {
     return new Job(
-        metrics.of(Metric.rate(title, explanation)),
-        details.of(Metric.time(title + ": CPU time", "all members, per operation")));
+        metrics.getOrAdd(Metric.rate(title, explanation)),
+        details.getOrAdd(Metric.time(title + ": CPU time", "all members, per operation")));
   }
 
   @Override
   RegistryShape shape() {
     RegistryShape shape = RegistryShape.fleet(instances);
-    return normal.isEnabled() ? shape.unrenewed() : shape;
+    return normalLoad.isEnabled() ? shape.unrenewed() : shape;
   }
 
   @Override
   void validateOptions() {
     if (seconds == 0) {
-      seconds = normal.isEnabled() ? NormalLoad.DEFAULT_SECONDS : DEFAULT_SECONDS;
+      seconds = normalLoad.isEnabled() ? NormalLoad.DEFAULT_SECONDS : DEFAULT_SECONDS;
     }
-    if (normal.isEnabled()) {
-      normal.validateOptions();
+    if (normalLoad.isEnabled()) {
+      normalLoad.validateOptions();
     } else {
       unusedOptions.addAll(NormalLoad.OPTIONS);
     }
@@ -91,8 +91,8 @@ final class FleetBench extends RegistryPreset {
   @Override
   void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
       throws IOException {
-    if (normal.isEnabled()) {
-      normal.measureTarget(connectedTarget, allTargets, (int) Math.ceil(seconds));
+    if (normalLoad.isEnabled()) {
+      normalLoad.measureTarget(connectedTarget, allTargets, (int) Math.ceil(seconds));
     } else {
       saturate(connectedTarget, allTargets);
     }
@@ -134,14 +134,15 @@ final class FleetBench extends RegistryPreset {
       measure(
           registration,
           connectedTarget,
-          withEvents(registry, () -> registry.register().thenApply(done -> instances)));
+          withEventDelivery(registry, () -> registry.register().thenApply(done -> instances)));
 
       Map<Job, Work> warmJobs = new LinkedHashMap<>();
       warmJobs.put(
-          replacements, withEvents(registry, () -> registry.replaceAtFullSpeed(during(seconds))));
-      warmJobs.put(lists, () -> registry.list(during(seconds)));
-      warmJobs.put(warmConnections, () -> transientClients.connect(during(seconds)));
-      warmJobs.put(starts, () -> transientClients.start(during(seconds)));
+          replacements,
+          withEventDelivery(registry, () -> registry.replaceAtFullSpeed(during(seconds))));
+      warmJobs.put(lists, () -> registry.listAtFullSpeed(during(seconds)));
+      warmJobs.put(warmConnections, () -> transientClients.runConnections(during(seconds)));
+      warmJobs.put(clientStartups, () -> transientClients.runStartups(during(seconds)));
       warmUp(connectedTarget, warmJobs.values());
       for (Map.Entry<Job, Work> job : warmJobs.entrySet()) {
         measure(job.getKey(), connectedTarget, job.getValue());
@@ -150,7 +151,7 @@ final class FleetBench extends RegistryPreset {
     }
   }
 
-  private static Work withEvents(RegistryClients registry, Work writes) {
+  private static Work withEventDelivery(RegistryClients registry, Work writes) {
     return () ->
         writes
             .get()
@@ -188,7 +189,7 @@ final class FleetBench extends RegistryPreset {
 
   @Override
   List<Metric> mainMetrics() {
-    return normal.isEnabled()
+    return normalLoad.isEnabled()
         ? metrics.list().stream().map(metric -> metric.comparedWith(Targets.ETCD)).toList()
         : metrics.list();
   }
@@ -196,8 +197,8 @@ final class FleetBench extends RegistryPreset {
   @Override
   String describe() {
     RegistryShape shape = shape();
-    if (normal.isEnabled()) {
-      return normal.describe(shape, (int) Math.ceil(seconds));
+    if (normalLoad.isEnabled()) {
+      return normalLoad.describe(shape, (int) Math.ceil(seconds));
     }
     return Text.format(
         "%,d clients with one connection each watch %d services and register %,d instances of"
@@ -205,7 +206,7 @@ final class FleetBench extends RegistryPreset {
             + " the phases that open connections. Replacing an instance takes a lease revoke, a"
             + " lease grant and a put of a new key.",
         shape.clients(),
-        TransientClients.SERVICES,
+        TransientClients.SERVICES_PER_CLIENT,
         instances,
         shape.services(),
         shape.valueBytes(),

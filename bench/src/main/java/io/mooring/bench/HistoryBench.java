@@ -1,6 +1,6 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.RegistryScenario.EACH_ENGINE;
+import static io.mooring.bench.RegistryScenario.ALL_ENGINES;
 
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
@@ -42,17 +42,17 @@ final class HistoryBench extends RegistryPreset {
   @Override
   void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
       throws IOException {
-    List<String> forSpace = List.of("--quota-backend-bytes=" + shape().smallQuotaBytes());
-    List<String> forAge =
+    List<String> bySpaceFlags = List.of("--quota-backend-bytes=" + shape().smallQuotaBytes());
+    List<String> byAgeFlags =
         List.of(
             "--auto-compaction-by-space=false",
             "--auto-compaction-retention=" + RETENTION_SECONDS + "s");
     if (round++ % 2 == 0) {
-      measure(connectedTarget, BY_SPACE, forSpace);
-      measure(connectedTarget, BY_AGE, forAge);
+      measure(connectedTarget, BY_SPACE, bySpaceFlags);
+      measure(connectedTarget, BY_AGE, byAgeFlags);
     } else {
-      measure(connectedTarget, BY_AGE, forAge);
-      measure(connectedTarget, BY_SPACE, forSpace);
+      measure(connectedTarget, BY_AGE, byAgeFlags);
+      measure(connectedTarget, BY_SPACE, bySpaceFlags);
     }
   }
 
@@ -60,9 +60,9 @@ final class HistoryBench extends RegistryPreset {
       throws IOException {
     progress.showStatus(name);
     try (RegistryScenario scenario =
-        RegistryScenario.production(this, connectedTarget, EACH_ENGINE, flags)) {
+        RegistryScenario.startProduction(this, connectedTarget, ALL_ENGINES, flags)) {
       scenario.addToReportAs(name);
-      replaced.add(name, scenario.peakRate(seconds));
+      replaced.add(name, scenario.measurePeakRate(seconds));
       scenario.verify(name);
     }
   }

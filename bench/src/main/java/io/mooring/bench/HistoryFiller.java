@@ -50,7 +50,7 @@ final class HistoryFiller {
 
   private final MaintenanceOperations maintenance;
   private final RegistryScenario registry;
-  private final ConnectedTarget members;
+  private final ConnectedTarget cluster;
   private final ProgressDisplay progress;
 
   // The revision range and size of the fill.
@@ -62,8 +62,8 @@ final class HistoryFiller {
   /** Size-based compaction must still be disabled on the registry's members. */
   HistoryFiller(RegistryScenario registry, ProgressDisplay progress) {
     this.registry = registry;
-    this.members = registry.cluster;
-    this.maintenance = new MaintenanceOperations(members);
+    this.cluster = registry.cluster;
+    this.maintenance = new MaintenanceOperations(cluster);
     this.progress = progress;
   }
 
@@ -72,22 +72,22 @@ final class HistoryFiller {
   }
 
   void fill() throws IOException {
-    firstRevision = members.revision();
+    firstRevision = cluster.revision();
     maintenance.compact(firstRevision);
-    try (HistoryWriter writer = new HistoryWriter(members.connector, members.endpoint())) {
-      for (QuotaUsage use = highestQuotaUsage();
-          use.fraction() < FULL_FRACTION;
-          use = highestQuotaUsage()) {
-        progress.showStatus(Text.format("filling, %.0f %%", 100 * use.fraction()));
+    try (HistoryWriter writer = new HistoryWriter(cluster.connector, cluster.endpoint())) {
+      for (QuotaUsage usage = highestQuotaUsage();
+          usage.fraction() < FULL_FRACTION;
+          usage = highestQuotaUsage()) {
+        progress.showStatus(Text.format("filling, %.0f %%", 100 * usage.fraction()));
         // Write at most a quarter of the remaining space, because storing a record adds overhead,
         // especially on the heap.
-        long bytes = (long) (use.limitBytes * Math.min(0.1, (1 - use.fraction()) / 4));
+        long bytes = (long) (usage.limitBytes * Math.min(0.1, (1 - usage.fraction()) / 4));
         await(writer.write(bytes));
         filledBytes += bytes;
       }
     }
-    ConnectedTarget.awaitIdle(List.of(members));
-    lastRevision = members.revision();
+    ConnectedTarget.awaitIdle(List.of(cluster));
+    lastRevision = cluster.revision();
   }
 
   /**
@@ -106,8 +106,8 @@ final class HistoryFiller {
 
   private List<Double> compactionMs() throws IOException {
     List<Double> all = new ArrayList<>();
-    for (int member = 0; member < members.target.endpoints().size(); member++) {
-      all.add(registry.metrics(member).applyAsDouble(COMPACTION_MS));
+    for (int member = 0; member < cluster.target.endpoints().size(); member++) {
+      all.add(registry.scrapeMetrics(member).applyAsDouble(COMPACTION_MS));
     }
     return all;
   }
@@ -124,7 +124,7 @@ final class HistoryFiller {
    * compacts as much history as it wrote. The members' automatic compactions are minutes apart, so
    * a round would otherwise include either a whole one or none.
    */
-  List<Double> peakRates(int seconds) throws IOException {
+  List<Double> measurePeakRates(int seconds) throws IOException {
     progress.showStatus("measuring peak throughput");
     double maxInstances =
         highestQuotaUsage().limitBytes / ROUND_QUOTA_DIVISOR / registry.shape.valueBytes();
@@ -150,8 +150,8 @@ final class HistoryFiller {
    * the fill's revisions are far larger than later ones.
    */
   void compactForDefragmentation() throws IOException {
-    long newest = members.revision();
-    long revision = (long) registry.metrics(0).applyAsDouble(COMPACT_REVISION);
+    long newest = cluster.revision();
+    long revision = (long) registry.scrapeMetrics(0).applyAsDouble(COMPACT_REVISION);
     while (revision < newest && highestQuotaUsage().fraction() > DEFRAGMENTATION_FRACTION) {
       long span = revision < lastRevision ? lastRevision - firstRevision : newest - lastRevision;
       revision = Math.min(newest, revision + span / COMPACTION_STEPS + 1);
@@ -168,14 +168,14 @@ final class HistoryFiller {
 
   private QuotaUsage highestQuotaUsage() throws IOException {
     QuotaUsage fullest = new QuotaUsage(0, 1);
-    for (int member = 0; member < members.target.endpoints().size(); member++) {
-      members.awaitWrite(members.target.endpoints().get(member)); // wait for it to catch up
-      ToDoubleFunction<String> metrics = registry.metrics(member);
-      QuotaUsage use =
+    for (int member = 0; member < cluster.target.endpoints().size(); member++) {
+      cluster.awaitWrite(cluster.target.endpoints().get(member)); // wait for it to catch up
+      ToDoubleFunction<String> metrics = registry.scrapeMetrics(member);
+      QuotaUsage usage =
           new QuotaUsage(
               metrics.applyAsDouble(USED_BYTES),
               metrics.applyAsDouble("etcd_server_quota_backend_bytes"));
-      fullest = use.fraction() >= fullest.fraction() ? use : fullest;
+      fullest = usage.fraction() >= fullest.fraction() ? usage : fullest;
     }
     return fullest;
   }

@@ -25,7 +25,7 @@ final class InterruptHandler implements AutoCloseable {
   private final PrintStream out;
   private final ProgressDisplay progress;
   private final List<Supplier<String>> cleanups = new ArrayList<>();
-  private final Thread hook = new Thread(this::interrupted, "interruption");
+  private final Thread hook = new Thread(this::onInterrupt, "interruption");
   private @Nullable ReportWriter partialReport;
   private boolean reported;
   private boolean shuttingDown;
@@ -37,9 +37,9 @@ final class InterruptHandler implements AutoCloseable {
 
   /** Installs the shutdown hook. */
   static InterruptHandler install(PrintStream out, ProgressDisplay progress) {
-    InterruptHandler interruption = new InterruptHandler(out, progress);
-    Runtime.getRuntime().addShutdownHook(interruption.hook);
-    return interruption;
+    InterruptHandler handler = new InterruptHandler(out, progress);
+    Runtime.getRuntime().addShutdownHook(handler.hook);
+    return handler;
   }
 
   /**
@@ -65,22 +65,22 @@ final class InterruptHandler implements AutoCloseable {
   }
 
   /** Sets the partial report that the shutdown hook writes, on the hook's thread. */
-  synchronized void setPartialReport(ReportWriter files) {
-    partialReport = files;
+  synchronized void setPartialReport(ReportWriter writer) {
+    partialReport = writer;
   }
 
   /**
    * Writes the report, unless an interruption has begun. An interruption that begins later waits
    * for the write to finish.
    */
-  synchronized void write(ReportWriter files) throws IOException {
+  synchronized void writeReport(ReportWriter writer) throws IOException {
     if (!shuttingDown) {
       reported = true;
-      files.run();
+      writer.run();
     }
   }
 
-  private synchronized void interrupted() {
+  private synchronized void onInterrupt() {
     shuttingDown = true;
     progress.end();
     out.println("Interrupted.");

@@ -25,7 +25,7 @@ record MaintenanceOperations(ConnectedTarget cluster) {
   }
 
   void saveBackup(int member) throws IOException {
-    await(maintain(servers().endpoints().get(member), "Snapshot"));
+    await(callMaintenance(servers().endpoints().get(member), "Snapshot"));
   }
 
   /**
@@ -80,7 +80,7 @@ record MaintenanceOperations(ConnectedTarget cluster) {
   double defragmentAll() throws IOException {
     List<Endpoint> members = servers().endpoints();
     CompletableFuture<Void> all =
-        Waits.all(members.stream().map(member -> maintain(member, "Defragment")).toList());
+        Waits.all(members.stream().map(member -> callMaintenance(member, "Defragment")).toList());
     PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("bench-probe")).build();
     long slowestNs = 0;
     do {
@@ -97,7 +97,7 @@ record MaintenanceOperations(ConnectedTarget cluster) {
     return slowestNs / 1e3;
   }
 
-  private CompletableFuture<?> maintain(Endpoint member, String method) {
+  private CompletableFuture<?> callMaintenance(Endpoint member, String method) {
     return cluster.admin.send(
         member, "/etcdserverpb.Maintenance/" + method, Empty.getDefaultInstance());
   }

@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
 final class MixBench extends TwoPhaseWorkload {
 
   /** The default workload: the steady-state requests of a service registry's clients. */
-  static final String REGISTRY_CALLS = "renew=40,range-10=35,get=15,put=10";
+  static final String REGISTRY_MIX = "renew=40,range-10=35,get=15,put=10";
 
   /** Number of watchers in the default workload. They divide the keys evenly among them. */
   private static final int WATCHERS = 1_000;
@@ -87,7 +87,7 @@ final class MixBench extends TwoPhaseWorkload {
 
   @Override
   String name() {
-    return operations.equals(REGISTRY_CALLS) ? "Calls of a service registry" : operations;
+    return operations.equals(REGISTRY_MIX) ? "Calls of a service registry" : operations;
   }
 
   @Override
@@ -160,15 +160,15 @@ final class MixBench extends TwoPhaseWorkload {
     String target = connectedTarget.name();
     // Halve the default one-second phase if that gives enough samples, leaving time for more
     // rounds.
-    double length = seconds == 1 && fixedRate() / 2 >= MIN_SAMPLES ? 0.5 : seconds;
-    Recorder recorder = run(connectedTarget, fixedRate(), length);
+    double phaseSeconds = seconds == 1 && fixedRate() / 2 >= MIN_SAMPLES ? 0.5 : seconds;
+    Recorder recorder = run(connectedTarget, fixedRate(), phaseSeconds);
     Histogram samples = recorder.allLatencies();
     median.add(target, (double) samples.getValueAtPercentile(50));
     p99.add(target, (double) samples.getValueAtPercentile(99));
     p999.add(target, (double) samples.getValueAtPercentile(99.9));
     latencies.add(target, samples);
     addDetails(target, recorder);
-    double planned = fixedRate() * length;
+    double planned = fixedRate() * phaseSeconds;
     if (recording && recorder.unsentCalls() > MAX_UNSENT_FRACTION * planned) {
       warnings.add(
           "In at least one round, %s could not keep up with %s."
@@ -181,9 +181,9 @@ final class MixBench extends TwoPhaseWorkload {
     }
   }
 
-  private Recorder run(ConnectedTarget connectedTarget, double perSecond, double length)
+  private Recorder run(ConnectedTarget connectedTarget, double perSecond, double phaseSeconds)
       throws IOException {
-    Recorder recorder = connectedTarget.run(mix(), perSecond, length, new Timeline(progress));
+    Recorder recorder = connectedTarget.run(mix(), perSecond, phaseSeconds, new Timeline(progress));
     warnings.addAll(connectedTarget.failureWarnings(recorder));
     return recorder;
   }
@@ -202,7 +202,7 @@ final class MixBench extends TwoPhaseWorkload {
   }
 
   private Metric detail(String title) {
-    return details.of(latency(title));
+    return details.getOrAdd(latency(title));
   }
 
   @Override

@@ -91,17 +91,17 @@ final class NormalLoad {
   }
 
   /** Starts new members and measures the warm-up, the warm period and optionally a restart. */
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> all, int seconds)
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets, int seconds)
       throws IOException {
     if (!generatorWarmedUp) {
-      warmUpLoadGenerator(connectedTarget, all);
+      warmUpLoadGenerator(connectedTarget, allTargets);
     }
     String target = connectedTarget.name();
     int stepSeconds = stepSeconds(seconds);
     int warmUpSteps = warmUpSeconds / stepSeconds;
     int steps = warmUpSteps + seconds / stepSeconds;
     fleet.stepSeconds = stepSeconds;
-    try (RegistryScenario scenario = fleet.start(connectedTarget, all)) {
+    try (RegistryScenario scenario = fleet.start(connectedTarget, allTargets)) {
       populate(scenario);
       Sampler sampler = new Sampler(scenario, fleet.progress);
       scenario.traffic.start(rate, Integer.MAX_VALUE);
@@ -123,9 +123,9 @@ final class NormalLoad {
   }
 
   /** Warms up the load generator's JIT against a throwaway cluster. */
-  private void warmUpLoadGenerator(ConnectedTarget connectedTarget, List<ConnectedTarget> all)
-      throws IOException {
-    try (RegistryScenario scenario = fleet.start(connectedTarget, all)) {
+  private void warmUpLoadGenerator(
+      ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets) throws IOException {
+    try (RegistryScenario scenario = fleet.start(connectedTarget, allTargets)) {
       populate(scenario);
       fleet.progress.showStatus("warming up the load generator");
       scenario.traffic.start(GENERATOR_WARM_UP_RATE_FACTOR * rate, GENERATOR_WARM_UP_IN_FLIGHT);
@@ -146,7 +146,7 @@ final class NormalLoad {
     new MaintenanceOperations(scenario.cluster).restart(follower);
     // The restarted member no longer recognizes the old token.
     scenario.connector.logIn(scenario.cluster.target.endpoints().get(follower));
-    scenario.traffic.returnClients(follower, members, seconds / 2.0);
+    scenario.traffic.moveClientsBack(follower, members, seconds / 2.0);
   }
 
   private void report(String target, Period run, Map<String, Period> periods) {
@@ -208,7 +208,7 @@ final class NormalLoad {
             + " from each request's scheduled time. \"First minute\" is the first %d s on new"
             + " members, and \"warm\" is %d to %d s.%s",
         shape.clients(),
-        TransientClients.SERVICES,
+        TransientClients.SERVICES_PER_CLIENT,
         shape.services(),
         shape.instances(),
         shape.valueBytes(),

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  */
 record ObservedMix(String mix, long operations, double perSecond, String engine) {
 
-  static final String LIMITS =
+  static final String LIMITATIONS =
       "Metrics don't show how many keys a read returns, what a transaction does, or which keys are"
           + " hot, so every read is modeled as a get and every transaction as a put. Use range-N"
           + " and --distribution to refine this. Watches, non-gRPC requests and requests to other"
@@ -34,7 +34,7 @@ record ObservedMix(String mix, long operations, double perSecond, String engine)
       Pattern.compile("(?m)^process_start_time_seconds (" + NUMBER + ")");
   private static final Pattern ENGINE =
       Pattern.compile("(?m)^mooring_server_version\\{[^}]*engine=\"([^\"]+)\"");
-  private static final int SHARES = 1_000;
+  private static final int TOTAL_WEIGHT = 1_000;
 
   /**
    * Derives the mix from a member's metrics.
@@ -67,9 +67,9 @@ record ObservedMix(String mix, long operations, double perSecond, String engine)
     StringJoiner mix = new StringJoiner(",");
     counts.forEach(
         (operation, count) -> {
-          long share = Math.round(SHARES * count / total);
-          if (share > 0) {
-            mix.add(operation + "=" + share);
+          long weight = Math.round(TOTAL_WEIGHT * count / total);
+          if (weight > 0) {
+            mix.add(operation + "=" + weight);
           }
         });
     Matcher start = START.matcher(metrics);

@@ -93,7 +93,7 @@ final class OperationsBench extends Workload {
     if (connectedTarget.filled) {
       connectedTarget.startEmpty();
     }
-    progress.step(connectedTarget.name() + ": loading keys");
+    progress.startStep(connectedTarget.name() + ": loading keys");
     GeneratedData data = new GeneratedData(keys, VALUE_BYTES, Values.RECORDS);
     stores.put(
         connectedTarget,
@@ -148,7 +148,7 @@ final class OperationsBench extends Workload {
         session
             .percentilesUs(50)
             .forEach((step, us) -> add(latencies, scenario.name() + step, connectedTarget, us));
-        if (scenario.hasTail()) {
+        if (scenario.reportsP99()) {
           session
               .percentilesUs(99)
               .forEach(
@@ -186,10 +186,11 @@ final class OperationsBench extends Workload {
                 + " s, and the figure is the median of the second half. CPU time is the servers'"
                 + " for all steps of an operation, excluding JIT compilation.",
             keys, VALUE_BYTES, Text.decimal(seconds));
-    return section(description, compared(latencies)).withDetails(compared(cpuTimes));
+    return section(description, comparedWithEtcd(latencies))
+        .withDetails(comparedWithEtcd(cpuTimes));
   }
 
-  private static List<Metric> compared(Map<String, Metric> table) {
+  private static List<Metric> comparedWithEtcd(Map<String, Metric> table) {
     return table.values().stream().map(metric -> metric.comparedWith(Targets.ETCD)).toList();
   }
 }

@@ -28,7 +28,7 @@ final class OverloadBench extends RoundsWorkload {
 
   private static final int SATURATING_CLIENTS = 4_096;
   private static final int RECOVERY_SECONDS = 9;
-  private static final RegistryShape INSTANCES =
+  private static final RegistryShape REGISTRY_SHAPE =
       RegistryShape.quiet(1_000, 10, 10, RegistryShape.Style.JAVA).withTtl(5);
 
   @Option(
@@ -63,7 +63,7 @@ final class OverloadBench extends RoundsWorkload {
       throws IOException {
     ConnectedTarget.awaitIdle(allTargets);
     try (RegistryScenario scenario =
-        new RegistryScenario(this, connectedTarget, connectedTarget.connector, INSTANCES)) {
+        new RegistryScenario(this, connectedTarget, connectedTarget.connector, REGISTRY_SHAPE)) {
       scenario.populate();
       overload(connectedTarget);
       expired.add(connectedTarget.name(), (double) await(scenario.clients.outcome(1)).expired());
@@ -86,10 +86,10 @@ final class OverloadBench extends RoundsWorkload {
           seconds,
           connectedTarget.withPeriodicCompaction(seconds, puts));
     }
-    double bestRate = puts.rate(seconds / 2.0, seconds);
+    double peakRate = puts.rate(seconds / 2.0, seconds);
     double[] rates =
         IntStream.range(0, seconds + RECOVERY_SECONDS)
-            .mapToDouble(second -> second < seconds ? 2 * bestRate : bestRate / 2)
+            .mapToDouble(second -> second < seconds ? 2 * peakRate : peakRate / 2)
             .toArray();
     long termBefore = term(connectedTarget);
 
@@ -101,17 +101,17 @@ final class OverloadBench extends RoundsWorkload {
             rates,
             retriesRefused,
             connectedTarget.withPeriodicCompaction(rates.length, ClientPool.PhaseListener.NONE));
-    int normalFrom =
+    int recoveredAtSecond =
         IntStream.range(seconds, rates.length)
                 .filter(second -> storm.failed()[second] > 0)
                 .max()
                 .orElse(seconds - 1)
             + 1;
     String target = connectedTarget.name();
-    peak.add(target, bestRate);
-    offered.add(target, percentOf(bestRate, storm.sent()));
-    goodput.add(target, percentOf(bestRate, storm.succeeded()));
-    recovery.add(target, 1e6 * (normalFrom - seconds));
+    peak.add(target, peakRate);
+    offered.add(target, percentOf(peakRate, storm.sent()));
+    goodput.add(target, percentOf(peakRate, storm.succeeded()));
+    recovery.add(target, 1e6 * (recoveredAtSecond - seconds));
     elections.add(target, (double) (term(connectedTarget) - termBefore));
   }
 

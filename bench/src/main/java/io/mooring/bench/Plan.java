@@ -58,12 +58,12 @@ final class Plan {
    */
   private static final Map<String, String> QUICK_STORE = Map.of("--keys", "80000");
 
-  private static final String QUICK_LIMITS =
+  private static final String QUICK_RUN_WARNING =
       "A quick run shows only large differences. It can't tell steady-state throughput, tail"
           + " latency or RAM usage, or how a large store behaves, because it ends before the JIT"
           + " compiler has warmed up.%s Run without --quick before you decide.";
 
-  private final HostApplication program;
+  private final HostApplication application;
   private final List<String> workloadNames;
 
   final RawOptions arguments;
@@ -73,7 +73,7 @@ final class Plan {
   final List<EngineChoice> engines;
 
   /** The options that have no effect, and the reason for each. */
-  final Map<String, String> ignored = new LinkedHashMap<>();
+  final Map<String, String> ignoredOptions = new LinkedHashMap<>();
 
   /** Warnings about anything that was requested but cannot be measured. */
   final List<String> warnings = new ArrayList<>();
@@ -92,19 +92,19 @@ final class Plan {
       List<String> named,
       RawOptions arguments,
       CredentialSource credentialSource,
-      HostApplication program,
+      HostApplication application,
       ProgressDisplay progress) {
     this.arguments = arguments;
-    this.program = program;
+    this.application = application;
     arguments.applyTo(run);
-    if (program.commit().equals(HostApplication.UNKNOWN_COMMIT)) {
+    if (application.commit().equals(HostApplication.UNKNOWN_COMMIT)) {
       warnings.add(
           "This build does not know its commit, so the report cannot name it. To publish results,"
               + " build Mooring from a Git checkout with git on the PATH.");
     }
     if (run.isQuick()) {
       String bias = run.etcd() == null ? "" : " That favors etcd, which has no JIT compiler.";
-      warnings.add(QUICK_LIMITS.formatted(bias));
+      warnings.add(QUICK_RUN_WARNING.formatted(bias));
     }
     boolean logsIn = !run.endpoints().isEmpty();
     credentials =
@@ -112,20 +112,22 @@ final class Plan {
     workloadNames = new ArrayList<>(named);
     addObservedMix();
     if (workloadNames.isEmpty()) {
-      workloadNames.add(MixBench.REGISTRY_CALLS);
+      workloadNames.add(MixBench.REGISTRY_MIX);
     }
     // Don't load the large default store into a running server unless the user asks for it.
     boolean isRegistry = named.isEmpty() && run.endpoints().isEmpty();
     boolean hasLargeStore = isRegistry || run.isProduction();
-    RawOptions complete =
+    RawOptions effectiveOptions =
         arguments
             .withDefaults(run.isQuick() ? QUICK_DEFAULTS : Map.of())
             .withDefaults(run.isQuick() && hasLargeStore ? QUICK_STORE : Map.of())
             .withDefaults(run.isProduction() ? PRODUCTION_DEFAULTS : Map.of())
             .withDefaults(isRegistry ? REGISTRY_DEFAULTS : Map.of());
     Map<Path, Dataset> backups = new HashMap<>();
-    for (RawOptions stepOptions : complete.steps()) {
-      steps.add(step(stepOptions, WorkloadContext.of(program, run, backups, isRegistry, progress)));
+    for (RawOptions stepOptions : effectiveOptions.steps()) {
+      steps.add(
+          buildStep(
+              stepOptions, WorkloadContext.of(application, run, backups, isRegistry, progress)));
     }
     engines = chooseEngines();
     // Check these last, because a mistyped workload would make all of its options appear unused.
@@ -140,7 +142,7 @@ final class Plan {
       return;
     }
     try {
-      observed = ObservedMix.of(program.readMetrics(server, credentials), Instant.now());
+      observed = ObservedMix.of(application.readMetrics(server, credentials), Instant.now());
       workloadNames.add(observed.mix());
     } catch (IOException e) {
       String cause = "--like: %s: %s".formatted(server, e.getMessage());
@@ -151,10 +153,10 @@ final class Plan {
     }
   }
 
-  private Step step(RawOptions stepOptions, WorkloadContext context) {
+  private Step buildStep(RawOptions stepOptions, WorkloadContext context) {
     stepOptions.applyTo(context.cluster().members());
     List<Workload> workloads =
-        workloadNames.stream().map(word -> Workloads.named(word, context)).toList();
+        workloadNames.stream().map(word -> Workloads.create(word, context)).toList();
     for (Workload workload : workloads) {
       workload.optionHolders().forEach(stepOptions::applyTo);
       context.cluster().members().raiseDefault(workload.defaultMembers);
@@ -213,13 +215,13 @@ final class Plan {
     List<EngineChoice> chosen =
         run.engines().isEmpty() ? defaultEngines() : run.engines().stream().distinct().toList();
     if (chosen.size() < run.engines().size()) {
-      ignored.put("a duplicate entry in --engines", "each engine is measured once");
+      ignoredOptions.put("a duplicate entry in --engines", "each engine is measured once");
     }
     for (EngineChoice choice : chosen) {
-      if (!program.engines().contains(choice.engine())) {
+      if (!application.engines().contains(choice.engine())) {
         throw new IllegalArgumentException(
             "--engines: unknown engine %s; available engines: %s"
-                .formatted(choice.engine(), String.join(", ", program.engines())));
+                .formatted(choice.engine(), String.join(", ", application.engines())));
       }
       // Validate the settings now, before the servers of other engines have started.
       var unused = settingsOf(choice);
@@ -240,8 +242,8 @@ final class Plan {
     // The catalog is the same on every engine, so one is enough.
     boolean oneSuffices =
         allScopesMatch(Scope::startsOwnMembers)
-            && program.engines().contains(EngineChoice.DEFAULT_ENGINE);
-    return (oneSuffices ? List.of(EngineChoice.DEFAULT_ENGINE) : program.engines())
+            && application.engines().contains(EngineChoice.DEFAULT_ENGINE);
+    return (oneSuffices ? List.of(EngineChoice.DEFAULT_ENGINE) : application.engines())
         .stream().map(EngineChoice::parse).toList();
   }
 
@@ -296,10 +298,10 @@ final class Plan {
             .flatMap(line -> Stream.of(line.toLowerCase(Locale.ROOT).split(",", -1)))
             .map(String::strip)
             .toList();
-    for (String engine : program.engines()) {
+    for (String engine : application.engines()) {
       if (engines.stream().noneMatch(choice -> choice.engine().equals(engine))
           && entries.stream().anyMatch(entry -> entry.startsWith(engine + "."))) {
-        ignored.put(
+        ignoredOptions.put(
             "--engine-option for " + engine, "that engine is not being benchmarked; see --engines");
       }
     }
@@ -316,7 +318,7 @@ final class Plan {
         || List.of("--endpoints", "--from").contains(option)) {
       throw new IllegalArgumentException(option + " has no effect: " + reason);
     }
-    ignored.putIfAbsent(option, reason);
+    ignoredOptions.putIfAbsent(option, reason);
   }
 
   private boolean isGiven(String option) {
@@ -334,7 +336,7 @@ final class Plan {
   /** Returns all engine options for a target's members, by name. */
   Map<String, String> settingsOf(EngineChoice choice) {
     List<String> options = choice.options(run.engineOptions());
-    return options.isEmpty() ? Map.of() : program.engineSettings(choice.engine(), options);
+    return options.isEmpty() ? Map.of() : application.engineSettings(choice.engine(), options);
   }
 
   int targetCount() {

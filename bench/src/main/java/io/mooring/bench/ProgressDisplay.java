@@ -27,7 +27,7 @@ final class ProgressDisplay {
   }
 
   /** Starts a step. */
-  void step(String text) {
+  void startStep(String text) {
     beforeStep.run();
     step = text;
     if (terminal) {

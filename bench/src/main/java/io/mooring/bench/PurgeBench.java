@@ -66,7 +66,7 @@ final class PurgeBench extends RoundsWorkload {
   @Override
   void warmUp(ConnectedTarget connectedTarget) throws IOException {
     connectedTarget
-        .load()
+        .clientPool()
         .run(
             Mix.parse("put", connectedTarget.keySpace),
             0,
@@ -81,7 +81,7 @@ final class PurgeBench extends RoundsWorkload {
     ConnectedTarget.awaitIdle(allTargets);
     Recorder puts = put(connectedTarget, seconds, ClientPool.PhaseListener.NONE);
     slowestBaselinePut.add(target, (double) puts.allLatencies().getMaxValue());
-    measurePutsDuring(connectedTarget, delete, "DeleteRange", KeySpace.deleteAll());
+    measurePutsDuring(connectedTarget, delete, "DeleteRange", KeySpace.deleteAllRequest());
     CompactionRequest physical =
         CompactionRequest.newBuilder()
             .setRevision(connectedTarget.revision())
@@ -119,14 +119,15 @@ final class PurgeBench extends RoundsWorkload {
       throws IOException {
     String target = connectedTarget.name();
     Endpoint member = connectedTarget.recipients().get(0);
-    Call call =
-        new Call(() -> connectedTarget.admin.send(member, "/etcdserverpb.KV/" + method, request));
-    Recorder puts = put(connectedTarget, MAX_SECONDS, call);
+    RequestTrigger trigger =
+        new RequestTrigger(
+            () -> connectedTarget.admin.send(member, "/etcdserverpb.KV/" + method, request));
+    Recorder puts = put(connectedTarget, MAX_SECONDS, trigger);
     latencies.add(target, puts.allLatencies());
     phase.slowestPut.add(target, (double) puts.allLatencies().getMaxValue());
     phase.medianPut.add(target, (double) puts.allLatencies().getValueAtPercentile(50));
-    if (call.succeeded) {
-      phase.duration.add(target, (call.respondedNs - call.sentNs) / 1_000.0);
+    if (trigger.succeeded) {
+      phase.duration.add(target, (trigger.respondedNs - trigger.sentNs) / 1_000.0);
     } else {
       warnings.add("%s: the %s failed or timed out.".formatted(target, phase.name));
     }
@@ -137,7 +138,7 @@ final class PurgeBench extends RoundsWorkload {
       throws IOException {
     Recorder puts =
         connectedTarget
-            .load()
+            .clientPool()
             .run(Mix.parse("put", connectedTarget.keySpace), rate, seconds, listener);
     warnings.addAll(connectedTarget.failureWarnings(puts));
     return puts;
@@ -147,13 +148,13 @@ final class PurgeBench extends RoundsWorkload {
    * Sends a request after the first put succeeds, and stops the puts {@code --seconds} after its
    * response.
    */
-  private final class Call implements ClientPool.PhaseListener {
+  private final class RequestTrigger implements ClientPool.PhaseListener {
     private final Supplier<CompletableFuture<?>> request;
     private long sentNs;
     private volatile long respondedNs;
     private volatile boolean succeeded;
 
-    Call(Supplier<CompletableFuture<?>> request) {
+    RequestTrigger(Supplier<CompletableFuture<?>> request) {
       this.request = request;
     }
 

@@ -172,41 +172,43 @@ sealed class QuietBench extends RegistryPreset {
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> all)
+  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
       throws IOException {
     // Kill the other targets, because even idle members use significant CPU relative to this
     // workload.
-    all.forEach(one -> one.servers().killAll());
+    allTargets.forEach(one -> one.servers().killAll());
     connectedTarget.startEmpty();
     String target = connectedTarget.name();
     try (RegistryScenario scenario = new RegistryScenario(this, connectedTarget)) {
-      List<Period> idle = idle(scenario);
+      List<Period> idle = sampleIdle(scenario);
       await(scenario.clients.connect(scenario.shape.concurrency()));
       double registrationUs = scenario.populate();
-      Period run = serve(scenario);
+      Period run = runWorkload(scenario);
       RegistryClients.Outcome outcome = scenario.verify(target);
       reportLoad(target, run, connectedTarget.leader());
       reportIdle(target, "first", idle.get(0));
       reportIdle(target, "last", idle.get(2));
       metrics
-          .of(Metric.time("Registration, new members", "all instances"))
+          .getOrAdd(Metric.time("Registration, new members", "all instances"))
           .add(target, registrationUs);
-      metrics.of(Metric.count("Missed events", "must be 0")).add(target, (double) outcome.missed());
       metrics
-          .of(Metric.count("Vanished instances", "expired despite renewals; must be 0"))
+          .getOrAdd(Metric.count("Missed events", "must be 0"))
+          .add(target, (double) outcome.missed());
+      metrics
+          .getOrAdd(Metric.count("Vanished instances", "expired despite renewals; must be 0"))
           .add(target, (double) outcome.expired());
       await(scenario.clients.finish());
     }
     try (RegistryScenario again = new RegistryScenario(this, connectedTarget)) {
       await(again.clients.connect(again.shape.concurrency()));
       metrics
-          .of(Metric.time("Registration, warm members", "repeated after the workload"))
+          .getOrAdd(Metric.time("Registration, warm members", "repeated after the workload"))
           .add(target, again.register());
     }
   }
 
   /** Samples the members without clients, and returns the first, middle and last periods. */
-  private List<Period> idle(RegistryScenario scenario) throws IOException {
+  private List<Period> sampleIdle(RegistryScenario scenario) throws IOException {
     progress.showStatus("idle");
     double window = Math.min(IDLE_WINDOW_SECONDS, idleSeconds / 2);
     Sampler sampler = new Sampler(scenario, progress);
@@ -214,7 +216,7 @@ sealed class QuietBench extends RegistryPreset {
         sampler.next(window), sampler.next(idleSeconds - 2 * window), sampler.next(window));
   }
 
-  private Period serve(RegistryScenario scenario) throws IOException {
+  private Period runWorkload(RegistryScenario scenario) throws IOException {
     ConnectedTarget connectedTarget = scenario.cluster;
     Schedule schedule = Schedule.of(seconds);
     stepSeconds = schedule.stepSeconds;
@@ -276,14 +278,16 @@ sealed class QuietBench extends RegistryPreset {
     String explanation =
         Text.format("all members, in the %s %.0f s without clients", when, idle.seconds());
     metrics
-        .of(new Metric("Idle CPU time at " + when, explanation, Unit.PERCENT, false))
+        .getOrAdd(new Metric("Idle CPU time at " + when, explanation, Unit.PERCENT, false))
         .add(target, idle.cpu());
     details
-        .of(new Metric("Idle compilers at " + when, explanation, Unit.PERCENT, false))
+        .getOrAdd(new Metric("Idle compilers at " + when, explanation, Unit.PERCENT, false))
         .add(target, idle.compilerCpu());
     details
-        .of(new Metric("Idle wake-ups at " + when, explanation, Unit.PER_SECOND, false))
+        .getOrAdd(new Metric("Idle wake-ups at " + when, explanation, Unit.PER_SECOND, false))
         .add(target, idle.wakeUps());
-    details.of(Metric.bytes("Idle memory at " + when, explanation)).add(target, idle.memory());
+    details
+        .getOrAdd(Metric.bytes("Idle memory at " + when, explanation))
+        .add(target, idle.memory());
   }
 }

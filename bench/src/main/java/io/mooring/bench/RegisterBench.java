@@ -68,13 +68,13 @@ final class RegisterBench extends RegistryPreset {
       await(registry.register());
       awaitWatchers(registry);
       metrics
-          .of(Metric.time("All instances register", "until all watchers have received them"))
+          .getOrAdd(Metric.time("All instances register", "until all watchers have received them"))
           .add(target, RegistryScenario.microsSince(startNs));
-      Waits.await(registry.change(CHANGES_PER_SECOND, seconds), seconds + TIMEOUT_SECONDS);
+      Waits.await(registry.updateAtRate(CHANGES_PER_SECOND, seconds), seconds + TIMEOUT_SECONDS);
       Histogram samples = awaitWatchers(registry);
       latencies.add(target, samples);
       metrics
-          .of(Metric.time("Change to last watcher", "median"))
+          .getOrAdd(Metric.time("Change to last watcher", "median"))
           .add(target, (double) samples.getValueAtPercentile(50));
     }
   }

@@ -43,24 +43,25 @@ final class RegistryBench extends RegistryPreset {
       description = "Number of watchers, each following all instances [200]")
   private int watchers = 200;
 
-  private final Metric medianDelivery = metrics.of(Metric.time("Change to last watcher", "median"));
+  private final Metric medianDelivery =
+      metrics.getOrAdd(Metric.time("Change to last watcher", "median"));
   private final Metric p99Delivery =
-      metrics.of(
+      metrics.getOrAdd(
           Metric.time("Slowest 1 % of changes", "until the last watcher receives the event"));
   private final Metric register =
-      metrics.of(Metric.time("All instances register", "one lease and one key each"));
+      metrics.getOrAdd(Metric.time("All instances register", "one lease and one key each"));
   private final Metric renewals =
-      metrics.of(Metric.rate("Renewals", "successful, from the deploy onward"));
+      metrics.getOrAdd(Metric.rate("Renewals", "successful, from the deploy onward"));
   private final Metric p99ExpiryDelay =
-      metrics.of(
+      metrics.getOrAdd(
           Metric.time(
               "Slowest 1 % of expiries",
               "from the end of a dead instance's TTL until the first watcher is notified"));
   private final Metric cpu =
-      metrics.of(Metric.time("CPU time", "all members, for the whole scenario"));
-  private final Metric missed = details.of(Metric.count("Events that a watcher missed", ""));
+      metrics.getOrAdd(Metric.time("CPU time", "all members, for the whole scenario"));
+  private final Metric missed = details.getOrAdd(Metric.count("Events that a watcher missed", ""));
   private final Metric expired =
-      details.of(Metric.count("Instances that vanished although renewed", ""));
+      details.getOrAdd(Metric.count("Instances that vanished although renewed", ""));
 
   RegistryBench(WorkloadContext context) {
     super(context, Scope.ANY_SERVER, 1_000);
@@ -105,7 +106,7 @@ final class RegistryBench extends RegistryPreset {
       RegistryClients registry = scenario.clients;
       UsageMeter meter = new UsageMeter(connectedTarget.target.processes());
       register.add(target, scenario.populate());
-      await(registry.change(CHANGES_PER_SECOND, UPDATE_PHASE_SECONDS));
+      await(registry.updateAtRate(CHANGES_PER_SECOND, UPDATE_PHASE_SECONDS));
       registry.deploy(deployedCount());
       int killed = -1;
       double cpuMs = 0;
@@ -114,13 +115,14 @@ final class RegistryBench extends RegistryPreset {
         cpuMs = meter.read(servers.processes()).totalCpuMs(); // read before the leader is killed
         servers.kill(killed);
       }
-      long renewedBefore = registry.renewed();
+      long renewedBefore = registry.renewalCount();
       long deployedAtNs = System.nanoTime();
       // Run for longer than the TTL, since a lease lost to the deploy or the failover expires only
       // then.
       int seconds = scenario.shape.ttlSeconds() * 3 / 2;
-      await(registry.change(CHANGES_PER_SECOND, seconds));
-      renewals.add(target, (registry.renewed() - renewedBefore) * 1e6 / microsSince(deployedAtNs));
+      await(registry.updateAtRate(CHANGES_PER_SECOND, seconds));
+      renewals.add(
+          target, (registry.renewalCount() - renewedBefore) * 1e6 / microsSince(deployedAtNs));
       RegistryClients.Outcome outcome = scenario.verify(target);
       Histogram expiries =
           await(registry.stopRenewing(expiringCount(), RegistryScenario.LOSS_TIMEOUT_SECONDS));

@@ -21,8 +21,8 @@ abstract class RegistryPreset extends RoundsWorkload {
   /** A quantity that can be computed for any sampled period. Lower is better. */
   record Figure(String title, String explanation, Unit unit, ToDoubleFunction<Period> value) {
 
-    static Figure cpu(String title, String of, ToDoubleFunction<Period> percent) {
-      return new Figure(title, of + ", in % of one core", Unit.PERCENT, percent);
+    static Figure cpu(String title, String scope, ToDoubleFunction<Period> percent) {
+      return new Figure(title, scope + ", in % of one core", Unit.PERCENT, percent);
     }
 
     static Figure time(String title, String explanation, ToDoubleFunction<Period> micros) {
@@ -35,7 +35,7 @@ abstract class RegistryPreset extends RoundsWorkload {
     }
 
     private Metric metric(MetricTable table, String fullTitle) {
-      return table.of(new Metric(fullTitle, explanation, unit, false));
+      return table.getOrAdd(new Metric(fullTitle, explanation, unit, false));
     }
   }
 
@@ -87,6 +87,6 @@ abstract class RegistryPreset extends RoundsWorkload {
         .withDetails(details.list())
         .withLatencies(latencies)
         .withCurves(new Section.Curves(Map.of(), timelines.list(), 1_000L * stepSeconds))
-        .withWarnings(resourceMeter.interference());
+        .withWarnings(resourceMeter.interferenceWarnings());
   }
 }

@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
  */
 final class RegistryScenario implements AutoCloseable {
 
-  static final List<String> EACH_ENGINE = List.of("lmdb", "rocksdb", "memory");
+  static final List<String> ALL_ENGINES = List.of("lmdb", "rocksdb", "memory");
 
   /** How long a response or an event may take before it counts as lost. */
   static final int LOSS_TIMEOUT_SECONDS = 30;
@@ -65,12 +65,12 @@ final class RegistryScenario implements AutoCloseable {
    * @param engines the storage engine of each member
    * @param flags additional flags for all members
    */
-  static RegistryScenario production(
+  static RegistryScenario startProduction(
       RegistryPreset preset, ConnectedTarget target, List<String> engines, List<String> flags)
       throws IOException {
     target.servers().killAndForget();
     LocalServers servers = target.servers().variant("registry");
-    servers.enableTls(preset.context.program()::makeCertificates);
+    servers.enableTls(preset.context.application()::makeCertificates);
     List<List<String>> flagsByMember = new ArrayList<>();
     for (String engine : engines) {
       List<String> memberFlags = new ArrayList<>(ProductionSettings.registryFlags());
@@ -93,7 +93,7 @@ final class RegistryScenario implements AutoCloseable {
     return scenario;
   }
 
-  /** Describes the members and clients that {@link #production} starts, for the report. */
+  /** Describes the members and clients that {@link #startProduction} starts, for the report. */
   static String describeProduction(RegistryShape shape) {
     return Text.format(
         "Three members use the production guide's settings and a %,d MiB heap each. %,d clients"
@@ -134,7 +134,7 @@ final class RegistryScenario implements AutoCloseable {
   }
 
   /** Returns how many instances are replaced per second, after a warm-up of the same length. */
-  double peakRate(double seconds) throws IOException {
+  double measurePeakRate(double seconds) throws IOException {
     Waits.await(clients.reregisterAtFullSpeed(during(seconds)), seconds + TIMEOUT_SECONDS);
     long startNs = System.nanoTime();
     int replaced =
@@ -152,13 +152,13 @@ final class RegistryScenario implements AutoCloseable {
   }
 
   /**
-   * Scrapes the metrics of a member that {@link #production} started. Returns a lookup by name,
-   * which yields NaN for a missing metric.
+   * Scrapes the metrics of a member that {@link #startProduction} started. Returns a lookup by
+   * name, which yields NaN for a missing metric.
    */
-  ToDoubleFunction<String> metrics(int member) throws IOException {
+  ToDoubleFunction<String> scrapeMetrics(int member) throws IOException {
     Endpoint endpoint = cluster.target.endpoints().get(member);
     ProductionSettings production = Objects.requireNonNull(cluster.servers().production());
-    String page = workload.context.program().readMetrics(endpoint, production.user());
+    String page = workload.context.application().readMetrics(endpoint, production.user());
     return name -> {
       Matcher line = Pattern.compile("(?m)^" + name + " (\\S+)$").matcher(page);
       return line.find() ? Double.parseDouble(line.group(1)) : Double.NaN;
@@ -167,7 +167,7 @@ final class RegistryScenario implements AutoCloseable {
 
   /** Lists this cluster among the report's targets, under the given name. */
   void addToReportAs(String name) {
-    String version = "Mooring " + workload.context.program().version();
+    String version = "Mooring " + workload.context.application().version();
     workload.additionalTargets.add(new Report.TargetInfo(name, version, cluster.target.command()));
   }
 

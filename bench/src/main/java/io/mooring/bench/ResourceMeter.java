@@ -25,8 +25,8 @@ import java.util.Set;
 final class ResourceMeter {
 
   private static final int CORES = Runtime.getRuntime().availableProcessors();
-  private static final double BUSY_SHARE = 0.1;
-  private static final double GENERATOR_LIMIT = 0.9;
+  private static final double MAX_INTERFERENCE_SHARE = 0.1;
+  private static final double GENERATOR_SATURATION_SHARE = 0.9;
 
   /** A phase at full load. */
   @FunctionalInterface
@@ -111,25 +111,26 @@ final class ResourceMeter {
     String target = connectedTarget.name();
     Reading start = new Reading(connectedTarget, allTargets);
     long count = load.run();
-    Reading loaded = new Reading(connectedTarget, allTargets);
+    Reading afterLoad = new Reading(connectedTarget, allTargets);
     connectedTarget.finishDeferredWork(writes);
     Reading end = new Reading(connectedTarget, allTargets);
 
     recordInterference(start, end);
-    double generatorCores = (loaded.generatorMs - start.generatorMs) / loaded.msSince(start);
-    if (generatorCores > GENERATOR_LIMIT * run.threads()) {
+    double generatorCores = (afterLoad.generatorMs - start.generatorMs) / afterLoad.msSince(start);
+    if (generatorCores > GENERATOR_SATURATION_SHARE * run.threads()) {
       generatorLimitedTargets.add(target);
     }
     if (!end.members.isEmpty()) {
-      memory.add(target, loaded.usage.residentKib() * 1_024.0);
-      anonymousRss.add(target, loaded.usage.anonymousKib() * 1_024.0);
-      compilerMsPerSecond.add(target, loaded.compilerMsSince(start) / seconds);
+      memory.add(target, afterLoad.usage.residentKib() * 1_024.0);
+      anonymousRss.add(target, afterLoad.usage.anonymousKib() * 1_024.0);
+      compilerMsPerSecond.add(target, afterLoad.compilerMsSince(start) / seconds);
       addCosts(target, Math.max(1, count), start, end);
       if (writes) {
         written.add(target, (end.writtenBytes - start.writtenBytes) / Math.max(1, count));
       }
     }
-    double deferredCpuMs = end.usage.cpuMs() - loaded.usage.cpuMs() - end.compilerMsSince(loaded);
+    double deferredCpuMs =
+        end.usage.cpuMs() - afterLoad.usage.cpuMs() - end.compilerMsSince(afterLoad);
     return count
         / (seconds + (deferredCpuMs > 0 ? deferredCpuMs / 1_000 / CORES : 0)); // NaN without /proc
   }
@@ -187,9 +188,9 @@ final class ResourceMeter {
   }
 
   /** Returns a warning if other processes used a significant share of the CPU. */
-  List<String> interference() {
+  List<String> interferenceWarnings() {
     double others = interference.stream().mapToDouble(share -> share).average().orElse(0);
-    return others <= BUSY_SHARE
+    return others <= MAX_INTERFERENCE_SHARE
         ? List.of()
         : List.of(
             "Other processes used %s%% of the CPU during the run. Rerun on an idle machine."
@@ -198,14 +199,14 @@ final class ResourceMeter {
 
   /** Returns the warnings that can make the verdict unreliable, given the number of rounds. */
   Map<ReliabilityIssue, String> reliabilityWarnings(int rounds) {
-    Map<ReliabilityIssue, String> doubts = new EnumMap<>(ReliabilityIssue.class);
+    Map<ReliabilityIssue, String> warnings = new EnumMap<>(ReliabilityIssue.class);
     if (rounds == 1) {
-      doubts.put(
+      warnings.put(
           ReliabilityIssue.ONE_ROUND,
           "One round is not enough to tell a difference from noise. Increase --rounds.");
     }
-    interference().forEach(warning -> doubts.put(ReliabilityIssue.BUSY_MACHINE, warning));
-    return doubts;
+    interferenceWarnings().forEach(warning -> warnings.put(ReliabilityIssue.BUSY_MACHINE, warning));
+    return warnings;
   }
 
   /** Returns a warning if the load generator was the bottleneck. */

@@ -59,7 +59,7 @@ final class ResourcePeaks {
   private void addBytes(String title, int third, double bytes, int points) {
     add(title, Unit.BYTES, third, bytes);
     for (int i = 0; i < points; i++) {
-      preset.timelines.of(Metric.bytes(title, "one member")).add(target, bytes);
+      preset.timelines.getOrAdd(Metric.bytes(title, "one member")).add(target, bytes);
     }
   }
 
@@ -76,7 +76,7 @@ final class ResourcePeaks {
           if (peaks[2] != 0) {
             preset
                 .details
-                .of(
+                .getOrAdd(
                     new Metric(
                         resource.title + ", last third", "highest value", resource.unit, false))
                 .add(target, peaks[2]);
@@ -84,7 +84,7 @@ final class ResourcePeaks {
           if (peaks[1] != 0 && peaks[2] != 0) {
             preset
                 .metrics
-                .of(new Metric(resource.title + ", level", growth, Unit.PERCENT, false))
+                .getOrAdd(new Metric(resource.title + ", level", growth, Unit.PERCENT, false))
                 .add(target, 100 * peaks[2] / peaks[1]);
           }
         });

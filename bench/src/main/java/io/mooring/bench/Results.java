@@ -76,7 +76,7 @@ final class Results {
     this.warnings = new ArrayList<>(plan.warnings);
     @Nullable ObservedMix observed = plan.observed;
     if (observed != null) {
-      warnings.add("The last workload is the mix from --like. " + ObservedMix.LIMITS);
+      warnings.add("The last workload is the mix from --like. " + ObservedMix.LIMITATIONS);
     }
     if (HostInfo.isRamDisk(directory)) {
       warnings.add(
@@ -158,14 +158,15 @@ final class Results {
           0, "The run was interrupted, so some workloads, rounds or targets are missing.");
     }
     @Nullable String multiValueOption = plan.arguments.multiValueOption();
-    List<Section> plain = multiValueOption == null ? List.copyOf(sections.values()) : List.of();
+    List<Section> singleStepSections =
+        multiValueOption == null ? List.copyOf(sections.values()) : List.of();
     @Nullable Verdict verdict =
         Verdict.of(
-            plain,
+            singleStepSections,
             engines,
             failedTargets,
             new ReliabilityIssues(allIssues, stillWarmingUp),
-            heapMib());
+            neededHeapMib());
     if (verdict != null && verdict.isAffectedBy(ReliabilityIssue.SMALL_STORE)) {
       allWarnings.add(
           ("With less than %s of data, database sizes mostly reflect fixed overhead and"
@@ -180,7 +181,7 @@ final class Results {
         machine,
         ceilingPerSecond,
         List.copyOf(targets.values()),
-        plain,
+        singleStepSections,
         multiValueOption == null ? List.of() : growth(multiValueOption, sections),
         verdict,
         allWarnings);
@@ -210,7 +211,7 @@ final class Results {
    * Estimates the heap that the {@code memory} engine needs for the data. For each key it counts
    * two versions, a lease, and the row that attaches the key to the lease.
    */
-  private long heapMib() {
+  private long neededHeapMib() {
     long rows = 2L * data.count();
     return HeapLimit.neededMib(HeapLimit.storeBytes(2 * data.totalBytes(), rows, rows));
   }

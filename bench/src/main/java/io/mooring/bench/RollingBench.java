@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
             + " members one at a time. Each member gets its share of the clients back as soon as it"
             + " is ready.")
 final class RollingBench extends RoundsWorkload {
-  private static final String CALLS = "put=3,compare-and-put=1,get=4,renew-each=2";
+  private static final String MIX = "put=3,compare-and-put=1,get=4,renew-each=2";
   private static final int PAUSE_SECONDS = 4;
   private static final int MAX_SECONDS = 600;
 
@@ -53,7 +53,7 @@ final class RollingBench extends RoundsWorkload {
   void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
       throws IOException {
     ConnectedTarget.awaitIdle(allTargets);
-    Mix mix = Mix.parse(CALLS, connectedTarget.keySpace);
+    Mix mix = Mix.parse(MIX, connectedTarget.keySpace);
     Timeline full = new Timeline(progress);
     warnings.addAll(
         connectedTarget.failureWarnings(connectedTarget.run(mix, 0, fullSeconds, full)));
@@ -88,7 +88,7 @@ final class RollingBench extends RoundsWorkload {
   private long restartAll(ConnectedTarget connectedTarget) throws IOException {
     for (int member = 0; member < members.count(); member++) {
       new MaintenanceOperations(connectedTarget).restart(member);
-      connectedTarget.load().rebalance();
+      connectedTarget.clientPool().rebalance();
       Waits.pause(1_000L * PAUSE_SECONDS);
     }
     return System.nanoTime();
@@ -98,7 +98,7 @@ final class RollingBench extends RoundsWorkload {
   Section report() {
     String description =
         "%s send %s, on %s. Each member is stopped %s s after the previous one is ready again."
-            .formatted(clients.describe(), CALLS, store.data().describe(), PAUSE_SECONDS);
+            .formatted(clients.describe(), MIX, store.data().describe(), PAUSE_SECONDS);
     return section(description, List.of(slowest, offered, failed, duration))
         .withCurves(new Section.Curves(Map.of(), List.of(timeline), 1_000));
   }

@@ -71,7 +71,7 @@ final class Rounds {
   }
 
   void announce(String name, int round, String target) {
-    progress.step("%s %s of %s, %s".formatted(name, round + 1, rounds, target));
+    progress.startStep("%s %s of %s, %s".formatted(name, round + 1, rounds, target));
   }
 
   /**

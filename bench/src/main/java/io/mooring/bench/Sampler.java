@@ -108,7 +108,7 @@ final class Sampler {
     this.scenario = scenario;
     this.progress = progress;
     members = new UsageMeter(scenario.cluster.target.processes());
-    renewed = scenario.clients.renewed();
+    renewed = scenario.clients.renewalCount();
     endNs = System.nanoTime();
   }
 
@@ -135,10 +135,10 @@ final class Sampler {
     Waits.pause((endNs - System.nanoTime()) / 1_000_000);
     List<Long> pids = scenario.cluster.target.processes();
     scenario.cluster.checkAlive();
-    long renewals = scenario.clients.renewed() - renewed;
+    long renewals = scenario.clients.renewalCount() - renewed;
     renewed += renewals;
-    Map<Request, Histogram> requests = await(scenario.traffic.latencies());
-    Histogram events = await(scenario.clients.latencies());
+    Map<Request, Histogram> requests = await(scenario.traffic.takeLatencies());
+    Histogram events = await(scenario.clients.takeLatencies());
     Step step = new Step(members.read(pids), generator.read(self), renewals, requests, events);
     Period period = new Period(List.of(step));
     double percent = period.cpu();

@@ -55,7 +55,7 @@ final class SizeBench extends Workload {
 
   @Override
   void measure(List<ConnectedTarget> targets) throws IOException {
-    progress.step("waiting for background writes to finish");
+    progress.startStep("waiting for background writes to finish");
     Waits.pause(SETTLE_MS);
     super.measure(targets);
   }

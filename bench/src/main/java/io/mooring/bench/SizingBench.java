@@ -44,11 +44,11 @@ final class SizingBench extends RegistryPreset {
     String target = connectedTarget.name();
     List<String> engines = Collections.nCopies(MEMBERS, target.replaceFirst(":.*", ""));
     try (RegistryScenario scenario =
-        RegistryScenario.production(this, connectedTarget, engines, List.of())) {
+        RegistryScenario.startProduction(this, connectedTarget, engines, List.of())) {
       LocalServers servers = scenario.cluster.servers();
       List<Long> pids = servers.processes();
       ConnectedTarget.awaitIdle(List.of(scenario.cluster));
-      ToDoubleFunction<String> atRest = scenario.metrics(0);
+      ToDoubleFunction<String> atRest = scenario.scrapeMetrics(0);
       double listed = atRest.applyAsDouble("mooring_catalogue_instances");
       if (listed < instances) {
         warnings.add(
@@ -63,12 +63,12 @@ final class SizingBench extends RegistryPreset {
           member -> LiveHeap.bytes(pids.get(member), warnings));
       String estimate = "the catalog's own estimate; limited to an eighth of the heap by default";
       metrics
-          .of(Metric.bytes("Catalogue", estimate))
+          .getOrAdd(Metric.bytes("Catalogue", estimate))
           .add(target, atRest.applyAsDouble("mooring_catalogue_bytes"));
       addBytes("Disk, at first", "before there is any history", target, servers::diskBytes);
       metrics
-          .of(Metric.rate("Instances replaced", "delete, lease grant and put"))
-          .add(target, scenario.peakRate(seconds));
+          .getOrAdd(Metric.rate("Instances replaced", "delete, lease grant and put"))
+          .add(target, scenario.measurePeakRate(seconds));
       scenario.verify(target);
       scenario.cluster.checkAlive();
       MemberMeasurement memory =
@@ -77,8 +77,8 @@ final class SizingBench extends RegistryPreset {
       addBytes("Disk, after the load", "including the Raft log", target, servers::diskBytes);
       String counted = "keys, values and history; for the memory engine, the heap they use";
       details
-          .of(Metric.bytes("Quota used, after the load", counted))
-          .add(target, scenario.metrics(0).applyAsDouble("mooring_quota_used_bytes"));
+          .getOrAdd(Metric.bytes("Quota used, after the load", counted))
+          .add(target, scenario.scrapeMetrics(0).applyAsDouble("mooring_quota_used_bytes"));
     }
   }
 
@@ -93,7 +93,7 @@ final class SizingBench extends RegistryPreset {
     for (int member = 0; member < MEMBERS; member++) {
       largest = Math.max(largest, figure.measure(member));
     }
-    metrics.of(Metric.bytes(title, explanation)).add(target, largest);
+    metrics.getOrAdd(Metric.bytes(title, explanation)).add(target, largest);
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.RegistryScenario.EACH_ENGINE;
+import static io.mooring.bench.RegistryScenario.ALL_ENGINES;
 import static io.mooring.bench.RegistryScenario.await;
 import static io.mooring.bench.RegistryScenario.microsSince;
 
@@ -48,14 +48,16 @@ final class SoakBench extends RegistryPreset {
       names = "--member-engines",
       paramLabel = "A,B,C",
       description = "Storage engine of each of the three members [lmdb,rocksdb,memory]")
-  private String memberEngines = String.join(",", EACH_ENGINE);
+  private String memberEngines = String.join(",", ALL_ENGINES);
 
   private final Metric rejected =
-      metrics.of(Metric.count("Refused calls", "because of the quota or overload; must be 0"));
+      metrics.getOrAdd(
+          Metric.count("Refused calls", "because of the quota or overload; must be 0"));
   private final Metric expired =
-      metrics.of(Metric.count("Vanished instances", "expired despite renewals; must be 0"));
-  private final Metric missed = metrics.of(Metric.count("Missed events", "must be 0"));
-  private final Metric failedBackups = metrics.of(Metric.count("Failed backups", "must be 0"));
+      metrics.getOrAdd(Metric.count("Vanished instances", "expired despite renewals; must be 0"));
+  private final Metric missed = metrics.getOrAdd(Metric.count("Missed events", "must be 0"));
+  private final Metric failedBackups =
+      metrics.getOrAdd(Metric.count("Failed backups", "must be 0"));
 
   private interface Work {
     void run() throws IOException;
@@ -69,9 +71,9 @@ final class SoakBench extends RegistryPreset {
 
   @Override
   void validateOptions() {
-    if (engines().size() != MEMBERS || !EACH_ENGINE.containsAll(engines())) {
+    if (engines().size() != MEMBERS || !ALL_ENGINES.containsAll(engines())) {
       throw new IllegalArgumentException(
-          "--member-engines: must list three engines, each one of " + EACH_ENGINE);
+          "--member-engines: must list three engines, each one of " + ALL_ENGINES);
     }
   }
 
@@ -112,13 +114,13 @@ final class SoakBench extends RegistryPreset {
     List<String> flags =
         List.of("--quota-backend-bytes=" + quota(), "--auto-compaction-by-space=false");
     try (RegistryScenario scenario =
-        RegistryScenario.production(this, connectedTarget, engines(), flags)) {
-      MaintenanceOperations work = new MaintenanceOperations(scenario.cluster);
+        RegistryScenario.startProduction(this, connectedTarget, engines(), flags)) {
+      MaintenanceOperations maintenance = new MaintenanceOperations(scenario.cluster);
       HistoryFiller history = new HistoryFiller(scenario, progress);
-      Metric newRate = metrics.of(Metric.rate("Best rate, new store", "instances replaced"));
-      history.peakRates(peakRateSeconds()).forEach(it -> newRate.add(TARGET, it));
+      Metric newRate = metrics.getOrAdd(Metric.rate("Best rate, new store", "instances replaced"));
+      history.measurePeakRates(peakRateSeconds()).forEach(it -> newRate.add(TARGET, it));
       String compacting = "including the time to compact the same amount of history";
-      Metric fullRate = metrics.of(Metric.rate("Best rate, full history", compacting));
+      Metric fullRate = metrics.getOrAdd(Metric.rate("Best rate, full history", compacting));
       history.fill();
       // Send every watcher an event, or it would resume from a revision before the fill.
       scenario.clients.deploy(shape().services());
@@ -127,17 +129,17 @@ final class SoakBench extends RegistryPreset {
       for (int member = 0; member < MEMBERS; member++) {
         addTime(nameOf(member) + ": dropping a MiB", compactionUsPerMib.get(member));
       }
-      history.peakRates(peakRateSeconds()).forEach(it -> fullRate.add(TARGET, it));
+      history.measurePeakRates(peakRateSeconds()).forEach(it -> fullRate.add(TARGET, it));
       for (int i = 0; i < MEMBERS; i++) {
         int member = i;
         time(
             nameOf(member) + ": from a kill to ready",
             () ->
-                work.killAndStart(
+                maintenance.killAndStart(
                     member, "--auto-compaction-by-space=true", "--initial-cluster-state=join"));
       }
       scenario.addToReportAs(TARGET);
-      serve(scenario, work, history);
+      runWorkload(scenario, maintenance, history);
       RegistryClients.Outcome outcome = scenario.verify(TARGET);
       rejected.add(TARGET, (double) outcome.rejected());
       expired.add(TARGET, (double) outcome.expired());
@@ -145,34 +147,37 @@ final class SoakBench extends RegistryPreset {
       double bytes = (double) history.filledBytes() + outcome.replaced() * shape().valueBytes();
       String written = "bytes of records written, divided by the quota";
       metrics
-          .of(new Metric("Quotas written", written, Unit.COUNT, true))
+          .getOrAdd(new Metric("Quotas written", written, Unit.COUNT, true))
           .add(TARGET, bytes / quota());
     }
   }
 
-  private void serve(RegistryScenario scenario, MaintenanceOperations work, HistoryFiller history)
+  private void runWorkload(
+      RegistryScenario scenario, MaintenanceOperations maintenance, HistoryFiller history)
       throws IOException {
     long beganNs = System.nanoTime();
     long before = await(scenario.clients.outcome(0)).replaced();
     AtomicBoolean ended = new AtomicBoolean();
     CompletableFuture<Void> load = scenario.clients.redeploy(rate, ended::get);
     try {
-      runSteadyPhase(work);
+      runSteadyPhase(maintenance);
       String age = "age of the oldest revision before the maintenance phase";
       metrics
-          .of(new Metric("History", age, Unit.MICROSECONDS, true))
-          .add(TARGET, 1e6 * scenario.metrics(0).applyAsDouble("mooring_history_reach_seconds"));
-      runMaintenancePhase(work, history);
+          .getOrAdd(new Metric("History", age, Unit.MICROSECONDS, true))
+          .add(
+              TARGET,
+              1e6 * scenario.scrapeMetrics(0).applyAsDouble("mooring_history_reach_seconds"));
+      runMaintenancePhase(maintenance, history);
     } finally {
       ended.set(true);
     }
     await(load);
     long replaced = await(scenario.clients.outcome(0)).replaced() - before;
-    double reached = replaced * 1e6 / microsSince(beganNs);
-    if (reached < 0.95 * rate) {
+    double achievedRate = replaced * 1e6 / microsSince(beganNs);
+    if (achievedRate < 0.95 * rate) {
       warnings.add(
           Text.format(
-              "The cluster could not sustain --rate; it reached %,.0f per second.", reached));
+              "The cluster could not sustain --rate; it reached %,.0f per second.", achievedRate));
     }
   }
 
@@ -180,8 +185,9 @@ final class SoakBench extends RegistryPreset {
    * Runs the phase without restarts. This thread alternates between sampling and backups while the
    * clients keep running.
    */
-  private void runSteadyPhase(MaintenanceOperations work) throws IOException {
-    ResourcePeaks peaks = new ResourcePeaks(this, TARGET, work.cluster().servers(), this::nameOf);
+  private void runSteadyPhase(MaintenanceOperations maintenance) throws IOException {
+    ResourcePeaks peaks =
+        new ResourcePeaks(this, TARGET, maintenance.cluster().servers(), this::nameOf);
     stepSeconds = Math.max(1, seconds / MAX_SAMPLES);
     long beganNs = System.nanoTime();
     int samples = 0;
@@ -190,7 +196,7 @@ final class SoakBench extends RegistryPreset {
     for (double elapsedFraction = 0;
         elapsedFraction < 1 || saved < backups();
         elapsedFraction = (System.nanoTime() - beganNs) / 1e9 / seconds) {
-      work.cluster().checkAlive();
+      maintenance.cluster().checkAlive();
       int third = Math.min(2, (int) (3 * elapsedFraction));
       int due = (int) (elapsedFraction * seconds / stepSeconds) + 1;
       if (samples < due) {
@@ -200,7 +206,7 @@ final class SoakBench extends RegistryPreset {
       }
       if (saved < backups() && elapsedFraction >= (saved + 0.75) / backups()) {
         peaks.sampleHeap(third);
-        failures += saveBackup(work, saved++ % MEMBERS) ? 0 : 1;
+        failures += saveBackup(maintenance, saved++ % MEMBERS) ? 0 : 1;
       }
       Waits.pause(100);
     }
@@ -208,9 +214,9 @@ final class SoakBench extends RegistryPreset {
     failedBackups.add(TARGET, failures);
   }
 
-  private boolean saveBackup(MaintenanceOperations work, int member) {
+  private boolean saveBackup(MaintenanceOperations maintenance, int member) {
     try {
-      time(nameOf(member) + ": backup", () -> work.saveBackup(member));
+      time(nameOf(member) + ": backup", () -> maintenance.saveBackup(member));
       return true;
     } catch (IOException e) {
       warnings.add("A backup from " + nameOf(member) + " failed: " + e.getMessage());
@@ -222,22 +228,25 @@ final class SoakBench extends RegistryPreset {
    * Runs the maintenance phase. The first member is neither replaced nor switched to another
    * engine, so the defragmentation runs on its aged files.
    */
-  private void runMaintenancePhase(MaintenanceOperations work, HistoryFiller history)
+  private void runMaintenancePhase(MaintenanceOperations maintenance, HistoryFiller history)
       throws IOException {
     time(
         "Rolling restart",
         () -> {
           for (int member = 0; member < MEMBERS; member++) {
-            work.restart(member);
+            maintenance.restart(member);
           }
         });
-    time(nameOf(2) + ": replacement", () -> work.replace(2));
+    time(nameOf(2) + ": replacement", () -> maintenance.replace(2));
     String other = engines().get(1).equals("lmdb") ? "rocksdb" : "lmdb";
-    time(nameOf(1) + ": change to " + other, () -> work.restart(1, "--storage-engine=" + other));
+    time(
+        nameOf(1) + ": change to " + other,
+        () -> maintenance.restart(1, "--storage-engine=" + other));
 
     history.compactForDefragmentation();
     time(
-        "Defragmentation", () -> addTime("Slowest put in a defragmentation", work.defragmentAll()));
+        "Defragmentation",
+        () -> addTime("Slowest put in a defragmentation", maintenance.defragmentAll()));
   }
 
   private void time(String title, Work work) throws IOException {
@@ -248,7 +257,9 @@ final class SoakBench extends RegistryPreset {
   }
 
   private void addTime(String title, double microseconds) {
-    metrics.of(Metric.time(title, "with the quota full of history")).add(TARGET, microseconds);
+    metrics
+        .getOrAdd(Metric.time(title, "with the quota full of history"))
+        .add(TARGET, microseconds);
   }
 
   @Override

@@ -33,7 +33,7 @@ final class TargetWarmUp {
 
   private static final double STILL_RISING_RATIO = 1.05;
   private static final int TREND_SECONDS = 3;
-  private static final double SHARE_OF_SLOWEST = 0.5;
+  private static final double COMMON_RATE_FRACTION = 0.5;
 
   /**
    * Above this level of JIT activity, a flat curve is only a plateau, because optimized code is
@@ -107,11 +107,11 @@ final class TargetWarmUp {
   }
 
   private void runAndRecord(String target, Trend trend, FullLoad load) throws IOException {
-    progress.step(target + ": warming up");
+    progress.startStep(target + ": warming up");
     load.run(trend);
     curves.put(target, trend.curve);
     rates.put(target, trend.lastRate());
-    if (trend.rising()) {
+    if (trend.isRising()) {
       risingCurves.add(target);
     }
   }
@@ -130,7 +130,7 @@ final class TargetWarmUp {
   double commonRate(int countsPerRequest) {
     double slowest =
         rates.values().stream().mapToDouble(rate -> rate / countsPerRequest).min().orElse(0);
-    double rate = Math.max(1, slowest * SHARE_OF_SLOWEST);
+    double rate = Math.max(1, slowest * COMMON_RATE_FRACTION);
     double unit = Math.pow(10, Math.max(0, Math.floor(Math.log10(rate)) - 1));
     return Math.floor(rate / unit) * unit;
   }
@@ -266,7 +266,7 @@ final class TargetWarmUp {
       quietSeconds = nowMs - seenCompilerMs > IDLE_COMPILER_MS_PER_SECOND ? 0 : quietSeconds + 1;
       seenCompilerMs = nowMs;
       progress.showStatus(Unit.PER_SECOND.format(rate(0, 1)));
-      ended = endsWhenFlat && counts.size() > 2 * TREND_SECONDS && !rising();
+      ended = endsWhenFlat && counts.size() > 2 * TREND_SECONDS && !isRising();
       return ended;
     }
 
@@ -287,7 +287,7 @@ final class TargetWarmUp {
       return counts.size() > 1 ? rate(0, TREND_SECONDS) : meanRate;
     }
 
-    boolean rising() {
+    boolean isRising() {
       double before = rate(TREND_SECONDS, TREND_SECONDS);
       return quietSeconds < TREND_SECONDS
           || before == 0

@@ -33,7 +33,7 @@ final class Targets implements AutoCloseable {
   /** Message prefix of the only failure that can be attributed to the engine with certainty. */
   static final String TOO_LARGE = "the store is too large for this engine";
 
-  private static final String SERVER = "server";
+  private static final String EXTERNAL_SERVER = "server";
 
   /** Mooring has no quota by default, whereas etcd would reject writes at 2 GiB. */
   private static final long ETCD_QUOTA_BYTES = 64L << 30;
@@ -56,7 +56,7 @@ final class Targets implements AutoCloseable {
 
   private final Plan plan;
   private final WorkloadContext context;
-  private final HostApplication program;
+  private final HostApplication application;
   private final GrpcConnector connector;
   private final InterruptHandler interruptHandler;
   private final Results results;
@@ -67,13 +67,13 @@ final class Targets implements AutoCloseable {
   Targets(
       Plan plan,
       WorkloadContext context,
-      HostApplication program,
+      HostApplication application,
       GrpcConnector connector,
       InterruptHandler interruptHandler,
       Results results) {
     this.plan = plan;
     this.context = context;
-    this.program = program;
+    this.application = application;
     this.connector = connector;
     this.interruptHandler = interruptHandler;
     this.results = results;
@@ -81,7 +81,7 @@ final class Targets implements AutoCloseable {
   }
 
   static boolean isEngine(String target) {
-    return !target.equals(ETCD) && !target.equals(SERVER);
+    return !target.equals(ETCD) && !target.equals(EXTERNAL_SERVER);
   }
 
   /** Returns the targets that have started. */
@@ -95,11 +95,11 @@ final class Targets implements AutoCloseable {
    *
    * @throws IOException if no target starts; the message gives the cause for each
    */
-  void start(Workload first) throws IOException {
+  void start(Workload firstWorkload) throws IOException {
     List<String> failures = new ArrayList<>();
     for (Map.Entry<String, Starter> starter : starters().entrySet()) {
       try {
-        prepare(starter.getValue().start(), first);
+        prepare(starter.getValue().start(), firstWorkload);
       } catch (IOException e) {
         failures.add(
             reportFailure(starter.getKey(), String.valueOf(e.getMessage()), e).getMessage());
@@ -113,7 +113,7 @@ final class Targets implements AutoCloseable {
   private Map<String, Starter> starters() {
     Map<String, Starter> starters = new LinkedHashMap<>();
     for (EngineChoice choice : plan.engines) {
-      List<String> command = new ArrayList<>(program.command());
+      List<String> command = new ArrayList<>(application.command());
       command.addAll(List.of("--storage-engine", choice.engine()));
       if (plan.run.isProduction()) {
         command.add("--preset=registry");
@@ -136,14 +136,14 @@ final class Targets implements AutoCloseable {
       starters.put(ETCD, () -> startServers(ETCD, command));
     }
     if (!plan.run.endpoints().isEmpty()) {
-      starters.put(SERVER, this::runningServer);
+      starters.put(EXTERNAL_SERVER, this::attachExternalServer);
     }
     return starters;
   }
 
   private Target startServers(String name, List<String> command) throws IOException {
     if (freeBytes() < storeBytes()) {
-      throw new IOException(tooLargeForDisk());
+      throw new IOException(tooLargeForDiskMessage());
     }
     long pid = ProcessHandle.current().pid();
     Path directory = dataDirectory.resolve("mooring-bench-%s-%s".formatted(pid, ++startedCount));
@@ -155,12 +155,12 @@ final class Targets implements AutoCloseable {
           servers.close();
           return name + ": stopped and deleted its data";
         });
-    context.progress().step(name + ": starting");
+    context.progress().startStep(name + ": starting");
     try {
       if (plan.run.isProduction()) {
-        servers.enableTls(program::makeCertificates);
+        servers.enableTls(application::makeCertificates);
       }
-      servers.delayPeers(plan.run.peerDelayNs());
+      servers.setPeerDelay(plan.run.peerDelayNs());
       servers.start(context.cluster().members().count());
     } catch (IOException e) {
       servers.close();
@@ -182,8 +182,8 @@ final class Targets implements AutoCloseable {
     return fullCommand;
   }
 
-  private Target runningServer() {
-    ExternalServer server = new ExternalServer(SERVER, plan.run.endpoints());
+  private Target attachExternalServer() {
+    ExternalServer server = new ExternalServer(EXTERNAL_SERVER, plan.run.endpoints());
     interruptHandler.addCleanup(
         () -> {
           // Stop the clients first, so that they don't write after the keys are deleted.
@@ -191,7 +191,7 @@ final class Targets implements AutoCloseable {
           Endpoint first = server.endpoints().get(0);
           try (GrpcConnector cleanupConnector = new GrpcConnector(1, plan.credentials)) {
             cleanupConnector.logIn(first);
-            ClientPool.clean(cleanupConnector, first, context.keySpace());
+            ClientPool.deleteKeysAndLeases(cleanupConnector, first, context.keySpace());
             return first + ": deleted the benchmark's keys";
           } catch (IOException e) {
             return cleanupFailureMessage(first, e);
@@ -200,7 +200,7 @@ final class Targets implements AutoCloseable {
     return server;
   }
 
-  private void prepare(Target target, Workload first) throws IOException {
+  private void prepare(Target target, Workload firstWorkload) throws IOException {
     ConnectedTarget connectedTarget;
     try {
       connectedTarget = new ConnectedTarget(target, connector, context);
@@ -209,11 +209,11 @@ final class Targets implements AutoCloseable {
       throw e;
     }
     try {
-      if (!first.loadsKeys) {
+      if (!firstWorkload.loadsKeys) {
         connectedTarget.fill();
       }
       ConnectedTarget.awaitIdle(connectedTargets);
-      first.warmUp(connectedTarget);
+      firstWorkload.warmUp(connectedTarget);
     } catch (IOException e) {
       String cause = explain(connectedTarget, e);
       close(connectedTarget);
@@ -226,7 +226,7 @@ final class Targets implements AutoCloseable {
         new Report.TargetInfo(
             target.name(),
             isEngine(target.name())
-                ? "Mooring " + program.version()
+                ? "Mooring " + application.version()
                 : "version " + connectedTarget.version,
             target.command()));
   }
@@ -254,7 +254,7 @@ final class Targets implements AutoCloseable {
     boolean rejected = evidence.contains(EtcdError.NO_SPACE.text());
     if (evidence.contains("No space left on device")
         || (rejected && freeBytes() < DISK_RESERVE_BYTES + storeBytes())) {
-      return tooLargeForDisk();
+      return tooLargeForDiskMessage();
     }
     if (rejected || evidence.contains("OutOfMemoryError")) {
       return ("%s: %s. For the memory engine, increase the heap (for example,"
@@ -264,7 +264,7 @@ final class Targets implements AutoCloseable {
     return message;
   }
 
-  private String tooLargeForDisk() {
+  private String tooLargeForDiskMessage() {
     return ("the store is too large for the disk: %s, and %s has %s free. Choose another disk with"
             + " --data-dir, or fewer targets with --engines.")
         .formatted(describeStore(), dataDirectory, Unit.BYTES.format((double) freeBytes()));
@@ -294,7 +294,8 @@ final class Targets implements AutoCloseable {
   private void close(ConnectedTarget connectedTarget) {
     try (connectedTarget) {
       if (connectedTarget.target instanceof ExternalServer) {
-        ClientPool.clean(connector, connectedTarget.endpoint(), connectedTarget.keySpace);
+        ClientPool.deleteKeysAndLeases(
+            connector, connectedTarget.endpoint(), connectedTarget.keySpace);
       }
     } catch (IOException e) {
       results.warnings.add(cleanupFailureMessage(connectedTarget.endpoint(), e));

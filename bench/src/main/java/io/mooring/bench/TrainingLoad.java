@@ -54,7 +54,7 @@ public final class TrainingLoad {
   private static final int INSTANCES = 1_000;
   private static final int TTL_SECONDS = 3;
   private static final int CHANGES_PER_SECOND = 100;
-  private static final int NORMAL_MILLIS = 5_000;
+  private static final int NORMAL_TRAFFIC_MS = 5_000;
   private static final String TRAINING_MIX =
       "put=40,compare-and-put=10,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
 
@@ -127,7 +127,7 @@ public final class TrainingLoad {
                   bulkConnector, member, RegistryShape.fleet(200), CONCURRENT_STARTUPS);
           RegistryClients replacementClients =
               new RegistryClients(user, member, RegistryShape.fleet(20))) {
-        CompletableFuture<Integer> started = clients.start(shouldContinue);
+        CompletableFuture<Integer> started = clients.runStartups(shouldContinue);
         CompletableFuture<Integer> replaced =
             replacementClients
                 .watch()
@@ -277,7 +277,7 @@ public final class TrainingLoad {
       registry.watch().join();
       OpenLoopTraffic traffic = new OpenLoopTraffic(registry);
       traffic.start(/* perSecond= */ 1_500, /* maxInFlight= */ 32);
-      Waits.pause(NORMAL_MILLIS);
+      Waits.pause(NORMAL_TRAFFIC_MS);
       traffic.stop(TTL_SECONDS).join();
     }
   }

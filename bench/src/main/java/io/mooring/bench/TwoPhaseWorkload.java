@@ -67,9 +67,9 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
     fitRounds(DEFAULT_BUDGET_SECONDS, 2.0 * seconds + SETTLING_SECONDS);
   }
 
-  private void fitRounds(double leftSeconds, double turnSeconds) {
+  private void fitRounds(double remainingSeconds, double turnSeconds) {
     roundRunner.setDefault(
-        rounds != null ? rounds : Math.max(MIN_ROUNDS, (int) (leftSeconds / turnSeconds)));
+        rounds != null ? rounds : Math.max(MIN_ROUNDS, (int) (remainingSeconds / turnSeconds)));
   }
 
   @Override
@@ -89,12 +89,13 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
     ConnectedTarget.awaitIdle(targets);
     double turnBudget = 4 * Math.max(1, seconds); // a shorter phase doesn't settle any faster
     int warmUpRounds = Math.min(MAX_WARM_UP_ROUNDS, (int) (warmUp.maxSeconds() / turnBudget));
-    double leftSeconds =
+    double remainingSeconds =
         BUDGET_WITH_STARTUP_SECONDS - (double) progress.elapsedSeconds() / targets.size();
-    leftSeconds = Math.max(MIN_BUDGET_SECONDS, Math.min(DEFAULT_BUDGET_SECONDS, leftSeconds));
+    remainingSeconds =
+        Math.max(MIN_BUDGET_SECONDS, Math.min(DEFAULT_BUDGET_SECONDS, remainingSeconds));
     boolean compiling = true;
     for (int i = 0; i < warmUpRounds && compiling; i++) {
-      progress.step("warm-up round");
+      progress.startStep("warm-up round");
       long startNs = System.nanoTime();
       Rounds.runOnce(targets, connectedTarget -> measureTarget(connectedTarget, targets));
       double turnSeconds = (System.nanoTime() - startNs) / 1e9 / targets.size();
@@ -102,8 +103,8 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
           targets.stream()
               .anyMatch(
                   it -> warmUp.isCompiling(it.name(), TargetWarmUp.IDLE_COMPILER_MS_PER_SECOND));
-      leftSeconds -= turnSeconds;
-      fitRounds(leftSeconds, turnSeconds);
+      remainingSeconds -= turnSeconds;
+      fitRounds(remainingSeconds, turnSeconds);
       warmUp.onWarmUpRound();
       report().clear();
       resourceMeter.clear();
@@ -114,10 +115,11 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
 
   @Override
   final Map<ReliabilityIssue, String> reliabilityWarnings() {
-    Map<ReliabilityIssue, String> doubts = resourceMeter.reliabilityWarnings(roundRunner.rounds());
+    Map<ReliabilityIssue, String> warningsByIssue =
+        resourceMeter.reliabilityWarnings(roundRunner.rounds());
     if (warmUp.stillWarmingUp().stream().anyMatch(Targets::isEngine)) {
-      doubts.put(ReliabilityIssue.WARMING_UP, warmUp.warnings().get(0));
+      warningsByIssue.put(ReliabilityIssue.WARMING_UP, warmUp.warnings().get(0));
     }
-    return doubts;
+    return warningsByIssue;
   }
 }

@@ -70,10 +70,10 @@ final class WatchBench extends TwoPhaseWorkload {
     String target = connectedTarget.name();
     try (FanOut fanOut = open(connectedTarget)) {
       FanOut.Outcome paced = run(connectedTarget, fanOut, fixedRate());
-      latencies.add(target, paced.last());
-      toFirstWatcher.add(target, paced.first().getValueAtPercentile(50));
-      toLastWatcher.add(target, paced.last().getValueAtPercentile(50));
-      p99ToLastWatcher.add(target, paced.last().getValueAtPercentile(99));
+      latencies.add(target, paced.toLastWatcher());
+      toFirstWatcher.add(target, paced.toFirstWatcher().getValueAtPercentile(50));
+      toLastWatcher.add(target, paced.toLastWatcher().getValueAtPercentile(50));
+      p99ToLastWatcher.add(target, paced.toLastWatcher().getValueAtPercentile(99));
       connectedTarget.compactAll();
       ResourceMeter.FullLoad full = () -> run(connectedTarget, fanOut, 0).events();
       throughput.add(
@@ -124,12 +124,15 @@ final class WatchBench extends TwoPhaseWorkload {
       ConnectedTarget connectedTarget,
       FanOut fanOut,
       double perSecond,
-      double length,
+      double phaseSeconds,
       ClientPool.PhaseListener listener)
       throws IOException {
     String target = connectedTarget.name();
     FanOut.Outcome outcome =
-        fanOut.run(perSecond, length, connectedTarget.withPeriodicCompaction(length, listener));
+        fanOut.run(
+            perSecond,
+            phaseSeconds,
+            connectedTarget.withPeriodicCompaction(phaseSeconds, listener));
     if (outcome.missed() > 0) {
       warnings.add(
           Text.format(

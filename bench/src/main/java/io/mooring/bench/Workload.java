@@ -87,7 +87,7 @@ abstract class Workload {
   boolean supportsQuick;
 
   final Scope scope;
-  private final List<Object> groups = new ArrayList<>();
+  private final List<Object> usedGroups = new ArrayList<>();
 
   Workload(WorkloadContext context, Scope scope) {
     this.context = context;
@@ -108,12 +108,12 @@ abstract class Workload {
    * {@link Plan} reports all other options as unused.
    */
   final void uses(Object... optionGroups) {
-    groups.addAll(List.of(optionGroups));
+    usedGroups.addAll(List.of(optionGroups));
   }
 
   /** Returns the objects whose fields hold this workload's options. */
   final List<Object> optionHolders() {
-    return Stream.concat(groups.stream(), Stream.of(this)).toList();
+    return Stream.concat(usedGroups.stream(), Stream.of(this)).toList();
   }
 
   /** Returns the workload's name on the command line. */
@@ -175,7 +175,7 @@ abstract class Workload {
    */
   final Section section(String description, List<Metric> metrics) {
     String settings =
-        (groups.contains(compaction) ? compaction.describe() : "")
+        (usedGroups.contains(compaction) ? compaction.describe() : "")
             + (context.run().isProduction() ? ProductionSettings.DESCRIPTION : "");
     if (context.run().peerDelayNs() > 0) {
       settings +=

@@ -25,7 +25,7 @@ import java.util.Map;
  * @param isRegistry whether the keys have leases and watchers
  */
 record WorkloadContext(
-    HostApplication program,
+    HostApplication application,
     RunOptions run,
     StoreOptions store,
     ClientOptions clients,
@@ -42,16 +42,17 @@ record WorkloadContext(
    * once.
    */
   static WorkloadContext of(
-      HostApplication program,
+      HostApplication application,
       RunOptions run,
       Map<Path, Dataset> backups,
       boolean isRegistry,
       ProgressDisplay progress) {
     ClientOptions clients = new ClientOptions();
     StoreOptions store =
-        new StoreOptions(file -> backups.computeIfAbsent(file, it -> readBackup(it, program, run)));
+        new StoreOptions(
+            file -> backups.computeIfAbsent(file, it -> readBackup(it, application, run)));
     return new WorkloadContext(
-        program,
+        application,
         run,
         store,
         clients,
@@ -76,9 +77,10 @@ record WorkloadContext(
     return ClientPool.connect(connector, members, keySpace(), clients.count(), run.threads());
   }
 
-  private static Dataset readBackup(Path file, HostApplication program, RunOptions run) {
+  private static Dataset readBackup(Path file, HostApplication application, RunOptions run) {
     try {
-      Dataset data = new BackupData(each -> program.readBackup(file, each), run.dataDirectory());
+      Dataset data =
+          new BackupData(each -> application.readBackup(file, each), run.dataDirectory());
       if (data.count() == 0) {
         throw new IllegalArgumentException("--from: the backup " + file + " contains no keys");
       }

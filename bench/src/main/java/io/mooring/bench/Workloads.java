@@ -42,7 +42,7 @@ final class Workloads {
    * Returns a new workload for a command-line argument. An unknown name is treated as a request
    * mix.
    */
-  static Workload named(String word, WorkloadContext context) {
+  static Workload create(String word, WorkloadContext context) {
     return all(context).stream()
         .filter(workload -> workload.name().equals(word))
         .findFirst()

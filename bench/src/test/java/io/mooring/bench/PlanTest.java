@@ -79,7 +79,7 @@ class PlanTest {
     }
 
     @Override
-    public Duration duration(String text) {
+    public Duration parseDuration(String text) {
       return text.endsWith("ms")
           ? Duration.ofMillis(Long.parseLong(text.replace("ms", "")))
           : Duration.parse("PT" + text);
@@ -257,7 +257,7 @@ class PlanTest {
     assertThat(sections(parse("fleet --normal-load --rate 0")).get(0).description())
         .contains("500 per second");
     Plan given = parse("fleet --rounds 2 --normal-load --warm-up 20 --seconds 10 --rate 70");
-    assertThat(given.ignored).isEmpty();
+    assertThat(given.ignoredOptions).isEmpty();
     assertThat(sections(given).get(0).description()).contains("70 per second", "20 to 30 s");
     assertThat(given.steps.get(0).workloads().get(0).roundRunner.rounds()).isEqualTo(2);
   }
@@ -287,7 +287,7 @@ class PlanTest {
     assertThat(load.warmUp.maxSeconds()).isEqualTo(warmUp);
     assertThat(load.seconds).isEqualTo(seconds);
     assertThat(load.roundRunner.rounds()).isEqualTo(rounds);
-    assertThat(plan.ignored).isEmpty();
+    assertThat(plan.ignoredOptions).isEmpty();
     assertThat(plan.warnings).singleElement().asString().contains("can't tell");
   }
 
@@ -462,7 +462,7 @@ class PlanTest {
   }
 
   private static Map<String, String> ignored(String line) {
-    return parse(line).ignored;
+    return parse(line).ignoredOptions;
   }
 
   @ParameterizedTest

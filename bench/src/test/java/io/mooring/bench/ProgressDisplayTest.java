@@ -13,10 +13,10 @@ class ProgressDisplayTest {
   void eachStepIsALineWithTheElapsedTime() {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ProgressDisplay progress = new ProgressDisplay(new PrintStream(out, true, UTF_8));
-    progress.step("a");
-    progress.step("b");
+    progress.startStep("a");
+    progress.startStep("b");
     progress.end();
-    progress.step("c");
+    progress.startStep("c");
     assertThat(out.toString(UTF_8)).matches("(?s).*\\d:\\d\\d  a.*\\d:\\d\\d  b\\s*");
   }
 }

@@ -32,8 +32,8 @@ import picocli.CommandLine.Spec;
     description = "Benchmark the storage engines, or any server with the etcd v3 API.")
 final class BenchCommand implements Command {
 
-  private final BenchHost program = new BenchHost();
-  private final CommandSyntax syntax = new CommandSyntax(program);
+  private final BenchHost host = new BenchHost();
+  private final CommandSyntax syntax = new CommandSyntax(host);
   private CommandSpec spec = CommandSpec.create();
 
   /**
@@ -60,14 +60,14 @@ final class BenchCommand implements Command {
   @Override
   public int run(Invocation invocation) {
     ParseResult parsed = spec.commandLine().getParseResult();
-    String line = "./mooring " + Secrets.hideInCommand(parsed.originalArgs());
+    String commandLine = "./mooring " + Secrets.hideInCommand(parsed.originalArgs());
     try {
       Benchmark.run(
           loads,
           syntax.arguments(parsed),
           needsUser -> credentials(invocation, needsUser),
-          line,
-          program,
+          commandLine,
+          host,
           invocation.out(),
           invocation::noteIgnored);
       return 0;

@@ -61,7 +61,7 @@ final class BenchHost implements io.mooring.bench.options.HostApplication {
   }
 
   @Override
-  public @Nullable Duration duration(String text) {
+  public @Nullable Duration parseDuration(String text) {
     Long nanos = GoDuration.parse(text);
     return nanos == null ? null : Duration.ofNanos(nanos);
   }
@@ -79,7 +79,7 @@ final class BenchHost implements io.mooring.bench.options.HostApplication {
 
   @Override
   public Path makeCertificates(Path directory) {
-    return CertCommand.forLoopback(directory);
+    return CertCommand.createForLoopback(directory);
   }
 
   @Override
@@ -99,7 +99,7 @@ final class BenchHost implements io.mooring.bench.options.HostApplication {
             "/metrics returned HTTP %s; use a client URL or one from --listen-metrics-urls"
                 .formatted(request.getResponseCode()));
       }
-      return MemberHttp.text(request);
+      return MemberHttp.readText(request);
     } catch (UnknownHostException e) {
       throw new IOException("no such host", e);
     }

@@ -182,8 +182,8 @@ public final class Commands {
    * @return the result of {@link Command#run}
    */
   public static int run(List<String> words, Invocation invocation) {
-    int at = GlobalOptions.firstIndexAfterOptions(words);
-    String name = at < words.size() ? words.get(at) : "";
+    int commandIndex = GlobalOptions.firstIndexAfterOptions(words);
+    String name = commandIndex < words.size() ? words.get(commandIndex) : "";
     if (name.equals("--help") || name.equals("-h")) {
       return run(List.of("help"), invocation);
     }
@@ -192,9 +192,9 @@ public final class Commands {
           "expected a command after the global options; all other options go after the command"
               + " (see mooring help)");
     }
-    CommandLine program = model(name, Secrets.hasCredentialOption(words.subList(0, at)));
-    Command command = CommandParser.parse(program, words);
-    for (String option : CommandParser.overriddenOptions(program)) {
+    CommandLine parser = model(name, Secrets.hasCredentialOption(words.subList(0, commandIndex)));
+    Command command = CommandParser.parse(parser, words);
+    for (String option : CommandParser.overriddenOptions(parser)) {
       invocation.noteIgnored("an earlier " + option, "the last one counts");
     }
     try {
@@ -257,7 +257,7 @@ public final class Commands {
         Stream.concat(Stream.of("start"), ALL.stream().map(Commands::nameOf)).toList();
     String synonym = SYNONYMS.get(name);
     String hint =
-        synonym == null ? Suggestions.hint(name, names, "") : Suggestions.suggest(synonym);
+        synonym == null ? Suggestions.hint(name, names, "") : Suggestions.didYouMean(synonym);
     throw UsageException.invalid(
         "unknown command "
             + (afterCredentials ? Hints.NOT_SHOWN : ConfigException.quote(name))

@@ -35,9 +35,9 @@ final class CompletionCommand implements Command {
     if (!List.of("bash", "zsh").contains(shell)) {
       throw UsageException.invalid("completion", shell, "must be bash or zsh");
     }
-    CommandLine program = Commands.model().addSubcommand("start", CommandSpec.create());
-    addUnparsedOptions(program);
-    invocation.out().print(AutoComplete.bash("mooring", program));
+    CommandLine root = Commands.model().addSubcommand("start", CommandSpec.create());
+    addUnparsedOptions(root);
+    invocation.out().print(AutoComplete.bash("mooring", root));
     return 0;
   }
 
@@ -47,7 +47,7 @@ final class CompletionCommand implements Command {
     spec.addOption(OptionSpec.builder("--help").build());
     if (spec.qualifiedName().matches("mooring( start| config show| config check)?")) {
       for (Flag flag : FlagCatalogue.instance().all()) {
-        if (flag.treatment() == Flag.Treatment.HONOURED) {
+        if (flag.treatment() == Flag.Treatment.SUPPORTED) {
           Class<?> type = flag.kind() == Flag.Kind.SWITCH ? boolean.class : String.class;
           spec.addOption(OptionSpec.builder("--" + flag.name()).type(type).build());
         }

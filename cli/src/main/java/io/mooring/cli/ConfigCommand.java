@@ -149,7 +149,7 @@ final class ConfigCommand {
     for (Flag flag : FlagCatalogue.instance().all()) {
       Setting setting = startup.settings.get(flag.name());
       boolean isSet = setting.source() != Source.DEFAULT;
-      if (isSet || flag.treatment() == Treatment.HONOURED) {
+      if (isSet || flag.treatment() == Treatment.SUPPORTED) {
         String value = setting.printable();
         String origin = setting.origin();
         if (flag.name().equals("data-dir")) {
@@ -157,7 +157,7 @@ final class ConfigCommand {
         } else if (flag.name().equals("storage-engine")) {
           value = startup.engine;
           origin = startup.engineOrigin;
-        } else if (flag.treatment() == Treatment.NOTED) {
+        } else if (flag.treatment() == Treatment.IGNORED) {
           origin += " (no effect)";
         }
         out.printf(format, flag.name(), orDash(value), origin, orDash(flag.defaultValue()));
@@ -194,17 +194,17 @@ final class ConfigCommand {
       out.append("\n# ").append(group.title()).append('\n');
       for (Flag flag : FlagCatalogue.instance().all()) {
         if (flag.group() == group
-            && flag.treatment() == Treatment.HONOURED
+            && flag.treatment() == Treatment.SUPPORTED
             && !flag.name().equals("config-file")) {
           out.append("\n# ").append(flag.help()).append("\n#").append(flag.name()).append(':');
-          out.append(flag.defaultValue().isEmpty() ? "" : " " + yaml(flag)).append('\n');
+          out.append(flag.defaultValue().isEmpty() ? "" : " " + defaultAsYaml(flag)).append('\n');
         }
       }
     }
     return out.toString();
   }
 
-  private static String yaml(Flag flag) {
+  private static String defaultAsYaml(Flag flag) {
     return flag.defaultValue().matches("[a-zA-Z0-9.][a-zA-Z0-9.:/-]*")
         ? flag.defaultValue()
         : "'" + flag.defaultValue().replace("'", "''") + "'";
@@ -226,7 +226,7 @@ final class ConfigCommand {
     for (Group group : Group.values()) {
       out.append("\n## ").append(group.title()).append("\n\n");
       out.append("| Setting | Default | Description |\n|---|---|---|\n");
-      rows(out, group, Treatment.HONOURED);
+      appendRows(out, group, Treatment.SUPPORTED);
     }
     out.append(
         """
@@ -240,29 +240,30 @@ final class ConfigCommand {
         """);
     Map<String, StringJoiner> namesByReason = new LinkedHashMap<>();
     for (Flag flag : FlagCatalogue.instance().all()) {
-      if (flag.treatment() == Treatment.NOTED) {
+      if (flag.treatment() == Treatment.IGNORED) {
         namesByReason
             .computeIfAbsent(flag.help(), reason -> new StringJoiner("`, `", "| `", "` | "))
             .add(flag.name());
       }
     }
-    namesByReason.forEach((reason, names) -> out.append(names).append(cell(reason)).append(" |\n"));
+    namesByReason.forEach(
+        (reason, names) -> out.append(names).append(escapeCell(reason)).append(" |\n"));
     return out.toString();
   }
 
-  private static void rows(StringBuilder out, Group group, Treatment treatment) {
+  private static void appendRows(StringBuilder out, Group group, Treatment treatment) {
     for (Flag flag : FlagCatalogue.instance().all()) {
       if (flag.group() == group && flag.treatment() == treatment) {
         String value = flag.defaultValue();
         out.append("| `").append(flag.name()).append("` | ");
-        out.append(value.isEmpty() ? "" : "`" + cell(value) + "`").append(" | ");
-        out.append(cell(flag.help()));
+        out.append(value.isEmpty() ? "" : "`" + escapeCell(value) + "`").append(" | ");
+        out.append(escapeCell(flag.help()));
         out.append(" |\n");
       }
     }
   }
 
-  private static String cell(String text) {
+  private static String escapeCell(String text) {
     return text.replace("|", "\\|").replace("<", "&lt;");
   }
 }

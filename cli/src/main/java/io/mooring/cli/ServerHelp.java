@@ -57,8 +57,8 @@ final class ServerHelp {
   private static void append(StringBuilder out, Flag flag) {
     char mark =
         switch (flag.treatment()) {
-          case HONOURED -> ' ';
-          case NOTED -> '*';
+          case SUPPORTED -> ' ';
+          case IGNORED -> '*';
         };
     int start = out.length();
     out.append("  ").append(mark).append(" --").append(flag.name());
@@ -67,7 +67,7 @@ final class ServerHelp {
       out.append(' ');
     } while (out.length() - start < HELP_COLUMN);
     append(out, flag.help(), start);
-    if (!flag.defaultValue().isEmpty() && flag.treatment() != Treatment.NOTED) {
+    if (!flag.defaultValue().isEmpty() && flag.treatment() != Treatment.IGNORED) {
       append(out, "(default: " + flag.defaultValue() + ")", start);
     }
     out.append('\n');

@@ -42,12 +42,12 @@ final class SimCommand implements Command {
       paramLabel = "N",
       description = "Seed of the first run; later runs increment it (default: random)")
   void seed(String text) {
-    firstSeed = number("seed", text, 0);
+    firstSeed = parseNumber("seed", text, 0);
   }
 
   @Option(names = "--seeds", order = 2, paramLabel = "K", description = "Number of runs")
   void seeds(String text) {
-    seeds = number("seeds", text, 1);
+    seeds = parseNumber("seeds", text, 1);
   }
 
   @Option(
@@ -57,7 +57,7 @@ final class SimCommand implements Command {
       description =
           "Start no new run after this many minutes (default: 1, or unlimited with --seeds)")
   void minutes(String text) {
-    minutes = number("minutes", text, 1);
+    minutes = parseNumber("minutes", text, 1);
   }
 
   @Option(
@@ -66,7 +66,7 @@ final class SimCommand implements Command {
       paramLabel = "S",
       description = "Simulated seconds of fault injection per run (default: 15)")
   void seconds(String text) {
-    seconds = number("seconds", text, 1);
+    seconds = parseNumber("seconds", text, 1);
   }
 
   @Option(
@@ -86,7 +86,7 @@ final class SimCommand implements Command {
   /**
    * Parses a number. An invalid value exits with 2, because 1 means that a guarantee was violated.
    */
-  private static long number(String name, String text, long min) {
+  private static long parseNumber(String name, String text, long min) {
     // At most 18 digits, so that the seed plus the number of runs cannot overflow.
     if (!text.matches("\\d{1,18}") || Long.parseLong(text) < min) {
       throw UsageException.syntax("sim: --" + name + " must be a positive number");
@@ -97,10 +97,10 @@ final class SimCommand implements Command {
   @Override
   public int run(Invocation invocation) {
     invocation.host().disableLogging(); // the simulated members log thousands of faults
-    long limit = minutes != null ? minutes : seeds == Long.MAX_VALUE ? 1 : Long.MAX_VALUE;
+    long limitMinutes = minutes != null ? minutes : seeds == Long.MAX_VALUE ? 1 : Long.MAX_VALUE;
     try {
       return new Simulation(invocation.out(), seconds, engine)
-          .run(firstSeed, seeds, TimeUnit.MINUTES.toNanos(limit));
+          .run(firstSeed, seeds, TimeUnit.MINUTES.toNanos(limitMinutes));
     } catch (IOException e) {
       throw new StartupException("sim: cannot create a temporary directory: " + e.getMessage());
     }

@@ -61,7 +61,7 @@ public final class Main {
   /** Returns an exit code, or {@link Command#RUNNING}. */
   private static int run(boolean startsMember, String[] args) {
     try {
-      return startsMember ? server(args) : command(args);
+      return startsMember ? runMember(args) : runCommand(args);
     } catch (UsageException e) {
       return fail(e, e.exitCode());
     } catch (ConfigException e) {
@@ -78,7 +78,7 @@ public final class Main {
     return exitCode;
   }
 
-  private static int command(String... args) {
+  private static int runCommand(String... args) {
     CommandProcess host = new CommandProcess(() -> LocalCluster.defaultEndpoints(Path.of("")));
     Invocation invocation =
         new Invocation(System.in, OUT, ERR, System.getenv(), Clock.systemUTC(), host);
@@ -91,11 +91,11 @@ public final class Main {
    * Handles a member's command line. Server flags have their own parser, so that startup does not
    * load picocli.
    */
-  private static int server(String[] rawArgs) {
+  private static int runMember(String[] rawArgs) {
     String[] args = GlobalOptions.moveStartToFront(List.of(rawArgs)).toArray(new String[0]);
     Parsed parsed = CommandLineParser.parse(args);
     return switch (parsed.action()) {
-      case HELP -> args[0].equals("start") ? command("help", "start") : command("help");
+      case HELP -> args[0].equals("start") ? runCommand("help", "start") : runCommand("help");
       case VERSION -> {
         OUT.print(ProgramInfo.versions());
         yield 0;

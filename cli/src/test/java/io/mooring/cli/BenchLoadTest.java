@@ -82,7 +82,8 @@ class BenchLoadTest {
 
   @AfterAll
   static void stop() throws IOException {
-    ClientPool.clean(connector, new Endpoint("127.0.0.1", member.clientPort(), false), SPACE);
+    ClientPool.deleteKeysAndLeases(
+        connector, new Endpoint("127.0.0.1", member.clientPort(), false), SPACE);
     load.close();
     connector.close();
     member.close();
@@ -130,9 +131,9 @@ class BenchLoadTest {
         twoClients.prepare(1);
       }
       long filledRevision = countAll(endpoint).getHeader().getRevision();
-      ClientPool.clean(connector, endpoint, space);
+      ClientPool.deleteKeysAndLeases(connector, endpoint, space);
       // Finding nothing to remove is no failure.
-      ClientPool.clean(connector, endpoint, space);
+      ClientPool.deleteKeysAndLeases(connector, endpoint, space);
       RangeResponse keys = countAll(endpoint);
       assertThat(keys.getCount()).isZero();
       assertThat(keys.getHeader().getRevision()).isEqualTo(filledRevision + 3);
@@ -175,10 +176,11 @@ class BenchLoadTest {
         Recorder recorder = clients.run(mix, 200, 0.5, ClientPool.PhaseListener.NONE);
         assertThat(recorder.failures()).isEmpty();
         assertThat(recorder.allLatencies().getTotalCount()).isEqualTo(100);
-        assertThat(fanOut.run(100, 0.3, ClientPool.PhaseListener.NONE).last().getTotalCount())
+        assertThat(
+                fanOut.run(100, 0.3, ClientPool.PhaseListener.NONE).toLastWatcher().getTotalCount())
             .isEqualTo(30);
       }
-      ClientPool.clean(connector, endpoints.get(0), space);
+      ClientPool.deleteKeysAndLeases(connector, endpoints.get(0), space);
       assertThat(countAll(endpoints.get(0)).getCount()).isZero();
     }
   }
@@ -244,7 +246,7 @@ class BenchLoadTest {
     registry.register().join();
     registry.watch().join();
     registry.deploy(20);
-    registry.change(100, 1).join();
+    registry.updateAtRate(100, 1).join();
     RegistryClients.Outcome outcome = registry.outcome(10).join();
     Histogram lateUs = registry.stopRenewing(5, 30).join();
     registry.finish().join();
@@ -271,8 +273,8 @@ class BenchLoadTest {
     RegistryClients.Outcome outcome = registry.outcome(10).join();
     assertThat(outcome.missed()).isZero();
     assertThat(outcome.expired()).isZero();
-    assertThat(registry.latencies().join().getTotalCount()).isEqualTo(80 * 4);
-    assertThat(registry.renewed()).isPositive();
+    assertThat(registry.takeLatencies().join().getTotalCount()).isEqualTo(80 * 4);
+    assertThat(registry.renewalCount()).isPositive();
     registry.finish().join();
   }
 
@@ -291,7 +293,7 @@ class BenchLoadTest {
 
     assertThat(traffic.stop(30).join()).as("requests without a response").isZero();
     assertThat(registry.outcome(30).join().warnings("member")).isEmpty();
-    assertThat(registry.latencies().join().getTotalCount())
+    assertThat(registry.takeLatencies().join().getTotalCount())
         .as("each replacement reaches the 20 watchers of its service")
         .isEqualTo(20 * registry.outcome(0).join().replaced());
     registry.finish().join();
@@ -301,7 +303,7 @@ class BenchLoadTest {
     await()
         .until(
             () ->
-                traffic.latencies().join().values().stream()
+                traffic.takeLatencies().join().values().stream()
                     .allMatch(it -> it.getTotalCount() > 0));
   }
 
@@ -333,12 +335,13 @@ class BenchLoadTest {
       FanOut.Outcome full = fanOut.run(0, 0.3, ClientPool.PhaseListener.NONE);
       assertThat(full.missed()).isZero();
       assertThat(full.failure()).isEmpty();
-      assertThat(full.last().getTotalCount()).isPositive();
+      assertThat(full.toLastWatcher().getTotalCount()).isPositive();
       FanOut.Outcome paced = fanOut.run(100, 0.5, ClientPool.PhaseListener.NONE);
       assertThat(paced.missed()).isZero();
-      assertThat(paced.first().getTotalCount()).isEqualTo(50);
-      assertThat(paced.last().getTotalCount()).isEqualTo(50);
-      assertThat(paced.last().getMean()).isGreaterThanOrEqualTo(paced.first().getMean());
+      assertThat(paced.toFirstWatcher().getTotalCount()).isEqualTo(50);
+      assertThat(paced.toLastWatcher().getTotalCount()).isEqualTo(50);
+      assertThat(paced.toLastWatcher().getMean())
+          .isGreaterThanOrEqualTo(paced.toFirstWatcher().getMean());
     }
   }
 
@@ -381,17 +384,17 @@ class BenchLoadTest {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
     PeriodicCompactor compaction = new PeriodicCompactor(connector, 100);
     ClientPool.PhaseListener phase =
-        compaction.during(200, List.of(endpoint), ClientPool.PhaseListener.NONE);
+        compaction.wrapListener(200, List.of(endpoint), ClientPool.PhaseListener.NONE);
     long first = countAll(endpoint).getHeader().getRevision();
     phase.mayStop(0, 0);
-    assertThat(compaction.takeProblems()).isEmpty();
+    assertThat(compaction.takeWarnings()).isEmpty();
     load.prepare(1);
     phase.mayStop(99, 0);
-    assertThat(compaction.takeProblems()).isEmpty();
+    assertThat(compaction.takeWarnings()).isEmpty();
     assertThat(keysAt(endpoint, first - 1)).isNotEmpty();
 
     phase.mayStop(100, 0);
-    assertThat(compaction.takeProblems()).isEmpty();
+    assertThat(compaction.takeWarnings()).isEmpty();
     assertThatThrownBy(() -> keysAt(endpoint, first - 1)).hasMessageContaining("compacted");
     assertThat(keysAt(endpoint, first)).isNotEmpty();
   }

@@ -40,7 +40,7 @@ class CertificateDrainTest {
     writer.write("server", ca.issue("server", List.of("127.0.0.1"), Use.SERVER, now, day));
     writer.write("root", ca.issue("root", List.of(), Use.CLIENT, now, day));
     writer.write("ann", ca.issue("ann", List.of(), Use.CLIENT, now, day));
-    TestAuthority.write(files.resolve("ca.crt"), CertifiedKey.pem(ca.key().certificate()));
+    TestAuthority.write(files.resolve("ca.crt"), CertifiedKey.toPem(ca.key().certificate()));
     node =
         TestNode.start(
             files.resolve("data"),

@@ -50,7 +50,7 @@ class CommandTlsTest {
     other.write("server", ca.issue("server", List.of("127.0.0.1"), Use.SERVER, now, day));
     other.write("ann", ca.issue("ann", List.of(), Use.CLIENT, now, day));
     other.write("old", ca.issue("old", List.of(), Use.CLIENT, now.minus(day).minus(day), day));
-    TestAuthority.write(files.resolve("ca.crt"), CertifiedKey.pem(ca.key().certificate()));
+    TestAuthority.write(files.resolve("ca.crt"), CertifiedKey.toPem(ca.key().certificate()));
     plain = TestNode.start(files.resolve("plain"), "memory");
     secure =
         TestNode.start(

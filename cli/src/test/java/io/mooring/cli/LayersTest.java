@@ -196,15 +196,15 @@ class LayersTest {
             new TlsConfig.KeyFiles(
                 new PemFile("cert-file", Path.of("/c/crt")),
                 new PemFile("key-file", Path.of("/c/key"))));
-    assertThat(clients.trust().names()).containsExactly("a", "b");
-    assertThat(clients.trust().userNames()).isTrue();
+    assertThat(clients.trust().allowedCommonNames()).containsExactly("a", "b");
+    assertThat(clients.trust().identifiesUsers()).isTrue();
     assertThat(clients.protocols().cipherSuites())
         .contains("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256")
         .doesNotContain("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
     TlsConfig peers = config.tls().peers();
     assertThat(peers.selfSigned())
         .isEqualTo(new TlsConfig.SelfSigned(Path.of("/d/fixtures/peer"), List.of("localhost"), 1));
-    assertThat(peers.trust().userNames()).isFalse();
+    assertThat(peers.trust().identifiesUsers()).isFalse();
   }
 
   @Test

@@ -92,9 +92,10 @@ public final class Candidate implements AutoCloseable {
   public CompletableFuture<Void> closeAsync() {
     closed = true;
     steps.run(this::withdraw);
-    CompletableFuture<Void> left = ended.exceptionally(error -> null);
-    steps.after(transport.timeout().toNanos(), left, () -> left.complete(null));
-    return transport.publish(left);
+    CompletableFuture<Void> closedOrTimedOut = ended.exceptionally(error -> null);
+    steps.after(
+        transport.timeout().toNanos(), closedOrTimedOut, () -> closedOrTimedOut.complete(null));
+    return transport.publish(closedOrTimedOut);
   }
 
   /**
@@ -113,7 +114,7 @@ public final class Candidate implements AutoCloseable {
     if (!closed) {
       Claim next = claimFactory.get();
       claim = next;
-      steps.then(next.await(), hold -> lead(next, hold), error -> campaignFailed(next, error));
+      steps.then(next.await(), hold -> lead(next, hold), error -> onCampaignFailed(next, error));
     }
   }
 
@@ -127,7 +128,7 @@ public final class Candidate implements AutoCloseable {
     }
   }
 
-  private void campaignFailed(Claim failed, MooringException error) {
+  private void onCampaignFailed(Claim failed, MooringException error) {
     if (closed || error.reason() == Reason.CLOSED) {
       resign(failed, null);
     } else if (StepExecutor.isTransient(error)

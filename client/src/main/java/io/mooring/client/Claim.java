@@ -89,13 +89,13 @@ final class Claim {
   private final String prefix;
   private final int permits;
   private final String value;
-  private final Consumer<Session.State> sessionListener = this::sessionChanged;
+  private final Consumer<Session.State> sessionListener = this::onSessionChanged;
 
   /** Completes with the hold, or empty if the wait timed out. */
   private final CompletableFuture<Optional<Hold>> outcome = new CompletableFuture<>();
 
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private final CompletableFuture<Void> left = new CompletableFuture<>();
+  private final CompletableFuture<Void> leftQueue = new CompletableFuture<>();
 
   private volatile State state = State.PREPARING;
   private volatile @Nullable Session session;
@@ -152,9 +152,9 @@ final class Claim {
   /** Joins the queue and waits for at most the given time. */
   CompletableFuture<Optional<Hold>> await(Duration wait) {
     long waitNs = TimeUnit.NANOSECONDS.convert(wait);
-    long limitNs = Math.max(waitNs, client.transport().timeout().toNanos());
+    long responseTimeoutNs = Math.max(waitNs, client.transport().timeout().toNanos());
     steps.after(waitNs, outcome, this::onWaitTimeout);
-    steps.after(limitNs, outcome, this::onResponseTimeout);
+    steps.after(responseTimeoutNs, outcome, this::onResponseTimeout);
     return start(Function.identity());
   }
 
@@ -186,7 +186,7 @@ final class Claim {
 
   CompletableFuture<Void> release() {
     abandon();
-    return client.transport().publish(left);
+    return client.transport().publish(leftQueue);
   }
 
   private void abandon() {
@@ -205,7 +205,7 @@ final class Claim {
             : client.session(),
         this::begin,
         this::fail);
-    return steps.handOver(outcome.thenApply(convert), this::abandon);
+    return steps.toCallerFuture(outcome.thenApply(convert), this::abandon);
   }
 
   private void begin(Session claimSession) {
@@ -290,7 +290,11 @@ final class Claim {
     if (!state.hasLeft()) {
       ownKeyExists = false;
       ownKeyWatch =
-          steps.watch(client, Watch.key(key).withListing(), this::ownKeyChanged, this::watchFailed);
+          steps.watch(
+              client,
+              Watch.key(key).withListing(),
+              this::onOwnKeyChanged,
+              this::onOwnKeyWatchFailed);
     }
   }
 
@@ -298,7 +302,7 @@ final class Claim {
    * A failed watch says nothing about the key, so the claim remains valid for as long as its
    * session does.
    */
-  private void watchFailed(MooringException error) {
+  private void onOwnKeyWatchFailed(MooringException error) {
     if (error.reason() == Reason.CLOSED) {
       fail(error);
     } else {
@@ -306,7 +310,7 @@ final class Claim {
     }
   }
 
-  private void ownKeyChanged(WatchUpdate update) {
+  private void onOwnKeyChanged(WatchUpdate update) {
     // A listing contains only the changes since the last update. If the first listing is empty, the
     // key is absent.
     for (WatchEvent event : update.events()) {
@@ -350,11 +354,11 @@ final class Claim {
     } else if (timedOut) {
       giveUp();
     } else {
-      awaitDelete(ahead, revision);
+      watchKeysAhead(ahead, revision);
     }
   }
 
-  private void awaitDelete(List<KeyValue> ahead, long revision) {
+  private void watchKeysAhead(List<KeyValue> ahead, long revision) {
     Set<Bytes> keys = ahead.stream().map(KeyValue::key).collect(Collectors.toSet());
     Watch watch = permits == 1 ? Watch.of(KeyRange.key(ahead.get(0).key())) : Watch.prefix(prefix);
     keysAheadWatch =
@@ -364,22 +368,22 @@ final class Claim {
             update -> {
               if (update.events().stream()
                   .anyMatch(it -> it.type() == WatchEvent.Type.DELETE && keys.contains(it.key()))) {
-                wake();
+                recheckPosition();
               }
             },
             error -> {
               if (error.reason() == Reason.COMPACTED || error.reason() == Reason.LIMIT_EXCEEDED) {
-                wake();
+                recheckPosition();
               } else {
                 fail(error);
               }
             });
     // If the watch never starts, poll instead. A claim that missed its turn would block everyone
     // behind it.
-    keysAheadWatch.onStartTimeout(this::wake);
+    keysAheadWatch.onStartTimeout(this::recheckPosition);
   }
 
-  private void wake() {
+  private void recheckPosition() {
     if (keysAheadWatch != null) {
       keysAheadWatch.close();
     }
@@ -409,11 +413,12 @@ final class Claim {
    */
   private void giveUp() {
     leave();
-    steps.then(left, done -> outcome.complete(Optional.empty()), outcome::completeExceptionally);
+    steps.then(
+        leftQueue, done -> outcome.complete(Optional.empty()), outcome::completeExceptionally);
     steps.after(DELETE_GRACE_NS, outcome, () -> outcome.complete(Optional.empty()));
   }
 
-  private void sessionChanged(Session.State sessionState) {
+  private void onSessionChanged(Session.State sessionState) {
     if (sessionState.isFinal()) {
       steps.run(this::checkSession);
     }
@@ -462,7 +467,7 @@ final class Claim {
     if (claimSession != null) {
       claimSession.removeListener(sessionListener);
     }
-    steps.after(client.transport().timeout().toNanos(), left, () -> left.complete(null));
+    steps.after(client.transport().timeout().toNanos(), leftQueue, () -> leftQueue.complete(null));
     if (state == State.JOINING) {
       state = State.WITHDRAWING;
     } else {
@@ -480,7 +485,7 @@ final class Claim {
     Session claimSession = session;
     // The keys of a session that has ended are deleted along with its lease.
     if (claimSession == null || claimSession.state().isFinal()) {
-      left.complete(null);
+      leftQueue.complete(null);
       return;
     }
     steps.then(
@@ -489,7 +494,7 @@ final class Claim {
           if (joinMayArriveLate) {
             client.latePuts().deleteIfRecreated(key, claimSession);
           }
-          left.complete(null);
+          leftQueue.complete(null);
         },
         error -> {
           if (StepExecutor.isTransient(error)) {
@@ -500,7 +505,7 @@ final class Claim {
             StepExecutor.warn(
                 "cannot delete " + key + "; it will remain until its session ends", error);
           }
-          left.complete(null);
+          leftQueue.complete(null);
         });
   }
 }

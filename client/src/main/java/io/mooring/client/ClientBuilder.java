@@ -72,7 +72,7 @@ public final class ClientBuilder {
    * default is 2 s.
    */
   public ClientBuilder failoverTimeout(Duration timeout) {
-    settings.failoverNs = ClientSettings.nanos("the failover timeout", timeout);
+    settings.failoverTimeoutNs = ClientSettings.nanos("the failover timeout", timeout);
     return this;
   }
 

@@ -40,7 +40,7 @@ public final class Discovery implements AutoCloseable {
   private final CompletableFuture<Void> firstListDelivered = new CompletableFuture<>();
 
   /** Held while the watchers are replaced or closed. */
-  private final Lock lock = new ReentrantLock();
+  private final Lock watchersLock = new ReentrantLock();
 
   private volatile Watcher watcher;
 
@@ -58,7 +58,7 @@ public final class Discovery implements AutoCloseable {
   private final Map<String, Entry> entries = new TreeMap<>();
   private final Map<String, OverrideValue> overrides = new HashMap<>();
   private boolean awaitingOverrides;
-  private boolean warnedOfOverrides;
+  private boolean warnedAboutOverrides;
 
   private record Entry(StoredInstance stored, ServiceInstance effective) {}
 
@@ -69,11 +69,11 @@ public final class Discovery implements AutoCloseable {
     this.client = client;
     this.name = name;
     this.listener = listener;
-    lock.lock();
+    watchersLock.lock();
     try {
       watcher = watch(null);
     } finally {
-      lock.unlock();
+      watchersLock.unlock();
     }
   }
 
@@ -96,14 +96,14 @@ public final class Discovery implements AutoCloseable {
   public CompletableFuture<List<ServiceInstance>> ready() {
     return instances != null
         ? CompletableFuture.completedFuture(instances())
-        : watcher.ready().thenCompose(started -> firstList()).thenApply(done -> instances());
+        : watcher.ready().thenCompose(started -> awaitFirstList()).thenApply(done -> instances());
   }
 
   /**
    * Waits for the overrides if the first list depends on them. If the overrides watch is rejected,
    * the list is still delivered.
    */
-  private CompletableFuture<Void> firstList() {
+  private CompletableFuture<Void> awaitFirstList() {
     Watcher currentOverridesWatcher = overridesWatcher;
     if (currentOverridesWatcher == null || firstListDelivered.isDone()) {
       return client.transport().publish(firstListDelivered);
@@ -144,7 +144,7 @@ public final class Discovery implements AutoCloseable {
    */
   @Override
   public void close() {
-    lock.lock();
+    watchersLock.lock();
     try {
       ended.complete(null);
       firstListDelivered.completeExceptionally(
@@ -155,7 +155,7 @@ public final class Discovery implements AutoCloseable {
         currentOverridesWatcher.close();
       }
     } finally {
-      lock.unlock();
+      watchersLock.unlock();
     }
   }
 
@@ -165,18 +165,18 @@ public final class Discovery implements AutoCloseable {
   }
 
   private void watchAgain(StepExecutor retries) {
-    lock.lock();
+    watchersLock.lock();
     try {
       if (!ended.isDone()) {
         watcher = watch(retries);
       }
     } finally {
-      lock.unlock();
+      watchersLock.unlock();
     }
   }
 
   private void watchOverrides() {
-    lock.lock();
+    watchersLock.lock();
     try {
       if (!ended.isDone()) {
         OverrideListener watchListener = new OverrideListener();
@@ -184,7 +184,7 @@ public final class Discovery implements AutoCloseable {
             client.watch(Watch.prefix(watchListener.prefix).withListing(), watchListener);
       }
     } finally {
-      lock.unlock();
+      watchersLock.unlock();
     }
   }
 
@@ -223,7 +223,7 @@ public final class Discovery implements AutoCloseable {
 
   private final class InstanceListener implements WatchListener {
     final String prefix = NamespaceKeys.prefix(client.namespace().serving(), name);
-    private boolean first = true;
+    private boolean isFirstUpdate = true;
 
     /** Tracks the backoff across consecutive rejected watches. */
     private @Nullable StepExecutor retries;
@@ -239,8 +239,8 @@ public final class Discovery implements AutoCloseable {
     }
 
     private void apply(List<WatchEvent> events) {
-      if (first) {
-        first = false;
+      if (isFirstUpdate) {
+        isFirstUpdate = false;
         entries.clear();
       }
       for (WatchEvent event : events) {
@@ -278,7 +278,7 @@ public final class Discovery implements AutoCloseable {
 
   private final class OverrideListener implements WatchListener {
     final String prefix = NamespaceKeys.prefix(client.namespace().overrides(), name);
-    private boolean first = true;
+    private boolean isFirstUpdate = true;
 
     @Override
     public void onUpdate(WatchUpdate update) {
@@ -286,8 +286,8 @@ public final class Discovery implements AutoCloseable {
     }
 
     private void apply(List<WatchEvent> events) {
-      if (first) {
-        first = false;
+      if (isFirstUpdate) {
+        isFirstUpdate = false;
         reset();
       }
       for (WatchEvent event : events) {
@@ -320,8 +320,8 @@ public final class Discovery implements AutoCloseable {
       if (error.reason() == Reason.PERMISSION_DENIED) {
         reset(); // drop the overrides, because we would no longer notice if a drain were lifted
       }
-      if (!warnedOfOverrides) {
-        warnedOfOverrides = true;
+      if (!warnedAboutOverrides) {
+        warnedAboutOverrides = true;
         StepExecutor.warn(
             "drains and weights will not apply to other frameworks' instances of %s: cannot read %s"
                 .formatted(name, prefix),

@@ -268,8 +268,8 @@ final class InstancePublisher {
         epoch.displace(key.lease(), key.since());
       }
     }
-    PutAttempt offer = putAttempt(desired, session);
-    InstanceRecord value = offer.value();
+    PutAttempt attempt = newPutAttempt(desired, session);
+    InstanceRecord value = attempt.value();
     Txn txn =
         ifUnchanged(Compare.modRevision(key(keys.overrides())).isEqualTo(overrideRevision))
             .then(
@@ -278,7 +278,7 @@ final class InstancePublisher {
     if ((value.isServing() ? standby : serving).modRevision() != 0) {
       txn = txn.then(Delete.key(key(keys.instances(!value.isServing()))));
     }
-    send(txn, offer);
+    send(txn, attempt);
   }
 
   /** Starts deleting the keys that this client owns. */
@@ -293,7 +293,7 @@ final class InstancePublisher {
     send(txn, null);
   }
 
-  private PutAttempt putAttempt(ServiceInstance requested, Session session) {
+  private PutAttempt newPutAttempt(ServiceInstance requested, Session session) {
     InstanceRecord own =
         RegistryFormat.toRecord(requested, epoch.since()).copyCheckResults(checkResults);
     return new PutAttempt(requested, own.toStoredForm(override), session);
@@ -307,7 +307,7 @@ final class InstancePublisher {
   }
 
   /** Sends a write, which is a delete if the put attempt is null. */
-  private void send(Txn write, @Nullable PutAttempt offer) {
+  private void send(Txn write, @Nullable PutAttempt attempt) {
     state = State.WRITING;
     List<Caller> callers = takeWaiting();
     RegistrationEpoch epochAtSend = epoch;
@@ -318,16 +318,19 @@ final class InstancePublisher {
             Get.key(key(keys.overrides())));
     Txn txn = write.otherwise(reads.serving(), reads.standby());
     steps.then(
-        client.executeFailIfUnresponsive(offer == null ? txn : txn.otherwise(reads.overrideKey())),
+        client.executeFailIfUnresponsive(
+            attempt == null ? txn : txn.otherwise(reads.overrideKey())),
         txnResult -> {
           if (!txnResult.succeeded()) {
             serving = observeKey(txnResult.result(reads.serving()).first());
             standby = observeKey(txnResult.result(reads.standby()).first());
           }
           boolean inDesiredState =
-              offer == null ? onDeleteResponse(txnResult) : onPutResponse(txnResult, reads, offer);
+              attempt == null
+                  ? onDeleteResponse(txnResult)
+                  : onPutResponse(txnResult, reads, attempt);
           if (inDesiredState) {
-            if (offer != null) {
+            if (attempt != null) {
               epochAtSend.establish();
             }
             callers.forEach(caller -> caller.future().complete(null));
@@ -341,7 +344,7 @@ final class InstancePublisher {
           }
           manager.onWriteFinished();
         },
-        error -> failed(error, offer, callers));
+        error -> onWriteFailed(error, attempt, callers));
   }
 
   /** Processes the response to a delete, and returns whether the keys are in the desired state. */
@@ -354,9 +357,9 @@ final class InstancePublisher {
   }
 
   /** Processes the response to a put, and returns whether the keys are in the desired state. */
-  private boolean onPutResponse(TxnResult txnResult, Reads reads, PutAttempt offer) {
-    InstanceRecord value = offer.value();
-    long lease = offer.session().leaseId();
+  private boolean onPutResponse(TxnResult txnResult, Reads reads, PutAttempt attempt) {
+    InstanceRecord value = attempt.value();
+    long lease = attempt.session().leaseId();
     if (txnResult.succeeded()) {
       ObservedKey written = new ObservedKey(txnResult.revision(), lease, true, 0);
       serving = value.isServing() ? written : ObservedKey.ABSENT;
@@ -364,7 +367,7 @@ final class InstancePublisher {
     } else {
       observeOverride(txnResult.result(reads.overrideKey()).first());
       // An earlier attempt, or a member applying the override, may already have written this value.
-      value = putAttempt(offer.requested(), offer.session()).value();
+      value = newPutAttempt(attempt.requested(), attempt.session()).value();
       Bytes json = Bytes.of(value.encode());
       if ((value.isServing() ? standby : serving).modRevision() != 0
           || txnResult
@@ -376,8 +379,8 @@ final class InstancePublisher {
       }
     }
     published = RegistryFormat.toInstance(name(), id(), value);
-    logCheck(offer.requested(), value);
-    fallback = offer.requested();
+    logHealthCheckChange(attempt.requested(), value);
+    fallback = attempt.requested();
     for (Caller later : waitingCallers) {
       fallback = later.status() == null ? fallback : withStatus(later.status(), fallback);
     }
@@ -389,7 +392,7 @@ final class InstancePublisher {
    * recovers. Both events move the instance to its other key, which causes this class to read the
    * check result.
    */
-  private void logCheck(ServiceInstance requested, InstanceRecord value) {
+  private void logHealthCheckChange(ServiceInstance requested, InstanceRecord value) {
     Optional<InstanceRecord.Check> failed =
         value.checks().stream().filter(check -> check.status().equals("critical")).findFirst();
     String instance = name() + "/" + id();
@@ -407,19 +410,20 @@ final class InstancePublisher {
     }
   }
 
-  private void failed(MooringException error, @Nullable PutAttempt offer, List<Caller> callers) {
+  private void onWriteFailed(
+      MooringException error, @Nullable PutAttempt attempt, List<Caller> callers) {
     boolean dropped =
-        offer != null
+        attempt != null
             && error.reason() == Reason.INVALID_REQUEST
-            && dropUpdate(offer.requested(), callers, error);
+            && dropUpdate(attempt.requested(), callers, error);
     waitingCallers.addAll(0, callers);
-    if (offer != null && error.reason() == Reason.NOT_FOUND) {
-      manager.onLeaseNotFound(offer.session());
+    if (attempt != null && error.reason() == Reason.NOT_FOUND) {
+      manager.onLeaseNotFound(attempt.session());
       resume();
       return;
     }
-    if (offer != null && error.reason() == Reason.OUTCOME_UNKNOWN) {
-      latePutSession = offer.session();
+    if (attempt != null && error.reason() == Reason.OUTCOME_UNKNOWN) {
+      latePutSession = attempt.session();
     }
     if (!StepExecutor.isTransient(error) && !dropped) {
       onRejected(error);

@@ -49,7 +49,7 @@ final class LatePutCleaner {
   private void stop(String key) {
     Watched entry = watched.remove(key);
     if (entry != null) {
-      entry.watching.close();
+      entry.keyWatch.close();
       entry.session.removeListener(entry);
     }
   }
@@ -57,13 +57,13 @@ final class LatePutCleaner {
   private final class Watched implements Consumer<Session.State> {
     final String key;
     final Session session;
-    final StepExecutor.StepWatch watching;
+    final StepExecutor.StepWatch keyWatch;
 
     Watched(String key, Session session) {
       this.key = key;
       this.session = session;
-      this.watching =
-          steps.watch(client, Watch.key(key).withListing(), this::changed, error -> end());
+      this.keyWatch =
+          steps.watch(client, Watch.key(key).withListing(), this::onUpdate, error -> end());
       session.addListener(this);
     }
 
@@ -74,7 +74,7 @@ final class LatePutCleaner {
       }
     }
 
-    private void changed(WatchUpdate update) {
+    private void onUpdate(WatchUpdate update) {
       for (WatchEvent event : update.events()) {
         if (event.type() == WatchEvent.Type.PUT && event.keyValue().lease() == session.leaseId()) {
           delete(event.keyValue());

@@ -86,13 +86,13 @@ public final class Leases {
             all -> all.getLeasesList().stream().map(LeaseStatus::getID).toList()));
   }
 
-  private CompletableFuture<Optional<Lease>> timeToLive(long id, boolean keys) {
+  private CompletableFuture<Optional<Lease>> timeToLive(long id, boolean withKeys) {
     LeaseTimeToLiveRequest request =
-        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build();
-    return transport.call(new Call<>(Rpc.LEASE_TIME_TO_LIVE, request, Leases::lease));
+        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(withKeys).build();
+    return transport.call(new Call<>(Rpc.LEASE_TIME_TO_LIVE, request, Leases::toLease));
   }
 
-  private static Optional<Lease> lease(LeaseTimeToLiveResponse found) {
+  private static Optional<Lease> toLease(LeaseTimeToLiveResponse found) {
     List<Bytes> keys = found.getKeysList().stream().map(Bytes::new).sorted().toList();
     return found.getTTL() < 0
         ? Optional.empty()

@@ -250,7 +250,7 @@ public final class MooringClient implements AutoCloseable {
     KeyRange range = watch.range;
     return new Watcher(
         watches.subscribe(
-            range.start, range.end, watch.revision, watch.previous, watch.listing, sink));
+            range.start, range.end, watch.revision, watch.withPrevKv, watch.listing, sink));
   }
 
   /** Starts a cache of the keys under a prefix, which must not be empty. */

@@ -130,10 +130,12 @@ public final class PrefixCache<T> implements AutoCloseable {
   public CompletableFuture<Void> closeAsync() {
     close();
     return transport.publish(
-        watcher.closeAsync().thenCompose(stopped -> CompletableFuture.allOf(lastCalls())));
+        watcher
+            .closeAsync()
+            .thenCompose(stopped -> CompletableFuture.allOf(pendingListenerCalls())));
   }
 
-  private CompletableFuture<?>[] lastCalls() {
+  private CompletableFuture<?>[] pendingListenerCalls() {
     return listeners.stream().map(it -> it.mailbox.drained()).toArray(CompletableFuture<?>[]::new);
   }
 

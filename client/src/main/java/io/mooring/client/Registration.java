@@ -52,7 +52,7 @@ public final class Registration implements AutoCloseable {
           "cannot change the name or ID of registration " + name + "/" + id);
     }
     ServiceInstance checked = RegistryFormat.checkStorable(instance);
-    return manager.change(stored -> publisher.update(this, checked, stored));
+    return manager.submitChange(stored -> publisher.update(this, checked, stored));
   }
 
   /**
@@ -61,7 +61,7 @@ public final class Registration implements AutoCloseable {
    */
   public CompletableFuture<Void> setStatus(ServiceInstance.Status status) {
     Objects.requireNonNull(status, "status");
-    return manager.change(stored -> publisher.setStatus(this, status, stored));
+    return manager.submitChange(stored -> publisher.setStatus(this, status, stored));
   }
 
   /**

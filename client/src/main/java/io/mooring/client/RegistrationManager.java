@@ -34,13 +34,13 @@ final class RegistrationManager {
    * Limits concurrent writes, so that re-registering thousands of instances does not crowd out the
    * application's calls.
    */
-  private static final int MAX_WRITES = 64;
+  private static final int MAX_CONCURRENT_WRITES = 64;
 
   /**
    * How many recent leases count as ours. A key stays on an older lease only if every later write
    * has failed.
    */
-  private static final int REMEMBERED_LEASES = 16;
+  private static final int MAX_RECENT_LEASES = 16;
 
   private final MooringClient client;
   private final LeaseKeeper keeper;
@@ -68,7 +68,7 @@ final class RegistrationManager {
     CompletableFuture<Void> stored = new CompletableFuture<>();
     Runnable withdraw = () -> steps.then(created, RegistrationManager::withdraw, error -> {});
     CompletableFuture<Registration> result =
-        steps.handOver(stored.thenCompose(done -> created), withdraw);
+        steps.toCallerFuture(stored.thenCompose(done -> created), withdraw);
     steps.run(
         () -> {
           if (closed) {
@@ -111,7 +111,7 @@ final class RegistrationManager {
    * Runs a change to an {@link InstancePublisher} as a step. The change must complete the future
    * passed to it.
    */
-  CompletableFuture<Void> change(Consumer<CompletableFuture<Void>> change) {
+  CompletableFuture<Void> submitChange(Consumer<CompletableFuture<Void>> change) {
     CompletableFuture<Void> stored = new CompletableFuture<>();
     steps.run(() -> change.accept(stored));
     failOnTimeout(stored, Reason.OUTCOME_UNKNOWN, "the registration update");
@@ -199,7 +199,7 @@ final class RegistrationManager {
   }
 
   private void startDueWrites() {
-    while (writesInFlight < MAX_WRITES && !dueForWrite.isEmpty()) {
+    while (writesInFlight < MAX_CONCURRENT_WRITES && !dueForWrite.isEmpty()) {
       Iterator<InstancePublisher> next = dueForWrite.iterator();
       InstancePublisher publisher = next.next();
       next.remove();
@@ -238,21 +238,21 @@ final class RegistrationManager {
     }
     openingSession = true;
     steps.then(
-        keeper.open(ttlSeconds).thenApply(lease -> new Session(lease.expiringWhenLost())),
+        keeper.open(ttlSeconds).thenApply(lease -> new Session(lease.disableRevokeOnLoss())),
         opened -> {
           openingSession = false;
           session = opened;
           recentLeaseIds.addFirst(opened.leaseId());
-          if (recentLeaseIds.size() > REMEMBERED_LEASES) {
+          if (recentLeaseIds.size() > MAX_RECENT_LEASES) {
             recentLeaseIds.removeLast();
           }
-          steps.then(opened.ended(), state -> sessionEnded(opened, state), error -> {});
-          all().forEach(InstancePublisher::scheduleWrite);
+          steps.then(opened.ended(), state -> onSessionEnded(opened, state), error -> {});
+          allPublishers().forEach(InstancePublisher::scheduleWrite);
         },
         error -> {
           closed |= error.reason() == Reason.CLOSED;
           if (!StepExecutor.isTransient(error)) {
-            all().forEach(publisher -> publisher.onRejected(error));
+            allPublishers().forEach(publisher -> publisher.onRejected(error));
           }
           if (!closed) {
             steps.retry(
@@ -266,14 +266,14 @@ final class RegistrationManager {
         });
   }
 
-  private void sessionEnded(Session ended, Session.State state) {
+  private void onSessionEnded(Session ended, Session.State state) {
     if (!ended.equals(session)) {
       return;
     }
     closed |= state == Session.State.CLOSED;
     session = null;
     if (closed) {
-      all().forEach(InstancePublisher::scheduleWrite); // fails the waiting callers
+      allPublishers().forEach(InstancePublisher::scheduleWrite); // fails the waiting callers
     } else if (!services.isEmpty()) {
       openSession(); // every instance is rewritten on the new lease
     }
@@ -282,10 +282,10 @@ final class RegistrationManager {
   /** Handles a put that found the lease missing before any renewal did. */
   void onLeaseNotFound(Session gone) {
     gone.markLost();
-    sessionEnded(gone, Session.State.LOST);
+    onSessionEnded(gone, Session.State.LOST);
   }
 
-  private List<InstancePublisher> all() {
+  private List<InstancePublisher> allPublishers() {
     return services.values().stream().flatMap(it -> it.publishers.values().stream()).toList();
   }
 
@@ -302,9 +302,9 @@ final class RegistrationManager {
     }
 
     private StepExecutor.StepWatch watch() {
-      Watch all =
+      Watch overrides =
           Watch.prefix(NamespaceKeys.prefix(client.namespace().overrides(), name)).withListing();
-      return steps.watch(client, all, this::onOverridesChanged, this::onWatchFailed);
+      return steps.watch(client, overrides, this::onOverridesChanged, this::onWatchFailed);
     }
 
     private void onOverridesChanged(WatchUpdate update) {

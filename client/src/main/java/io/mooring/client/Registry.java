@@ -128,7 +128,7 @@ public final class Registry {
   private CompletableFuture<List<ServiceInstance>> withOverrides(
       String name, List<StoredInstance> found, CompletableFuture<?> caller) {
     if (found.stream().allMatch(stored -> stored.foreign() == null)) {
-      return CompletableFuture.completedFuture(apply("", List.of(), found));
+      return CompletableFuture.completedFuture(applyOverrides("", List.of(), found));
     }
     String prefix = NamespaceKeys.prefix(keys.overrides(), name);
     return client
@@ -141,10 +141,10 @@ public final class Registry {
                         && failure.reason() == Reason.PERMISSION_DENIED
                     ? CompletableFuture.completedFuture(List.of())
                     : CompletableFuture.failedFuture(error))
-        .thenApply(overrides -> apply(prefix, overrides, found));
+        .thenApply(overrides -> applyOverrides(prefix, overrides, found));
   }
 
-  private static List<ServiceInstance> apply(
+  private static List<ServiceInstance> applyOverrides(
       String prefix, List<KeyValue> overrides, List<StoredInstance> found) {
     Map<String, OverrideValue> byKey = new HashMap<>();
     for (KeyValue override : overrides) {

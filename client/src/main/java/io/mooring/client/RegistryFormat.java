@@ -142,7 +142,7 @@ final class RegistryFormat {
       }
     }
     record.checks().stream()
-        .filter(check -> ServiceInstance.isHealthCheck(check.url(), check.intervalMs()))
+        .filter(check -> ServiceInstance.isValidHealthCheck(check.url(), check.intervalMs()))
         .findFirst()
         .ifPresent(
             check -> builder.healthCheck(check.url(), Duration.ofMillis(check.intervalMs())));

@@ -39,7 +39,7 @@ public final class ServiceInstance {
   static final String WEIGHT = "weight";
   private static final String ZONE = "zone";
   private static final String DEFAULT_WEIGHT = "100";
-  private static final Pattern PROBE =
+  private static final Pattern HEALTH_CHECK_URL =
       Pattern.compile(
           "https?://[^\\s/?#@]++\\S*|tcp://[^\\s/?#@]+:\\d+|grpcs?://[^\\s/?#@]+:\\d+(/\\S*)?");
 
@@ -194,8 +194,8 @@ public final class ServiceInstance {
     return checkIntervalMs;
   }
 
-  static boolean isHealthCheck(String url, long intervalMs) {
-    return PROBE.matcher(url).matches()
+  static boolean isValidHealthCheck(String url, long intervalMs) {
+    return HEALTH_CHECK_URL.matcher(url).matches()
         && intervalMs >= 1_000
         && intervalMs <= Duration.ofDays(1).toMillis();
   }
@@ -345,7 +345,7 @@ public final class ServiceInstance {
      */
     public Builder healthCheck(String url, Duration interval) {
       long ms = TimeUnit.MILLISECONDS.convert(interval);
-      if (!isHealthCheck(url, ms)) {
+      if (!isValidHealthCheck(url, ms)) {
         throw new IllegalArgumentException(
             "a health check needs an http, https, tcp, grpc or grpcs URL, and an interval between"
                 + " one second and one day");

@@ -104,7 +104,7 @@ final class StepExecutor {
    * @param abandon runs, possibly twice, if the application cancels or completes the future before
    *     the result is delivered
    */
-  <T> CompletableFuture<T> handOver(CompletableFuture<T> source, Runnable abandon) {
+  <T> CompletableFuture<T> toCallerFuture(CompletableFuture<T> source, Runnable abandon) {
     CompletableFuture<T> callerFuture = new CompletableFuture<>();
     var unusedResult =
         source.whenComplete(

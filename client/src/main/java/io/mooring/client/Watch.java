@@ -10,17 +10,17 @@ public final class Watch {
 
   final KeyRange range;
   final long revision;
-  final boolean previous;
+  final boolean withPrevKv;
   final boolean listing;
 
-  private Watch(KeyRange range, long revision, boolean previous, boolean listing) {
+  private Watch(KeyRange range, long revision, boolean withPrevKv, boolean listing) {
     if (listing && revision != 0) {
       throw new IllegalArgumentException(
           "a watch can start with a listing or at a revision, but not both");
     }
     this.range = range;
     this.revision = revision;
-    this.previous = previous;
+    this.withPrevKv = withPrevKv;
     this.listing = listing;
   }
 
@@ -44,7 +44,7 @@ public final class Watch {
 
   /** Starts at the given revision, inclusive. The revision must be positive. */
   public Watch fromRevision(long first) {
-    return new Watch(range, Op.checkPositive("the revision", first), previous, listing);
+    return new Watch(range, Op.checkPositive("the revision", first), withPrevKv, listing);
   }
 
   /** Requests the version before each change, which {@link WatchEvent#previous} returns. */
@@ -59,6 +59,6 @@ public final class Watch {
    * so, it keeps all of the range's keys in memory, but not their values.
    */
   public Watch withListing() {
-    return new Watch(range, revision, previous, true);
+    return new Watch(range, revision, withPrevKv, true);
   }
 }

@@ -44,16 +44,16 @@ final class AttributePublisher {
    * command.
    */
   static Future<Void> propose(Loop loop, Proposals raft, Command command) {
-    AttributePublisher publication = new AttributePublisher(loop, raft, command);
-    loop.execute(publication::attempt);
-    return publication.published.future();
+    AttributePublisher publisher = new AttributePublisher(loop, raft, command);
+    loop.execute(publisher::attempt);
+    return publisher.published.future();
   }
 
   private void attempt() {
-    raft.propose(loop, command, Long.MAX_VALUE).onComplete(this::applied, this::failed);
+    raft.propose(loop, command, Long.MAX_VALUE).onComplete(this::onApplied, this::onFailed);
   }
 
-  private void applied(Outcome outcome) {
+  private void onApplied(Outcome outcome) {
     WireError rejection = outcome.rejection();
     if (rejection == null) {
       published.complete();
@@ -63,7 +63,7 @@ final class AttributePublisher {
     }
   }
 
-  private void failed(Throwable cause) {
+  private void onFailed(Throwable cause) {
     if (!(cause instanceof EtcdException rejected) || rejected.error() == EtcdError.STOPPED) {
       published.fail(cause);
       return;

@@ -74,8 +74,9 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     reporter = new ClusterReporter(loop, raft, raft.links(), memberId, opened.names, failedCalls);
     warnings =
         new MembershipWarnings(loop, raft, raft.links(), memberId, opened.names, opened.warnings);
-    memoryChecks = Periodic.of(loop, ClientShares.CHECK_NS, () -> checkMemory(loop.nowNs()));
-    replicaTasks = core.replica().tasks(loop, samples, core.exclusion::removed);
+    memoryChecks =
+        Periodic.of(loop, ClientShares.CHECK_INTERVAL_NS, () -> checkMemory(loop.nowNs()));
+    replicaTasks = core.replica().buildTasks(loop, samples, core.exclusion::onRemoved);
     StoreMetrics.registerHistory(opened.metrics, replicaTasks.history());
   }
 

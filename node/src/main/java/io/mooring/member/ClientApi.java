@@ -113,7 +113,7 @@ final class ClientApi {
   private final GrpcStats grpcStats;
   private final Catalogue catalogue;
   private final @Nullable DnsServer dns;
-  private final RegistryParts registry;
+  private final RegistryComponents registry;
   private final TrafficSampler traffic;
   private final LastContactTracker contacts;
   private final Assets consoleFiles;
@@ -166,7 +166,7 @@ final class ClientApi {
         new RequestMemoryLimiter(
             limits.maxTxnOps(), opened.ledger.account(MemoryUse.DECODED_REQUESTS));
     this.grpcStats = grpcStats;
-    NodeConfig.Logs.Slow slow = opened.config.logs().slow();
+    NodeConfig.Logs.SlowThresholds slow = opened.config.logs().slow();
     ServiceStats serviceStats =
         new ServiceStats(
             new SlowRequestLog(slow.requestNs(), slow.applyNs(), activity::recordSlowRequest));
@@ -177,11 +177,11 @@ final class ClientApi {
     this.contacts = new LastContactTracker(consensus, consensus.links(), System::nanoTime);
     contacts.startSampling(background.loop);
     this.consoleFiles = new Assets(readers);
-    ServiceFactory.Memory memory = memory();
-    this.services = factory(memory, logins, serviceStats, auditLog);
-    this.administration = administration(logins, passwords);
+    ServiceFactory.Memory memory = createMemory();
+    this.services = createServiceFactory(memory, logins, serviceStats, auditLog);
+    this.administration = createAdministration(logins, passwords);
     this.registry =
-        new RegistryParts(
+        new RegistryComponents(
             core,
             catalogue,
             services,
@@ -189,10 +189,10 @@ final class ClientApi {
             readers,
             httpTraffic,
             () -> sharedClusterState().peerQueries());
-    loopDelays.add(LoopDelay.of("raft", core.raftLoop()));
-    loopDelays.add(LoopDelay.of("background", background.loop));
-    loopDelays.add(LoopDelay.of("log", opened.loops.log()));
-    loopDelays.add(LoopDelay.of("apply", opened.loops.apply()));
+    loopDelays.add(LoopDelay.start("raft", core.raftLoop()));
+    loopDelays.add(LoopDelay.start("background", background.loop));
+    loopDelays.add(LoopDelay.start("log", opened.loops.log()));
+    loopDelays.add(LoopDelay.start("apply", opened.loops.apply()));
     MetricsRegistrar metrics = opened.metrics;
     ConnectionMetrics.register(metrics, opened.loops.connections(), largeRequests);
     GrpcMetrics.register(metrics, grpcStats);
@@ -210,13 +210,13 @@ final class ClientApi {
    */
   ClientHandlers createHandlers(VertxLoop loop) {
     int number = nextLoopNumber.getAndIncrement();
-    loopDelays.add(LoopDelay.of("client-" + number, loop));
+    loopDelays.add(LoopDelay.start("client-" + number, loop));
     WatchHub hub = services.startHub(loop);
     hubs.add(hub);
     GrpcRoutes routes =
         new GrpcRoutes(
             new LearnerGuard(() -> consensus.view().members().isLearner(member.memberId())));
-    ServiceFactory.Services loopServices = services.services(hub, administration);
+    ServiceFactory.Services loopServices = services.createServices(hub, administration);
     EtcdRoutes.addAll(routes, loopServices);
     GrpcHandler grpc =
         new GrpcHandler(
@@ -228,23 +228,23 @@ final class ClientApi {
             new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
     grpc.calls().whenDraining(loopServices.maintenance()::stop);
     Map<String, DialectServer> dialects =
-        registry.dialects(loop, hub, loopServices, readers, number == 0);
+        registry.createDialectServers(loop, hub, loopServices, readers, number == 0);
     Map<String, Handler<HttpServerRequest>> routers = new HashMap<>();
     dialects.forEach(
         (name, listener) ->
             routers.put(
                 name,
                 new HttpRouter(
-                    vertx, router -> withBrowserGuard(router).route().handler(listener))));
+                    vertx, router -> addBrowserGuard(router).route().handler(listener))));
     return new ClientHandlers(
         grpc,
         new HttpRouter(
-            vertx, router -> addRoutes(withBrowserGuard(router), loop, grpc, hub, loopServices)),
+            vertx, router -> addRoutes(addBrowserGuard(router), loop, grpc, hub, loopServices)),
         routers,
-        () -> dialects.values().forEach(DialectServer::drain));
+        () -> dialects.values().forEach(DialectServer::shutDown));
   }
 
-  private Router withBrowserGuard(Router router) {
+  private Router addBrowserGuard(Router router) {
     NodeConfig.Http http = opened.config.http();
     router.route().handler(new BrowserGuard(http.origins(), http.hosts()));
     return router;
@@ -270,7 +270,7 @@ final class ClientApi {
             registry.pipeline(loop, loopServices),
             opened.config.catalogue().enabled(),
             () ->
-                registry.handlers(
+                registry.createHandlers(
                     loop,
                     catalogService,
                     readers,
@@ -283,7 +283,7 @@ final class ClientApi {
     if (http.console()) {
       DnsRoutes dnsRoutes = new DnsRoutes(dns, catalogue, catalogService);
       new Console(
-              new Console.Parts(
+              new Console.Dependencies(
                   loop,
                   member,
                   consensus,
@@ -303,20 +303,20 @@ final class ClientApi {
     statusPages(loop, () -> true).addTo(router, http.console());
   }
 
-  RegistryParts registry() {
+  RegistryComponents registry() {
     return registry;
   }
 
   /** Builds the handler for the metrics URLs. */
   Handler<HttpServerRequest> metricsHandler(VertxLoop loop) {
     return new HttpRouter(
-        vertx, statusPages(loop, opened.loops.connections()::listening)::addMonitoringTo);
+        vertx, statusPages(loop, opened.loops.connections()::isListening)::addMonitoringTo);
   }
 
   private StatusPages statusPages(VertxLoop loop, BooleanSupplier listening) {
     return new StatusPages(
         member,
-        services.probes(loop, listening, this::hasHashMismatch),
+        services.createProbes(loop, listening, this::hasHashMismatch),
         new PrometheusPage(
             loop, opened.metrics.registry(), opened.metrics.countersWithoutTotal(), readers::offer),
         new DebugVariables(member.memberId(), consensus, consensus.links()));
@@ -326,15 +326,15 @@ final class ClientApi {
    * Builds the service for requests that followers forward to this member when it is the leader.
    */
   ClusterService clusterService() {
-    return services.clusterService(services.core(core.raftLoop()), administration);
+    return services.clusterService(services.createCore(core.raftLoop()), administration);
   }
 
   /** Builds the service that handles join requests. Its membership changes are audited. */
   JoinService joinService() {
     JoinService joins = MembershipWiring.joinService(core);
     if (opened.config.audit().file() != null) {
-      Auditor auditor = Objects.requireNonNull(services.core(opened.loops.peer()).auditor());
-      joins.onProposal(auditor::proposedByMember);
+      Auditor auditor = Objects.requireNonNull(services.createCore(opened.loops.peer()).auditor());
+      joins.setProposalListener(auditor::recordMemberProposal);
     }
     return joins;
   }
@@ -357,7 +357,7 @@ final class ClientApi {
   }
 
   private SharedClusterState newSharedClusterState() {
-    ServiceFactory.Core loopServices = services.core(opened.loops.peer());
+    ServiceFactory.Core loopServices = services.createCore(opened.loops.peer());
     MemberStorage storage = opened.storage;
     PeerQueries peerQueries =
         new PeerQueries(member.memberId(), loopServices.access(), core.network()::query);
@@ -388,7 +388,7 @@ final class ClientApi {
         leases);
   }
 
-  private ServiceFactory factory(
+  private ServiceFactory createServiceFactory(
       ServiceFactory.Memory memory,
       Logins logins,
       ServiceStats stats,
@@ -410,22 +410,23 @@ final class ClientApi {
         auditLog);
   }
 
-  private ServiceFactory.Memory memory() {
+  private ServiceFactory.Memory createMemory() {
     MemoryLedger ledger = opened.ledger;
-    long chunkBytes =
+    long chunkPoolBytes =
         Math.min(
             Limits.REPLY_POOL_BYTES,
             MemoryUse.REPLIES.limitBytes(opened.host.resources().heapBytes()));
     return new ServiceFactory.Memory(
         ledger.account(MemoryUse.REPLIES),
-        new ChunkPool(chunkBytes),
+        new ChunkPool(chunkPoolBytes),
         WatchLimits.of(
             opened.host.resources(), ledger, limits.maxRequestBytes(), timing.progressNotifyNs()),
         WatchService.Bounds.of(timing.electionTimeoutNs()),
         ledger.account(MemoryUse.WATCH_RESPONSES));
   }
 
-  private ServiceFactory.Administration administration(Logins logins, CredentialCache passwords) {
+  private ServiceFactory.Administration createAdministration(
+      Logins logins, CredentialCache passwords) {
     Resources resources = opened.host.resources();
     NodeConfig.Rules rules = opened.config.rules();
     return new ServiceFactory.Administration(
@@ -435,7 +436,7 @@ final class ClientApi {
                 opened.ledger.account(MemoryUse.STORE_SCANS),
                 readers,
                 opened.storage.pins(),
-                opened.storage.temporaryFiles())
+                opened.storage.temporaryDirectory())
             .withRewrite(new Defragmenter(core.replica(), opened.storage)),
         consensus,
         consensus.links(),

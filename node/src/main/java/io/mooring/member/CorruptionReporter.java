@@ -87,11 +87,11 @@ final class CorruptionReporter extends Periodic {
         checkPreservedFiles();
       }
     } catch (IOException e) {
-      warnNotRecorded(e);
+      logRecordFailure(e);
     }
   }
 
-  private void warnNotRecorded(IOException cause) {
+  private void logRecordFailure(IOException cause) {
     if (failureLogThrottle.tryAcquire(System.nanoTime())) {
       LOG.warn(
           "data-dir: {}: failed to update the repair records: {}",
@@ -136,7 +136,7 @@ final class CorruptionReporter extends Periodic {
             .flatMap(member -> member.getPeerURLsList().stream())
             .toList();
     if (!peers.equals(recordedPeers)) {
-      directory.record(KnownClusterFile.PEERS, peers);
+      directory.recordPeerUrls(KnownClusterFile.PEERS, peers);
       recordedPeers = peers;
     }
   }

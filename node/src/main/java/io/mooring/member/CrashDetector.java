@@ -73,16 +73,16 @@ final class CrashDetector {
     return null;
   }
 
-  void started() {
+  void recordStartup() {
     Matcher previousRun = read();
     write(previousRun.matches() ? Integer.parseInt(previousRun.group(2)) + 1 : 1);
   }
 
-  void verified() {
+  void recordVerified() {
     write(0);
   }
 
-  void stopped() {
+  void recordCleanShutdown() {
     try {
       if (written) {
         Files.deleteIfExists(file);

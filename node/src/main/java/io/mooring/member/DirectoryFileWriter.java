@@ -26,7 +26,7 @@ final class DirectoryFileWriter {
   private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final DataDirectory directory;
-  private final Loop files;
+  private final Loop filesLoop;
   private final CoalescingTask retry;
 
   /** Updated on the log-files thread. */
@@ -38,12 +38,12 @@ final class DirectoryFileWriter {
   /**
    * Reads or creates the file. Blocks.
    *
-   * @param files a thread that may block
+   * @param filesLoop a thread that may block
    */
-  DirectoryFileWriter(DataDirectory directory, Loop files) throws IOException {
+  DirectoryFileWriter(DataDirectory directory, Loop filesLoop) throws IOException {
     this.directory = directory;
-    this.files = files;
-    this.retry = CoalescingTask.after(files, RETRY_NS, this::write);
+    this.filesLoop = filesLoop;
+    this.retry = CoalescingTask.after(filesLoop, RETRY_NS, this::write);
     this.current = directory.directoryFile();
     this.written = current;
   }
@@ -60,19 +60,20 @@ final class DirectoryFileWriter {
    * @throws IOException if the write fails while force-new-cluster is set, because the next startup
    *     must know that the flag was already set. Other failed writes are retried
    */
-  void started(Location location, boolean forceNewClusterSet, boolean forced) throws IOException {
-    DirectoryFile before = forced ? current.joined() : current;
-    current = before.startedAt(location, PreviousStart.of(forceNewClusterSet));
+  void recordStartup(Location location, boolean forceNewClusterSet, boolean forced)
+      throws IOException {
+    DirectoryFile before = forced ? current.withJoinCompleted() : current;
+    current = before.withStartup(location, PreviousStart.of(forceNewClusterSet));
     if (forceNewClusterSet && !current.equals(written)) {
       directory.store(current);
       written = current;
     }
-    files.execute(this::write);
+    filesLoop.execute(this::write);
   }
 
   /** See {@link DirectoryFile#rejectedAsCopy}. */
   void markRejectedAsCopy() {
-    files.execute(
+    filesLoop.execute(
         () -> {
           current = current.withRejectedAsCopy();
           write();
@@ -84,7 +85,7 @@ final class DirectoryFileWriter {
   }
 
   void store(DirectoryIds ids) {
-    files.execute(
+    filesLoop.execute(
         () -> {
           current = current.withIds(ids);
           write();
@@ -99,9 +100,9 @@ final class DirectoryFileWriter {
   /** Records that the member may now vote. The future fails if that is not yet on disk. */
   Future<Void> endJoining(Loop caller) {
     Promise<Void> stored = caller.promise();
-    files.execute(
+    filesLoop.execute(
         () -> {
-          current = current.joined();
+          current = current.withJoinCompleted();
           write();
           if (written.joining()) {
             stored.fail("cannot write to the data directory");
@@ -115,7 +116,7 @@ final class DirectoryFileWriter {
   /** Completes when all earlier updates have been written or have failed once. */
   Future<Void> flush(Loop caller) {
     Promise<Void> flushed = caller.promise();
-    files.execute(flushed::complete);
+    filesLoop.execute(flushed::complete);
     return flushed.future();
   }
 

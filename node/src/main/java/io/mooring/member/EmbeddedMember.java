@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  *  +----------------+-----------------------+--stop--> STOPPING
  * }</pre>
  *
- * <p>Only the first stop request takes effect, whatever its {@link Cause}. Its thread closes
+ * <p>Only the first stop request takes effect, whatever its {@link StopCause}. Its thread closes
  * whatever was open in the previous state, and then completes {@link #stopped}.
  */
 public final class EmbeddedMember {
@@ -69,10 +69,10 @@ public final class EmbeddedMember {
   /** Notified when a running member stops on its own. Called after everything has been closed. */
   public interface Listener {
     /** Called after a fatal error. */
-    void failed(Fault fault);
+    void onFatalError(Fault fault);
 
     /** Called after the member was removed from the cluster. */
-    void removed();
+    void onRemoved();
   }
 
   /** A fatal error that stopped the member. */
@@ -87,7 +87,7 @@ public final class EmbeddedMember {
   }
 
   /** Why a member stops. */
-  private enum Cause {
+  private enum StopCause {
     /** The application closed it. In-flight calls may finish, and leadership is transferred. */
     CLOSE,
     /** The application stopped it abruptly, or startup failed. */
@@ -104,7 +104,7 @@ public final class EmbeddedMember {
    * @param thread the thread that stopped the member, which is about to exit
    * @param failure the failure during shutdown, or null
    */
-  private record StopResult(Cause cause, Thread thread, @Nullable RuntimeException failure) {}
+  private record StopResult(StopCause cause, Thread thread, @Nullable RuntimeException failure) {}
 
   private final EmbeddedSettings settings;
   private final Host host;
@@ -210,7 +210,7 @@ public final class EmbeddedMember {
       throw new IllegalStateException("this member has already been started or closed");
     }
     CompletableFuture<Void> serving = new CompletableFuture<>();
-    thread("start", () -> runStart(serving)).start();
+    newThread("start", () -> runStart(serving)).start();
     return serving;
   }
 
@@ -236,16 +236,16 @@ public final class EmbeddedMember {
       serving.complete(null);
       return;
     }
-    boolean aborted = !stop(Cause.KILL);
-    Cause cause = awaitStopped().cause;
+    boolean aborted = !stop(StopCause.KILL);
+    StopCause cause = awaitStopped().cause;
     serving.completeExceptionally(aborted || failure == null ? abortError(cause) : failure);
   }
 
-  private StartupException abortError(Cause cause) {
+  private StartupException abortError(StopCause cause) {
     Fault fatalError = fault.get();
     if (fatalError == null) {
       return new StartupException(
-          cause == Cause.REMOVAL
+          cause == StopCause.REMOVAL
               ? "the member has been permanently removed from the cluster"
               : "the member was closed during startup");
     }
@@ -253,7 +253,7 @@ public final class EmbeddedMember {
   }
 
   private void open() {
-    Map<String, String> flagOverrides = FreePorts.flags(settings.config());
+    Map<String, String> flagOverrides = FreePorts.assignPorts(settings.config());
     if (!settings.hasDataDir()) {
       flagOverrides.put("data-dir", createTemporaryDirectory().toString());
     }
@@ -300,7 +300,7 @@ public final class EmbeddedMember {
    */
   private static void publishPeerUrls(MemberCore core) {
     long memberId = core.opened.info.memberId();
-    List<String> urls = PeerUrls.texts(core.opened.config.urls().advertisePeer());
+    List<String> urls = PeerUrls.sortedStrings(core.opened.config.urls().advertisePeer());
     if (core.raft().view().members().list().stream()
         .anyMatch(m -> m.getID() == memberId && m.getPeerURLsList().equals(urls))) {
       return;
@@ -321,7 +321,7 @@ public final class EmbeddedMember {
   private void fatal(String where, Throwable cause) {
     FatalReason reason = FatalReason.of(where, cause);
     if (fault.compareAndSet(null, new Fault(reason, cause))) {
-      stop(Cause.FAULT);
+      stop(StopCause.FAULT);
       LOG.error(
           "stopping member after a fatal error: {}",
           reason.text(),
@@ -331,7 +331,7 @@ public final class EmbeddedMember {
 
   private void removed() {
     LOG.warn("the member has been permanently removed from the cluster");
-    stop(Cause.REMOVAL);
+    stop(StopCause.REMOVAL);
   }
 
   /**
@@ -350,19 +350,19 @@ public final class EmbeddedMember {
 
   /** Begins stopping the member, and returns whether this was the first request. Never blocks. */
   public boolean stop(boolean gracefully) {
-    return stop(gracefully ? Cause.CLOSE : Cause.KILL);
+    return stop(gracefully ? StopCause.CLOSE : StopCause.KILL);
   }
 
-  private boolean stop(Cause cause) {
+  private boolean stop(StopCause cause) {
     State before = state.getAndSet(State.STOPPING);
     if (before == State.STOPPING) {
       return false;
     }
-    thread("stop", () -> runStop(before, cause)).start();
+    newThread("stop", () -> runStop(before, cause)).start();
     return true;
   }
 
-  private void runStop(State before, Cause cause) {
+  private void runStop(State before, StopCause cause) {
     RuntimeException failure = null;
     try {
       CloseSequence closing = new CloseSequence();
@@ -372,7 +372,7 @@ public final class EmbeddedMember {
       RunningMember open = member;
       if (open != null) {
         boolean graceful =
-            before == State.RUNNING && (cause == Cause.CLOSE || cause == Cause.REMOVAL);
+            before == State.RUNNING && (cause == StopCause.CLOSE || cause == StopCause.REMOVAL);
         closing.then("stopping the member", graceful ? open::close : open::kill);
       }
       closing.then("deleting the temporary directory", this::deleteTemporaryDirectory);
@@ -404,10 +404,12 @@ public final class EmbeddedMember {
    *
    * @throws StartupException after a fatal error, which explains any other shutdown failures
    */
-  private void reportStopCause(Cause cause) {
+  private void reportStopCause(StopCause cause) {
     Fault fatalError = fault.get();
-    if (cause == Cause.FAULT || cause == Cause.REMOVAL) {
-      thread("callback", fatalError == null ? listener::removed : () -> listener.failed(fatalError))
+    if (cause == StopCause.FAULT || cause == StopCause.REMOVAL) {
+      newThread(
+              "callback",
+              fatalError == null ? listener::onRemoved : () -> listener.onFatalError(fatalError))
           .start();
     }
     if (fatalError != null) {
@@ -416,9 +418,9 @@ public final class EmbeddedMember {
   }
 
   private StopResult awaitStopped() {
-    StopResult end = stopped.join();
-    Threads.joinUninterruptibly(end.thread);
-    return end;
+    StopResult result = stopped.join();
+    Threads.joinUninterruptibly(result.thread);
+    return result;
   }
 
   private void deleteTemporaryDirectory() {
@@ -436,7 +438,7 @@ public final class EmbeddedMember {
    * Creates a thread that inherits no thread-locals, daemon status or class loader from the
    * application's thread. The member's other threads inherit from this one.
    */
-  private Thread thread(String job, Runnable task) {
+  private Thread newThread(String job, Runnable task) {
     Runnable run =
         () -> {
           host.hooks().onThreadStart();

@@ -114,7 +114,7 @@ final class EngineConversion {
       }
       beginStep("verifying the new store");
       converted = open(newFiles, events, pins, storeBytes);
-      String newHash = read(sourceOf(converted), storeBytes, (chunk, fraction) -> {});
+      String newHash = readAndHash(sourceOf(converted), storeBytes, (chunk, fraction) -> {});
       if (!newHash.equals(hash)) {
         throw new IOException("the new store has hash %s, expected %s".formatted(newHash, hash));
       }
@@ -160,7 +160,7 @@ final class EngineConversion {
     try (MvccEngine loading = open(files, failure::set, new PinRegistry(), storeBytes);
         TransferReader loader = TransferReader.into(loading)) {
       hash =
-          read(
+          readAndHash(
               old,
               storeBytes,
               (chunk, fraction) -> {
@@ -182,7 +182,8 @@ final class EngineConversion {
    * Reads a store in the transfer format and returns its hash: the SHA-256 of the log position, the
    * small tables and all readable versions. The same content has the same hash in every engine.
    */
-  private String read(TransferSource store, long storeBytes, Receiver receiver) throws IOException {
+  private String readAndHash(TransferSource store, long storeBytes, Receiver receiver)
+      throws IOException {
     String reading = step;
     AtomicLong readBytes = new AtomicLong();
     byte[] digest =
@@ -191,7 +192,7 @@ final class EngineConversion {
               long bytes = readBytes.addAndGet(chunk.length);
               double fraction = (double) bytes / Math.max(bytes, storeBytes);
               receiver.accept(chunk, fraction);
-              advance(reading + ", " + (int) (100 * fraction) + " %");
+              reportProgressOrAbort(reading + ", " + (int) (100 * fraction) + " %");
             });
     return HexFormat.of().formatHex(digest);
   }
@@ -203,7 +204,7 @@ final class EngineConversion {
   private void verify(MvccEngine converted) throws IOException {
     try (StoreVerifier verifier = new StoreVerifier(converted)) {
       while (verifier.step()) {
-        advance(step);
+        reportProgressOrAbort(step);
       }
     }
   }
@@ -215,18 +216,18 @@ final class EngineConversion {
 
   private void beginStep(String next) {
     progressLogThrottle.reset();
-    report(next);
+    reportProgress(next);
   }
 
-  private void advance(String reached) throws IOException {
+  private void reportProgressOrAbort(String status) throws IOException {
     if (host.closing().getAsBoolean()) {
       throw new IOException("the member was closed");
     }
-    report(reached);
+    reportProgress(status);
   }
 
-  private void report(String reached) {
-    step = reached;
+  private void reportProgress(String status) {
+    step = status;
     if (progressLogThrottle.tryAcquire(System.nanoTime())) {
       LOG.info("{}", progress());
     }

@@ -78,7 +78,7 @@ final class EngineEvents implements EngineListener {
   public void reclaimed(long revision) {
     ApplyDriver driver = apply;
     if (driver != null) {
-      driver.reclaimed(revision);
+      driver.onReclaimed(revision);
     }
   }
 

@@ -57,12 +57,12 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
   }
 
   @Override
-  public void changed(DirectoryIds ids) {
+  public void onBindingsChanged(DirectoryIds ids) {
     opened.storage.directoryFileWriter().store(ids);
   }
 
   @Override
-  public void dataLost(long reporterId) {
+  public void onDataLost(long reporterId) {
     String reason =
         String.format(
             Locale.ROOT,
@@ -80,8 +80,8 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
   }
 
   @Override
-  public void historyMismatch(List<Long> voterIds) {
-    if (mayBeRecovered()) {
+  public void onHistoryMismatch(List<Long> voterIds) {
+    if (mustIgnoreRejections()) {
       return;
     }
     String voters = voterIds.stream().map(opened.names::of).collect(Collectors.joining(", "));
@@ -92,9 +92,9 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
             .formatted(voters, opened.config.dataDir()));
   }
 
-  /** See {@link io.mooring.peer.PeerEvents#rejectedAsDuplicate}. */
-  void rejectedAsDuplicate(long reporterId) {
-    if (mayBeRecovered()) {
+  /** See {@link io.mooring.peer.PeerEvents#onRejectedAsDuplicate}. */
+  void onRejectedAsDuplicate(long reporterId) {
+    if (mustIgnoreRejections()) {
       return;
     }
     long memberId = opened.info.memberId();
@@ -125,11 +125,11 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
   }
 
   /** Handles this member's removal from the cluster. Only the first call takes effect. */
-  void removed() {
-    if (mayBeRecovered()) {
+  void onRemoved() {
+    if (mustIgnoreRejections()) {
       return;
     }
-    if (opened.config.cluster().auto() && mayDiscardData()) {
+    if (opened.config.cluster().joinsAutomatically() && mayDiscardData()) {
       abortStartup(removedWhileJoiningMessage(opened.info.memberId()));
     } else if (hasReceivedNothing()) {
       abortStartup(
@@ -172,7 +172,7 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
    * until it has replayed the forced entry. After that it is the only voter, which cannot be
    * excluded. A member that was not recovered is rejected again after its replay, and exits then.
    */
-  private boolean mayBeRecovered() {
+  private boolean mustIgnoreRejections() {
     View view = opened.restored.apply().view();
     return view.appliedIndex() < opened.storage.replayIndex()
         || view.members().voters().equals(List.of(opened.info.memberId()));
@@ -185,7 +185,9 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
   private boolean mayDiscardData() {
     boolean joining = opened.storage.directoryFileWriter().isJoining();
     return hasReceivedNothing()
-        || (joining && opened.config.cluster().auto() && !opened.config.rules().forceNewCluster());
+        || (joining
+            && opened.config.cluster().joinsAutomatically()
+            && !opened.config.rules().forceNewCluster());
   }
 
   private boolean hasReceivedNothing() {

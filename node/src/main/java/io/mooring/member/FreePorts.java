@@ -35,7 +35,7 @@ public final class FreePorts {
    *
    * @throws StartupException if a URL's host cannot be bound; the message names the URL
    */
-  static Map<String, String> flags(NodeConfig config) {
+  static Map<String, String> assignPorts(NodeConfig config) {
     NodeConfig.Urls urls = config.urls();
     Map<String, String> flags = new HashMap<>();
     List<URI> clients = assignListenPorts("listen-client-urls", urls.listenClient(), flags);
@@ -54,7 +54,7 @@ public final class FreePorts {
     }
     InetSocketAddress dns = config.dns().listen();
     if (dns != null && dns.getPort() == 0) {
-      flags.put("listen-dns", withDnsPort(dns.getAddress()));
+      flags.put("listen-dns", reserveDnsAddress(dns.getAddress()));
     }
     config
         .dialects()
@@ -62,7 +62,7 @@ public final class FreePorts {
     return flags;
   }
 
-  private static String withDnsPort(InetAddress host) {
+  private static String reserveDnsAddress(InetAddress host) {
     try {
       int port = reserve(host);
       for (int i = 0; i < UDP_ATTEMPTS && !isFreeForUdp(host, port); i++) {

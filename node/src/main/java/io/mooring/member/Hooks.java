@@ -41,7 +41,7 @@ public interface Hooks {
   }
 
   /** Called on the Raft event loop, before the network connects to any peer. */
-  default void networkBuilt(ClusterNetwork network) {}
+  default void onNetworkBuilt(ClusterNetwork network) {}
 
   /**
    * Called on the startup thread once the member has a leader, before it opens its client ports.

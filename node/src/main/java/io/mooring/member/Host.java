@@ -27,7 +27,7 @@ record Host(
     Hooks hooks) {
 
   /** Returns the host for a member that has the whole process to itself. */
-  static Host process(FatalHandler fatal, Runnable removed, Hooks hooks) {
+  static Host forProcess(FatalHandler fatal, Runnable removed, Hooks hooks) {
     return new Host(
         Resources.PROCESS, "", LogConfig.SEGMENT_BYTES, fatal, removed, () -> false, hooks);
   }

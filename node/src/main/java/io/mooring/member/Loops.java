@@ -54,15 +54,15 @@ import java.util.concurrent.TimeUnit;
 public final class Loops {
 
   /** Vert.x logs a warning when a task blocks an event loop for longer than this. */
-  private static final long BLOCKED_LOOP_MS = 500;
+  private static final long BLOCKED_LOOP_THRESHOLD_MS = 500;
 
   /** The event loops that precede the client loops, in the order in which startup acquires them. */
-  private static final List<String> SINGLE_LOOPS = List.of("peer", "raft", "lease");
+  private static final List<String> DEDICATED_LOOPS = List.of("peer", "raft", "lease");
 
   private final Vertx vertx;
   private final ClientConnections connections;
   private final ConnectionAcceptor acceptor;
-  private final int clientLoops;
+  private final int clientLoopCount;
   private final VertxLoop caller;
   private final VertxLoop peer;
   private final ThreadLoop log;
@@ -85,7 +85,7 @@ public final class Loops {
     this.vertx = vertx;
     this.connections = connections;
     this.acceptor = acceptor;
-    this.clientLoops = host.resources().processors();
+    this.clientLoopCount = host.resources().processors();
     this.caller = new VertxLoop(vertx.getOrCreateContext());
     this.peer = new VertxLoop(VertxContext.newEventLoopContext(vertx));
     this.log = new ThreadLoop(prefix + "log", fatal);
@@ -95,20 +95,20 @@ public final class Loops {
     this.transfer = new ThreadLoop(prefix + "transfer", fatal);
     this.verify = new ThreadLoop(prefix + "verify", fatal);
     this.prefetch =
-        pool(
+        newPool(
             prefix + "prefetch",
             Prefetcher.THREADS,
             new ArrayBlockingQueue<>(Prefetcher.THREADS),
             fatal);
     // Each range has at most one task, which bounds the queue.
     this.rangeReaders =
-        pool(
+        newPool(
             prefix + "range-reader",
             SnapshotService.PARALLEL_RANGES,
             new LinkedBlockingQueue<>(),
             fatal);
     if (prefix.isEmpty()) {
-      nameSingleLoops();
+      nameDedicatedLoops();
     } else {
       nameEventLoops(prefix);
     }
@@ -118,19 +118,21 @@ public final class Loops {
    * Creates the Vert.x instance and starts the threads.
    *
    * @param connections admits or rejects each accepted connection
-   * @param probes whether health checks need their own event loop
+   * @param probesEnabled whether health checks need their own event loop
    */
-  static Loops start(ClientConnections connections, boolean probes, Host host, FatalHandler fatal) {
-    int clientLoops = host.resources().processors();
+  static Loops start(
+      ClientConnections connections, boolean probesEnabled, Host host, FatalHandler fatal) {
+    int clientLoopCount = host.resources().processors();
     ConnectionAcceptor acceptor = new ConnectionAcceptor(connections, host.resources());
     Vertx vertx =
         Vertx.builder()
             .with(
                 VertxLoop.options()
-                    .setEventLoopPoolSize(SINGLE_LOOPS.size() + clientLoops + (probes ? 1 : 0))
+                    .setEventLoopPoolSize(
+                        DEDICATED_LOOPS.size() + clientLoopCount + (probesEnabled ? 1 : 0))
                     .setWorkerPoolSize(2)
                     .setInternalBlockingPoolSize(2)
-                    .setMaxEventLoopExecuteTime(BLOCKED_LOOP_MS)
+                    .setMaxEventLoopExecuteTime(BLOCKED_LOOP_THRESHOLD_MS)
                     .setMaxEventLoopExecuteTimeUnit(TimeUnit.MILLISECONDS))
             .withTransport(acceptor.wrap(transport()))
             .build();
@@ -141,7 +143,7 @@ public final class Loops {
    * Returns a pool whose threads start on demand and exit after a minute of idleness. If the queue
    * is full, the oldest task is dropped.
    */
-  private static ThreadPoolExecutor pool(
+  private static ThreadPoolExecutor newPool(
       String name, int threads, BlockingQueue<Runnable> queue, FatalHandler fatal) {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
@@ -164,10 +166,10 @@ public final class Loops {
    * Names each dedicated event loop after its role. Linux truncates thread names to 15 characters,
    * which makes Vert.x's own names identical.
    */
-  private void nameSingleLoops() {
+  private void nameDedicatedLoops() {
     List<Executor> all = eventLoops();
-    for (int i = 0; i < SINGLE_LOOPS.size(); i++) {
-      String name = SINGLE_LOOPS.get(i) + "-eventloop";
+    for (int i = 0; i < DEDICATED_LOOPS.size(); i++) {
+      String name = DEDICATED_LOOPS.get(i) + "-eventloop";
       all.get(i).execute(() -> Thread.currentThread().setName(name));
     }
   }
@@ -252,8 +254,8 @@ public final class Loops {
   }
 
   /** Returns the number of client event loops. */
-  int clientLoops() {
-    return clientLoops;
+  int clientLoopCount() {
+    return clientLoopCount;
   }
 
   /** Returns the event loop that completes the futures on which startup and shutdown wait. */

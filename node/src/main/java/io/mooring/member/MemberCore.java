@@ -29,7 +29,7 @@ import java.util.List;
  * connected to the real peer network. It is constructed on the Raft event loop. {@link #start} and
  * {@link #close} are called by the thread that starts and stops the member.
  */
-public final class MemberCore implements RaftVerticle.Parts {
+public final class MemberCore implements RaftVerticle.Components {
 
   final OpenedMember opened;
   final ExclusionHandler exclusion;
@@ -54,12 +54,12 @@ public final class MemberCore implements RaftVerticle.Parts {
                 opened.names,
                 opened.restored.capacity(),
                 new DirectoryGuard(memberId, opened.storage.directoryFileWriter().ids(), exclusion),
-                exclusion::removed,
-                exclusion::rejectedAsDuplicate),
+                exclusion::onRemoved,
+                exclusion::onRejectedAsDuplicate),
             linkLoop,
             opened.loops.peer());
-    replica = opened.restored.join(raftLoop, network);
-    opened.host.hooks().networkBuilt(network);
+    replica = opened.restored.buildReplica(raftLoop, network);
+    opened.host.hooks().onNetworkBuilt(network);
   }
 
   /**
@@ -70,7 +70,7 @@ public final class MemberCore implements RaftVerticle.Parts {
     Bootstrap bootstrap = opened.storage.bootstrap();
     replica.start(bootstrap.bootstrapEntry() == null ? List.of() : bootstrap.members());
     opened.storage.dropEngineReference();
-    opened.storage.verifier().handOver(replica.scrubber());
+    opened.storage.verifier().startScrubber(replica.scrubber());
     PeerNetwork peers = network.peers();
     peers.serve(
         PeerMethods.COMPARE,
@@ -147,7 +147,7 @@ public final class MemberCore implements RaftVerticle.Parts {
   private void await(Replica.StopStep step) {
     Future<?> done = opened.fatal.failOnFatalError(step.begin().get());
     if (step.mayTakeLong()) {
-      BlockingFutures.awaitWithoutLimit(done, step.action());
+      BlockingFutures.awaitWithoutTimeout(done, step.action());
     } else {
       BlockingFutures.await(done, step.action());
     }

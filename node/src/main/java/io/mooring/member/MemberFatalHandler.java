@@ -90,7 +90,7 @@ final class MemberFatalHandler implements FatalHandler {
       if (corruption != null) {
         locked.markCorrupt(corruption, host.hooks().clock().unixMs());
       } else if (mayComeFromCorruption(failure)) {
-        StartupVerifier.request(locked.root());
+        StartupVerifier.requestVerification(locked.root());
       }
     } catch (IOException e) {
       LOG.error(

@@ -111,17 +111,17 @@ final class MemberStartup {
   private final MemberCore core;
   private final NodeConfig config;
   private final Loops loops;
-  private final StartedComponents parts;
+  private final StartedComponents components;
 
   /** Null until the file has been read, so that a failed startup does not overwrite it. */
   private volatile @Nullable DepartureFile departureFile;
 
-  private MemberStartup(MemberCore core, StartedComponents parts) {
+  private MemberStartup(MemberCore core, StartedComponents components) {
     this.opened = core.opened;
     this.core = core;
     this.config = opened.config;
     this.loops = opened.loops;
-    this.parts = parts;
+    this.components = components;
   }
 
   /**
@@ -135,27 +135,27 @@ final class MemberStartup {
     ListenAddresses.checkFree(config);
     JwtKeys tokenKeys = Logins.readKeys(config.auth());
     OpenedMember opened = OpenedMember.open(config, host, tls);
-    StartedComponents parts = new StartedComponents(opened);
+    StartedComponents components = new StartedComponents(opened);
     try {
       onOpened.accept(opened);
       opened.storage.engineEvents().logFormat(opened.storage.engine());
-      Auditor.Log auditLog = openAuditLog(opened, parts);
-      return new MemberStartup(opened.join(), parts).serve(tokenKeys, auditLog);
+      Auditor.Log auditLog = openAuditLog(opened, components);
+      return new MemberStartup(opened.join(), components).serve(tokenKeys, auditLog);
     } catch (EtcdException e) {
-      parts.undoStart();
+      components.abortStartup();
       opened.afterFailedStart();
       throw new StartupException("startup aborted: " + e.getMessage());
     } catch (RuntimeException | LinkageError e) {
       opened.fatal.record(e);
-      parts.undoStart();
+      components.abortStartup();
       throw e;
     }
   }
 
   private RunningMember serve(@Nullable JwtKeys tokenKeys, Auditor.@Nullable Log auditLog) {
     CorruptionReporter corruption = new CorruptionReporter(core);
-    parts.add("stopping corruption reporting", corruption::stop);
-    parts.add("stopping requests to former members", MembershipWiring.startAnnouncer(core));
+    components.add("stopping corruption reporting", corruption::stop);
+    components.add("stopping requests to former members", MembershipWiring.startAnnouncer(core));
 
     GrpcStats grpcStats = new GrpcStats(config.logs().extensiveMetrics());
     Catalogue catalogue = newCatalogue(); // starts no thread yet
@@ -165,10 +165,10 @@ final class MemberStartup {
     BackgroundTasks background = leaseVerticle.tasks();
 
     Logins logins = startLogins(tokenKeys);
-    parts.add("stopping the authentication threads", logins::close);
+    components.add("stopping the authentication threads", logins::close);
     CredentialCache passwords = new CredentialCache(core.raft(), logins.passwords());
     LoginMetrics.register(opened.metrics, logins, passwords);
-    parts.add("closing the catalog", () -> closeCatalogue(catalogue));
+    components.add("closing the catalog", () -> closeCatalogue(catalogue));
     DnsServer dns = servesDns() ? startDns(catalogue) : null;
     ClientApi api =
         new ClientApi(core, background, grpcStats, logins, passwords, catalogue, dns, auditLog);
@@ -195,16 +195,16 @@ final class MemberStartup {
       opened.host.hooks().beforeClients(core.raft()::othersCanServe);
       clientPorts = listenForClients(api);
     }
-    background.replicaTasks.leases().clientPortsOpened();
+    background.replicaTasks.leases().onClientPortsOpened();
     corruption.start();
     RegistryVerticle registry = api.registry().verticle();
     deploy(registry, "health checks");
-    return new RunningMember(core, parts, background.replicaTasks, registry, dns, clientPorts);
+    return new RunningMember(core, components, background.replicaTasks, registry, dns, clientPorts);
   }
 
   private void deploy(VerticleBase verticle, String name) {
     loops.deploy(verticle, name);
-    parts.add("stopping " + name, () -> loops.undeploy(verticle, name));
+    components.add("stopping " + name, () -> loops.undeploy(verticle, name));
   }
 
   private boolean servesDns() {
@@ -213,7 +213,8 @@ final class MemberStartup {
 
   private void awaitReplay(Logins logins) {
     opened.awaitServing();
-    core.apply().sendTokensTo(logins.tokens()::issued); // skips the old tokens in the replayed log
+    core.apply()
+        .setTokenSink(logins.tokens()::onIssued); // skips the old tokens in the replayed log
   }
 
   private void startCatalogue(Catalogue catalogue) {
@@ -251,7 +252,7 @@ final class MemberStartup {
   private void joinCluster(BackgroundTasks background, ClientApi api) {
     publishAttributes();
     MembershipWiring.awaitPromotion(core);
-    BlockingFutures.awaitWithoutLimit(
+    BlockingFutures.awaitWithoutTimeout(
         opened.fatal.failOnFatalError(opened.storage.directoryFileWriter().flush(loops.caller())),
         "saving the data directory IDs");
     background.replicaTasks.leases().startTtlsWhen(this::anyMemberServes);
@@ -263,14 +264,14 @@ final class MemberStartup {
     core.network().peers().serve(PeerMethods.INQUIRE, api::handlePeerQuery);
     if (config.catalogue().enabled()) {
       // Wait, because the next member may restart as soon as this one is ready.
-      BlockingFutures.awaitWithoutLimit(
+      BlockingFutures.awaitWithoutTimeout(
           opened.fatal.failOnFatalError(api.registry().departures().pull(loops.caller())),
           "fetching the recent departures");
     }
   }
 
   private boolean anyMemberServes() {
-    return loops.connections().listening()
+    return loops.connections().isListening()
         || connectedMembers().stream().anyMatch(core.network()::servesClients);
   }
 
@@ -299,13 +300,14 @@ final class MemberStartup {
             ClientServer.start(
                 loops.vertx(),
                 listeners,
-                loops.clientLoops(),
+                loops.clientLoopCount(),
                 loops.connections(),
                 api::createHandlers),
             "listening for clients");
     closeOnShutdown("closing the client listeners", clients::stop);
     core.network().peers().setClientPortsOpen(true);
-    parts.add("announcing the shutdown", () -> core.network().peers().setClientPortsOpen(false));
+    components.add(
+        "announcing the shutdown", () -> core.network().peers().setClientPortsOpen(false));
     loops.connections().setClientPorts(clients.ports()); // now including the ephemeral ports
     return clients.ports().subList(0, clients.ports().size() - config.dialects().size());
   }
@@ -319,10 +321,11 @@ final class MemberStartup {
   }
 
   private void closeOnShutdown(String action, Supplier<Future<?>> close) {
-    parts.add(action, () -> BlockingFutures.await(close.get(), action));
+    components.add(action, () -> BlockingFutures.await(close.get(), action));
   }
 
-  private static Auditor.@Nullable Log openAuditLog(OpenedMember opened, StartedComponents parts) {
+  private static Auditor.@Nullable Log openAuditLog(
+      OpenedMember opened, StartedComponents components) {
     Path path = opened.config.audit().file();
     if (path == null) {
       return null;
@@ -333,7 +336,7 @@ final class MemberStartup {
             opened.ledger.account(MemoryUse.AUDIT),
             System::currentTimeMillis,
             opened.host.threadPrefix() + "audit");
-    parts.add("closing the audit log", file::close);
+    components.add("closing the audit log", file::close);
     AuditMetrics.register(opened.metrics, file);
     return new Auditor.Log(file, opened.config.audit().leasedKeys());
   }
@@ -373,7 +376,7 @@ final class MemberStartup {
       labels.close(); // otherwise the DNS server closes it
       throw e;
     }
-    parts.add("closing the DNS server", server::close);
+    components.add("closing the DNS server", server::close);
     DnsMetrics.register(opened.metrics, server.meter());
     return server;
   }
@@ -403,14 +406,14 @@ final class MemberStartup {
             () -> core.raft().view().auth(),
             this::connectedMembers,
             core.network()::passwordsVersion,
-            core.network()::passwords);
+            core.network()::fetchPasswords);
     Future<Void> fetched =
         Future.future(done -> loops.peer().execute(() -> sync.run().onComplete(done)));
-    BlockingFutures.awaitWithoutLimit(
+    BlockingFutures.awaitWithoutTimeout(
         opened.fatal.failOnFatalError(fetched), "fetching the verified passwords");
     Periodic rounds = Periodic.of(loops.peer(), PasswordSync.PERIOD_NS, sync::run);
     rounds.start();
-    parts.add("stopping the password cache requests", rounds::stop);
+    components.add("stopping the password cache requests", rounds::stop);
   }
 
   private List<Long> connectedMembers() {
@@ -423,10 +426,10 @@ final class MemberStartup {
   private List<ClientListener> clientListeners() {
     List<URI> http = config.urls().listenHttp();
     List<ClientListener> listeners = new ArrayList<>();
-    for (List<URI> urls : ListenAddresses.byAddress(config.urls().listenClient())) {
+    for (List<URI> urls : ListenAddresses.groupByAddress(config.urls().listenClient())) {
       listeners.add(clientListener(urls, http.isEmpty() ? Traffic.ALL : Traffic.GRPC, ""));
     }
-    for (List<URI> urls : ListenAddresses.byAddress(http)) {
+    for (List<URI> urls : ListenAddresses.groupByAddress(http)) {
       listeners.add(clientListener(urls, Traffic.HTTP, ""));
     }
     for (DialectSettings dialect : config.dialects()) {
@@ -465,7 +468,7 @@ final class MemberStartup {
             .build();
     Command command = Command.newBuilder().setPublishMember(attributes).build();
     Future<Void> published = AttributePublisher.propose(loops.caller(), core.raft(), command);
-    BlockingFutures.awaitWithoutLimit(
+    BlockingFutures.awaitWithoutTimeout(
         opened.fatal.failOnFatalError(published), "publishing member attributes");
   }
 }

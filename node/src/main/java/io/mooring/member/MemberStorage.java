@@ -182,7 +182,7 @@ public final class MemberStorage implements Environment.Storage {
   }
 
   /** Returns the directory for temporary files, which are deleted as soon as they are opened. */
-  Path temporaryFiles() {
+  Path temporaryDirectory() {
     return directory.root();
   }
 
@@ -191,9 +191,9 @@ public final class MemberStorage implements Environment.Storage {
   }
 
   @Override
-  public MvccEngine openEngine(Path empty, EngineListener listener, long storeBytes) {
+  public MvccEngine openEngine(Path emptyDirectory, EngineListener listener, long storeBytes) {
     return configured.open(
-        EngineConfig.of(empty, listener, pins, storeBytes, host.resources().heapBytes()));
+        EngineConfig.of(emptyDirectory, listener, pins, storeBytes, host.resources().heapBytes()));
   }
 
   @Override
@@ -223,7 +223,7 @@ public final class MemberStorage implements Environment.Storage {
   }
 
   static void release(StartupVerifier verifier, DataDirectory directory) {
-    verifier.stopped();
+    verifier.recordCleanShutdown();
     directory.close();
   }
 }

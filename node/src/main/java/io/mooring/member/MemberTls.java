@@ -64,10 +64,10 @@ public record MemberTls(TlsSupport clients, TlsSupport peers) {
     warnIfPlaintext("listen-peer-urls", config.urls().listenPeer(), settings.peers());
     warnIfDialectsArePlaintext(config, warnings);
     if (settings.clients().hasCertificate()) {
-      LOG.info("TLS provider for client connections: {}", clients.provider());
+      LOG.info("TLS provider for client connections: {}", clients.describeProvider());
     }
     if (settings.peers().hasCertificate()) {
-      LOG.info("TLS provider for peer connections: {}", peers.provider());
+      LOG.info("TLS provider for peer connections: {}", peers.describeProvider());
     }
     try {
       clients.start(fatal);

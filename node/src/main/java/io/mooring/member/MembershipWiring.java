@@ -23,7 +23,7 @@ import java.util.List;
 final class MembershipWiring {
 
   /** The timeout for a promotion request to the leader, in election timeouts. */
-  private static final int PROMOTE_TIMEOUTS = 2;
+  private static final int PROMOTE_ELECTION_TIMEOUTS = 2;
 
   private MembershipWiring() {}
 
@@ -35,7 +35,7 @@ final class MembershipWiring {
         core.opened.info.memberId(),
         new LeaderDecision.LeaderSettings(
             core.opened.info.clusterId(),
-            config.cluster().auto(),
+            config.cluster().joinsAutomatically(),
             JoiningMember.tokenDigest(config.cluster().token()),
             config.rules().maxLearners()),
         core.raft(),
@@ -48,8 +48,9 @@ final class MembershipWiring {
   /** Uses a new connection, because an existing one may lead to the host's previous address. */
   private static Future<ClusterDescription> probe(
       MemberCore core, String url, long joiningMemberId, long timeoutNs) {
-    DescribeCluster request = DescribeCluster.newBuilder().setNewcomerId(joiningMemberId).build();
-    JoiningMemberNetwork network = network(core);
+    DescribeCluster request =
+        DescribeCluster.newBuilder().setJoiningMemberId(joiningMemberId).build();
+    JoiningMemberNetwork network = newNetwork(core);
     return network.describe(url, request, timeoutNs).andThen(responded -> network.close());
   }
 
@@ -57,7 +58,7 @@ final class MembershipWiring {
   static Runnable startAnnouncer(MemberCore core) {
     NodeConfig config = core.opened.config;
     List<String> initialMemberUrls =
-        config.cluster().auto()
+        config.cluster().joinsAutomatically()
             ? AutoBootstrap.initialMembers(config).values().stream().flatMap(List::stream).toList()
             : List.of();
     List<String> formerUrls =
@@ -65,10 +66,10 @@ final class MembershipWiring {
     KnownCluster self =
         KnownCluster.newBuilder()
             .setClusterId(core.opened.info.clusterId())
-            .addAllPeerUrls(PeerUrls.texts(config.urls().advertisePeer()))
+            .addAllPeerUrls(PeerUrls.sortedStrings(config.urls().advertisePeer()))
             .build();
     Loop loop = core.loops().peer();
-    JoiningMemberNetwork network = network(core);
+    JoiningMemberNetwork network = newNetwork(core);
     ClusterAnnouncer announcer =
         new ClusterAnnouncer(
             loop,
@@ -84,7 +85,7 @@ final class MembershipWiring {
     };
   }
 
-  private static JoiningMemberNetwork network(MemberCore core) {
+  private static JoiningMemberNetwork newNetwork(MemberCore core) {
     return new JoiningMemberNetwork(
         core.loops().peer(),
         core.opened.tls.peers(),
@@ -101,11 +102,11 @@ final class MembershipWiring {
     long memberId = core.opened.info.memberId();
     Loop loop = core.loops().peer();
     DirectoryFileWriter directoryFileWriter = core.opened.storage.directoryFileWriter();
-    if (core.opened.config.cluster().auto()
+    if (core.opened.config.cluster().joinsAutomatically()
         && MemberIds.isAutomatic(memberId)
         && !core.raft().view().members().voters().contains(memberId)) {
       long electionTimeoutNs = core.opened.config.timing().electionTimeoutNs();
-      long timeoutNs = PROMOTE_TIMEOUTS * electionTimeoutNs;
+      long timeoutNs = PROMOTE_ELECTION_TIMEOUTS * electionTimeoutNs;
       LearnerPromotion promotion =
           new LearnerPromotion(
               loop,
@@ -116,7 +117,7 @@ final class MembershipWiring {
                       .endJoining(loop)
                       .compose(stored -> core.network().promoteSelf(loop, leaderId, timeoutNs)),
               electionTimeoutNs);
-      BlockingFutures.awaitWithoutLimit(
+      BlockingFutures.awaitWithoutTimeout(
           core.opened.fatal.failOnFatalError(promotion.start()), "waiting for promotion");
     }
     // An operator may have promoted the member, or switched it to manual membership.

@@ -38,7 +38,7 @@ final class MissingQuorumDetector {
   static boolean await(MemberCore core) {
     MissingQuorumDetector detector = new MissingQuorumDetector(core);
     detector.loop.execute(detector::start);
-    return BlockingFutures.awaitWithoutLimit(
+    return BlockingFutures.awaitWithoutTimeout(
         core.opened.fatal.failOnFatalError(detector.quorumMissing.future()),
         "replaying the Raft log");
   }

@@ -79,7 +79,7 @@ final class OpenedMember {
     Loops loops =
         Loops.start(connections, !config.catalogue().probedNetworks().isEmpty(), host, fatal);
     try {
-      return openRepaired(config, host, loops, tls, fatal);
+      return repairAndOpen(config, host, loops, tls, fatal);
     } catch (RuntimeException | LinkageError e) {
       loops.close();
       throw e;
@@ -89,7 +89,7 @@ final class OpenedMember {
   /**
    * Opens the member, repairing any corruption that an earlier run marked or that opening finds.
    */
-  private static OpenedMember openRepaired(
+  private static OpenedMember repairAndOpen(
       NodeConfig config, Host host, Loops loops, MemberTls tls, MemberFatalHandler fatal) {
     StartupRepair repair = new StartupRepair(config, host, loops, tls, fatal);
     while (true) {
@@ -171,7 +171,7 @@ final class OpenedMember {
             new StateComparisonStore(storage.directory(), loops),
             warnings,
             fatal);
-    SpaceQuota quota = storage.quota(config.limits().quotaBytes()).lentTo(shares);
+    SpaceQuota quota = storage.quota(config.limits().quotaBytes()).withBorrowers(shares);
     RestoredReplica replica =
         new RestoredReplica(
             environment,
@@ -190,7 +190,7 @@ final class OpenedMember {
     reportUnknownSettings();
     tls.start(config, warnings, fatal);
     loops.deploy(raft, "Raft");
-    MemberCore core = raft.parts();
+    MemberCore core = raft.components();
     core.start();
     return core;
   }
@@ -201,7 +201,7 @@ final class OpenedMember {
    * @throws EtcdException after {@link #abort}
    */
   void awaitServing() {
-    BlockingFutures.awaitWithoutLimit(
+    BlockingFutures.awaitWithoutTimeout(
         fatal.failOnFatalError(raft.serving()), "replaying the Raft log");
   }
 
@@ -213,7 +213,7 @@ final class OpenedMember {
   /** See {@link ExclusionHandler#afterFailedStart}. */
   void afterFailedStart() {
     if (raft.isBuilt()) {
-      raft.parts().exclusion.afterFailedStart();
+      raft.components().exclusion.afterFailedStart();
     }
   }
 
@@ -227,7 +227,7 @@ final class OpenedMember {
   void close() {
     CloseSequence closing = new CloseSequence();
     if (raft.isBuilt()) {
-      raft.parts().close(closing, () -> loops.undeploy(raft, "Raft"));
+      raft.components().close(closing, () -> loops.undeploy(raft, "Raft"));
     } else {
       closing.then("closing the readers", readers::close);
       storage.closeLogAndEngine(closing);

@@ -26,7 +26,7 @@ public final class RunningMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
   private final MemberCore core;
-  private final StartedComponents parts;
+  private final StartedComponents components;
   private final ReplicaTasks tasks;
   private final RegistryVerticle registry;
   private final @Nullable DnsServer dns;
@@ -36,13 +36,13 @@ public final class RunningMember implements AutoCloseable {
 
   RunningMember(
       MemberCore core,
-      StartedComponents parts,
+      StartedComponents components,
       ReplicaTasks tasks,
       RegistryVerticle registry,
       @Nullable DnsServer dns,
       List<Integer> clientPorts) {
     this.core = core;
-    this.parts = parts;
+    this.components = components;
     this.tasks = tasks;
     this.registry = registry;
     this.dns = dns;
@@ -82,7 +82,7 @@ public final class RunningMember implements AutoCloseable {
       Runnable removed,
       Hooks hooks) {
     return MemberStartup.run(
-        config, Host.process(fatal, removed, hooks), opened -> onOpened.accept(opened::abort));
+        config, Host.forProcess(fatal, removed, hooks), opened -> onOpened.accept(opened::abort));
   }
 
   public MemberCore core() {
@@ -95,16 +95,16 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /** See {@link RegistryVerticle#runProbeRound}. */
-  public Future<Integer> roundsOfProbes() {
+  public Future<Integer> runProbeRound() {
     return registry.runProbeRound(core.loops().caller());
   }
 
-  /** Like {@link ReplicaTasks#settled}, but also waits for health checks. */
-  public Future<Boolean> settled() {
+  /** Like {@link ReplicaTasks#awaitSettled}, but also waits for health checks. */
+  public Future<Boolean> whenSettled() {
     Loop caller = core.loops().caller();
     return registry
         .whenProbed(caller)
-        .compose(probed -> tasks.settled(caller))
+        .compose(probed -> tasks.awaitSettled(caller))
         .compose(
             isLeader ->
                 isLeader ? registry.whenSettled(caller).map(true) : Future.succeededFuture(false));
@@ -141,10 +141,10 @@ public final class RunningMember implements AutoCloseable {
     stop(() -> {});
   }
 
-  private void stop(Runnable handOver) {
+  private void stop(Runnable leadershipTransfer) {
     if (!closed) {
       closed = true;
-      parts.closeAll(handOver).throwIfFailed();
+      components.closeAll(leadershipTransfer).throwIfFailed();
     }
   }
 

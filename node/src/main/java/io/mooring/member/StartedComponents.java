@@ -14,7 +14,7 @@ final class StartedComponents {
   private final OpenedMember opened;
 
   /** The components above the {@link MemberCore}, newest first. */
-  private final Deque<Component> parts = new ArrayDeque<>();
+  private final Deque<Component> components = new ArrayDeque<>();
 
   StartedComponents(OpenedMember opened) {
     this.opened = opened;
@@ -22,27 +22,27 @@ final class StartedComponents {
 
   /** Adds a component. {@code closing} describes its shutdown step in log messages. */
   void add(String closing, Runnable close) {
-    parts.push(new Component(closing, close));
+    components.push(new Component(closing, close));
   }
 
   /**
    * Closes everything after a failed startup. Errors while closing are only logged, so that they
    * don't mask the reason why startup failed.
    */
-  void undoStart() {
-    closeParts(new CloseSequence())
+  void abortStartup() {
+    closeComponents(new CloseSequence())
         .then("aborting Raft", opened::abort)
         .then("closing the member", opened::close);
   }
 
   /** Runs the leadership transfer, and then closes the components and the member. */
-  CloseSequence closeAll(Runnable handOver) {
-    return closeParts(new CloseSequence().then("transferring leadership", handOver))
+  CloseSequence closeAll(Runnable leadershipTransfer) {
+    return closeComponents(new CloseSequence().then("transferring leadership", leadershipTransfer))
         .then("closing the member", opened::close);
   }
 
-  private CloseSequence closeParts(CloseSequence closing) {
-    parts.forEach(part -> closing.then(part.closing, part.close));
+  private CloseSequence closeComponents(CloseSequence closing) {
+    components.forEach(component -> closing.then(component.closing, component.close));
     return closing;
   }
 }

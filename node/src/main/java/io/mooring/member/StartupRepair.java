@@ -67,7 +67,7 @@ final class StartupRepair {
 
   private static final Logger LOG = LoggerFactory.getLogger(StartupRepair.class);
 
-  private static final long CHECK_CLOSING_NS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long CLOSING_POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final NodeConfig config;
   private final Host host;
@@ -184,7 +184,7 @@ final class StartupRepair {
               new RepairDecision.Facts(
                   kind,
                   peerUrls.isEmpty(),
-                  config.cluster().auto(),
+                  config.cluster().joinsAutomatically(),
                   directory.repairs().isRecurrence(marker)));
       if (rejection != null) {
         await(search(RepairRequest.newBuilder().setNeed(Need.OPERATOR).build()).otherwiseEmpty());
@@ -208,7 +208,7 @@ final class StartupRepair {
               : e;
         }
         // A snapshot that is still in transit must not replace the log.
-        closeParts().throwIfFailed();
+        closeResources().throwIfFailed();
         directory.markCorrupt(found, marker.foundUnixMs());
       }
       return false;
@@ -217,7 +217,7 @@ final class StartupRepair {
     private void prepareToRejoin() throws IOException {
       await(search(RepairRequest.newBuilder().setNeed(Need.QUORUM).build()));
       Path kept = directory.repairs().preserve(marker);
-      directory.record(KnownClusterFile.MET, peerUrls);
+      directory.recordPeerUrls(KnownClusterFile.MET, peerUrls);
       directory.repairs().recordRepair(marker);
       LOG.warn(
           "repair: the other members have a leader, so this member is rejoining with a new ID; its"
@@ -226,12 +226,12 @@ final class StartupRepair {
     }
 
     private void replaceStore() throws IOException {
-      long beganNs = System.nanoTime();
+      long startNs = System.nanoTime();
       Loop transferLoop = loops.transfer();
       EngineGenerations engines = directory.engines();
       FileStore logFiles = StorageOpener.logFiles(directory, config, host);
       LogConfig logConfig = StorageOpener.logConfig(directory, host);
-      engines.recover(SegmentLog.lastRestartPoint(logFiles, logConfig));
+      engines.recover(SegmentLog.lastResetPoint(logFiles, logConfig));
       if (marker.corruption().kind() == Corruption.Kind.OUTVOTED) {
         LOG.warn("repair: the diverged store is kept in {}", directory.repairs().preserve(marker));
       }
@@ -242,7 +242,7 @@ final class StartupRepair {
               engines,
               anchor -> SegmentLog.open(logFiles, logConfig, transferLoop, anchor));
       RepairRequest request =
-          BlockingFutures.awaitWithoutLimit(
+          BlockingFutures.awaitWithoutTimeout(
               fatal.failOnFatalError(repair.checkLog()), "checking the Raft log");
 
       long marginBytes =
@@ -268,7 +268,7 @@ final class StartupRepair {
       directory.clearCorruptionMarker();
       LOG.info(
           "repaired the store in {} ms, using the state at {}",
-          TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs),
+          TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs),
           last);
     }
 
@@ -309,29 +309,29 @@ final class StartupRepair {
       Promise<T> ended = Promise.promise();
       fatal.failOnFatalError(step).onComplete(ended::tryComplete, ended::tryFail);
       loops.peer().execute(() -> checkClosing(ended));
-      return BlockingFutures.awaitWithoutLimit(ended.future(), "repairing this member");
+      return BlockingFutures.awaitWithoutTimeout(ended.future(), "repairing this member");
     }
 
     private void checkClosing(Promise<?> step) {
       if (host.closing().getAsBoolean()) {
         step.tryFail(new StartupException("stopped during repair: " + progress.get()));
       } else if (!step.future().isComplete()) {
-        loops.peer().timer(CHECK_CLOSING_NS, () -> checkClosing(step));
+        loops.peer().timer(CLOSING_POLL_INTERVAL_NS, () -> checkClosing(step));
       }
     }
 
     @Override
     public void close() {
-      closeParts();
+      closeResources();
     }
 
-    private CloseSequence closeParts() {
+    private CloseSequence closeResources() {
       CloseSequence closing = new CloseSequence();
       while (!toClose.isEmpty()) {
-        Supplier<Future<?>> part = toClose.pop();
+        Supplier<Future<?>> closeAction = toClose.pop();
         closing.then(
             "stopping the repair",
-            () -> BlockingFutures.awaitWithoutLimit(part.get(), "stopping the repair"));
+            () -> BlockingFutures.awaitWithoutTimeout(closeAction.get(), "stopping the repair"));
       }
       return closing;
     }

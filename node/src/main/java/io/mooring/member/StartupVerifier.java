@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Opens the store at startup and decides whether to verify it before the member serves. A small
- * store is always verified. A large one is verified after a native crash or on {@link #request},
- * and otherwise by the scrubber in the background. All methods block.
+ * store is always verified. A large one is verified after a native crash or on {@link
+ * #requestVerification}, and otherwise by the scrubber in the background. All methods block.
  */
 final class StartupVerifier {
 
@@ -50,7 +50,7 @@ final class StartupVerifier {
   }
 
   /** Makes the next startup verify the directory's entire store. Thread-safe; never throws. */
-  static void request(Path root) {
+  static void requestVerification(Path root) {
     try {
       if (!Files.exists(DataFile.VERIFY.in(root))) {
         Files.createFile(DataFile.VERIFY.in(root), FileModes.privateFile());
@@ -82,7 +82,7 @@ final class StartupVerifier {
             ? "the previous run stopped with an internal error"
             : crashDetector.suspectedCrash();
     if (reason == null) {
-      crashDetector.started();
+      crashDetector.recordStartup();
       try {
         return engine.openChecked(config, StartupVerifier::checkLargeFiles);
       } catch (EngineException e) {
@@ -106,7 +106,7 @@ final class StartupVerifier {
   MvccEngine openVerified(ConfiguredEngine engine, EngineConfig config) throws IOException {
     MvccEngine opened = engine.openVerified(config, this::checkNotClosing);
     verified = true;
-    crashDetector.verified();
+    crashDetector.recordVerified();
     try {
       Files.deleteIfExists(DataFile.VERIFY.in(root));
     } catch (IOException e) {
@@ -117,13 +117,13 @@ final class StartupVerifier {
   }
 
   /** Leaves all further verification to the scrubber. */
-  void handOver(Scrubber scrubber) {
-    scrubber.start(verified, crashDetector::verified);
+  void startScrubber(Scrubber scrubber) {
+    scrubber.start(verified, crashDetector::recordVerified);
   }
 
   /** Records that the store was closed without a crash. */
-  void stopped() {
-    crashDetector.stopped();
+  void recordCleanShutdown() {
+    crashDetector.recordCleanShutdown();
   }
 
   /**

@@ -137,7 +137,10 @@ final class StorageOpener {
     if (owner != null) {
       bootstrap = Bootstrap.forRestart(owner);
     } else {
-      bootstrap = config.cluster().auto() ? autoBootstrap.begin() : Bootstrap.of(config, probe);
+      bootstrap =
+          config.cluster().joinsAutomatically()
+              ? autoBootstrap.begin()
+              : Bootstrap.of(config, probe);
     }
 
     StorageOpener opener =
@@ -155,21 +158,21 @@ final class StorageOpener {
         store = opener.openUnchanged(listenForProbes, files);
       }
       RestoreCheck.check(config, store.log, store.engine);
-      DirectoryFileWriter directories = new DirectoryFileWriter(opener.directory, files);
-      boolean forced = opener.establishCluster(store, bootstrap, owner, directories.file());
+      DirectoryFileWriter directoryFileWriter = new DirectoryFileWriter(opener.directory, files);
+      boolean forced = opener.establishCluster(store, bootstrap, owner, directoryFileWriter.file());
       if (owner != null && hasCommittedNothing(store)) {
         bootstrap =
-            config.cluster().auto()
+            config.cluster().joinsAutomatically()
                 ? autoBootstrap.resume(owner)
                 : Bootstrap.rejoin(discovery.apply(config), probe, owner);
       }
-      opener.recordStart(directories, forced);
+      opener.recordStart(directoryFileWriter, forced);
       return new MemberStorage(
           host,
           memory,
           bootstrap,
           opener.directory,
-          directories,
+          directoryFileWriter,
           store.log,
           store.engine,
           opener.engineEvents,
@@ -231,7 +234,7 @@ final class StorageOpener {
     LogConfig logConfig = logConfig(directory, host);
     FileStore logFiles = logFiles(directory, config, host);
     SegmentLog.checkOwner(logFiles, logConfig);
-    directory.engines().recover(SegmentLog.lastRestartPoint(logFiles, logConfig));
+    directory.engines().recover(SegmentLog.lastResetPoint(logFiles, logConfig));
     return logFiles;
   }
 
@@ -287,7 +290,8 @@ final class StorageOpener {
     return store.engine.state().appliedIndex() == 0 && store.log.commitIndex() == 0;
   }
 
-  private void recordStart(DirectoryFileWriter directories, boolean forced) throws IOException {
+  private void recordStart(DirectoryFileWriter directoryFileWriter, boolean forced)
+      throws IOException {
     if (!config.disk().syncs()) {
       LOG.warn(
           "unsafe-no-fsync: a power failure can lose acknowledged writes and corrupt this member;"
@@ -300,7 +304,8 @@ final class StorageOpener {
     }
     directory.completeStartup();
     directory.warnIfShared();
-    directories.started(CopyCheck.location(config), config.rules().forceNewCluster(), forced);
+    directoryFileWriter.recordStartup(
+        CopyCheck.location(config), config.rules().forceNewCluster(), forced);
   }
 
   /**

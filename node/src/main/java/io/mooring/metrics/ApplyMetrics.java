@@ -60,11 +60,11 @@ public final class ApplyMetrics {
             + " later writes.",
         MetricsRegistrar.SECONDS,
         meter.busyPeriodNs);
-    compactions(metrics, meter);
+    registerCompactions(metrics, meter);
   }
 
   /** Compaction runs in slices between writes, so the pauses that etcd measures never happen. */
-  private static void compactions(MetricsRegistrar metrics, ApplyMeter meter) {
+  private static void registerCompactions(MetricsRegistrar metrics, ApplyMeter meter) {
     metrics.histogram(
         "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
         "Duration of compactions.",

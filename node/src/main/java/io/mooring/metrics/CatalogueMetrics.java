@@ -58,7 +58,7 @@ public final class CatalogueMetrics {
     metrics.gauge(
         PREFIX + "incomplete",
         "1 if instances are omitted from the catalog because it is out of memory, otherwise 0.",
-        () -> catalogue.view().incomplete() ? 1 : 0);
+        () -> catalogue.view().hasIncompleteNamespace() ? 1 : 0);
     metrics.counter(
         PREFIX + "refused_registrations_total",
         "Total number of registrations rejected because their namespace exceeded its share.",
@@ -142,17 +142,17 @@ public final class CatalogueMetrics {
   }
 
   /** Registers the compatibility API metrics. */
-  public static void registerDialects(MetricsRegistrar metrics, DialectMeter requests) {
+  public static void registerDialects(MetricsRegistrar metrics, DialectMeter meter) {
     metrics.counters(
         "mooring_dialect_query_rereads_total",
         "Total number of reads made by waiting blocking queries. Identical queries share one read.",
         new String[] {"dialect"},
-        series -> requests.forEachReread((dialect, count) -> series.add(count, dialect)));
+        series -> meter.forEachReread((dialect, count) -> series.add(count, dialect)));
     metrics.counters(
         "mooring_dialect_peer_refusals_total",
         "Total number of instances and changes rejected from Eureka peers. The server log"
             + " identifies them.",
         new String[] {"dialect"},
-        series -> requests.forEachPeerRejection((dialect, count) -> series.add(count, dialect)));
+        series -> meter.forEachPeerRejection((dialect, count) -> series.add(count, dialect)));
   }
 }

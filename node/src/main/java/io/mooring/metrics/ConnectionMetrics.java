@@ -11,7 +11,7 @@ public final class ConnectionMetrics {
   public static void register(
       MetricsRegistrar metrics, ClientConnections connections, LargeRequestQueue requests) {
     metrics.gauge(
-        "mooring_client_connections", "Number of open client connections.", connections::open);
+        "mooring_client_connections", "Number of open client connections.", connections::openCount);
     metrics.gauge(
         "mooring_client_streams",
         "Number of open client streams. May include streams that have just ended.",

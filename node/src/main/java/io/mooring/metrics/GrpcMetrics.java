@@ -23,15 +23,15 @@ public final class GrpcMetrics {
    * Registers the metrics. Every method and status code has a series from startup, initially zero.
    */
   public static void register(MetricsRegistrar metrics, GrpcStats stats) {
-    method(
+    registerMethodCounter(
         metrics, stats, "started", "Total number of RPCs started.", calls -> calls.started.sum());
-    method(
+    registerMethodCounter(
         metrics,
         stats,
         "msg_received",
         "Total number of gRPC messages received.",
         calls -> calls.received.sum());
-    method(
+    registerMethodCounter(
         metrics,
         stats,
         "msg_sent",
@@ -41,8 +41,8 @@ public final class GrpcMetrics {
         "grpc_server_handled_total",
         "Total number of RPCs completed, whether or not they succeeded.",
         CODE_LABELS,
-        series -> handled(series, stats));
-    if (stats.timed()) {
+        series -> addHandledSeries(series, stats));
+    if (stats.recordsDurations()) {
       metrics.histograms(
           "grpc_server_handling_seconds",
           "Latency of RPCs, from receipt of the headers to completion.",
@@ -72,11 +72,11 @@ public final class GrpcMetrics {
                   series.add(requests.unary.sum(), "unary", version);
                   series.add(requests.stream.sum(), "stream", version);
                 }));
-    streamFailures(metrics, stats);
+    registerStreamFailures(metrics, stats);
   }
 
   /** Send failures are always 0, because a client disconnect doesn't count as a stream failure. */
-  private static void streamFailures(MetricsRegistrar metrics, GrpcStats stats) {
+  private static void registerStreamFailures(MetricsRegistrar metrics, GrpcStats stats) {
     metrics.counters(
         "etcd_network_server_stream_failures_total",
         "Total number of streams closed by a send or receive failure.",
@@ -97,7 +97,7 @@ public final class GrpcMetrics {
         .sum();
   }
 
-  private static void method(
+  private static void registerMethodCounter(
       MetricsRegistrar metrics,
       GrpcStats stats,
       String event,
@@ -118,7 +118,7 @@ public final class GrpcMetrics {
     return new String[] {method.kind().label(), method.service(), method.name()};
   }
 
-  private static void handled(MetricsRegistrar.Series series, GrpcStats stats) {
+  private static void addHandledSeries(MetricsRegistrar.Series series, GrpcStats stats) {
     for (GrpcStatus status : GrpcStatus.values()) {
       String code = goName(status);
       for (GrpcMethod method : EtcdApi.METHODS) {

@@ -108,24 +108,24 @@ public final class MetricsRegistrar {
   }
 
   /** Registers a histogram; see {@link #histograms} for the divisor. */
-  public void histogram(String name, String help, double unit, Histogram histogram) {
-    histograms(name, help, unit, NO_LABELS, all -> all.add(List.of(histogram)));
+  public void histogram(String name, String help, double divisor, Histogram histogram) {
+    histograms(name, help, divisor, NO_LABELS, all -> all.add(List.of(histogram)));
   }
 
   /**
    * Registers a histogram with one series for each combination of labels.
    *
-   * @param unit the divisor for recorded values; see {@link #SECONDS}
+   * @param divisor the divisor for recorded values; see {@link #SECONDS}
    */
   public void histograms(
-      String name, String help, double unit, String[] labels, Consumer<HistogramSeries> values) {
+      String name, String help, double divisor, String[] labels, Consumer<HistogramSeries> values) {
     Supplier<HistogramSnapshot> snapshot =
         () -> {
           HistogramSnapshot.Builder builder = HistogramSnapshot.builder().name(name).help(help);
           values.accept(
-              (parts, texts) -> {
+              (parts, labelValues) -> {
                 if (!parts.isEmpty()) {
-                  builder.dataPoint(point(parts, unit, Labels.of(labels, texts)));
+                  builder.dataPoint(point(parts, divisor, Labels.of(labels, labelValues)));
                 }
               });
           return builder.build();
@@ -146,11 +146,11 @@ public final class MetricsRegistrar {
   }
 
   private static HistogramDataPointSnapshot point(
-      List<Histogram> parts, double unit, Labels labels) {
+      List<Histogram> parts, double divisor, Labels labels) {
     long[] bounds = parts.get(0).upperBounds();
     double[] scaledBounds = new double[bounds.length + 1];
     for (int i = 0; i < bounds.length; i++) {
-      scaledBounds[i] = bounds[i] / unit;
+      scaledBounds[i] = bounds[i] / divisor;
     }
     scaledBounds[bounds.length] = Double.POSITIVE_INFINITY;
     long[] counts = new long[scaledBounds.length];
@@ -164,7 +164,7 @@ public final class MetricsRegistrar {
     }
     return HistogramDataPointSnapshot.builder()
         .classicHistogramBuckets(ClassicHistogramBuckets.of(scaledBounds, counts))
-        .sum(sum / unit)
+        .sum(sum / divisor)
         .labels(labels)
         .build();
   }

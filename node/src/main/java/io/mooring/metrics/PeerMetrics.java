@@ -37,29 +37,30 @@ public final class PeerMetrics {
   public static void register(
       MetricsRegistrar metrics, long memberId, Supplier<View> view, Map<Long, PeerMeter> meters) {
     PeerMetrics peers = new PeerMetrics(metrics, view, meters);
-    peers.messages();
-    peers.snapshots("send", "sent to", TO, meter -> meter.snapshotsSent);
-    peers.snapshots("receive", "received from", FROM, meter -> meter.snapshotsReceived);
-    peers.links(hex(memberId));
+    peers.registerMessages();
+    peers.registerSnapshots("send", "sent to", TO, meter -> meter.snapshotsSent);
+    peers.registerSnapshots("receive", "received from", FROM, meter -> meter.snapshotsReceived);
+    peers.registerLinks(hex(memberId));
   }
 
-  private void messages() {
-    counters("sent_bytes", "Total bytes sent to peers.", TO, meter -> meter.sentBytes.sum());
-    counters(
+  private void registerMessages() {
+    registerPeerCounter(
+        "sent_bytes", "Total bytes sent to peers.", TO, meter -> meter.sentBytes.sum());
+    registerPeerCounter(
         "sent_failures",
         "Total number of outgoing peer messages dropped.",
         TO,
-        meter -> meter.sentFailures.sum());
-    counters(
+        meter -> meter.sendFailures.sum());
+    registerPeerCounter(
         "received_bytes",
         "Total bytes received from peers.",
         FROM,
         meter -> meter.receivedBytes.sum());
-    counters(
+    registerPeerCounter(
         "received_failures",
         "Total number of incoming peer messages dropped.",
         FROM,
-        meter -> meter.receivedFailures.sum());
+        meter -> meter.receiveFailures.sum());
     metrics.histograms(
         "etcd_network_peer_round_trip_time_seconds",
         "Round-trip time between peers.",
@@ -68,7 +69,7 @@ public final class PeerMetrics {
         all -> forEachPeer((to, meter) -> all.add(List.of(meter.roundTripsNs), to)));
   }
 
-  private void links(String local) {
+  private void registerLinks(String local) {
     metrics.counters(
         "etcd_network_disconnected_peers_total",
         "Total number of peer connections lost.",
@@ -96,7 +97,7 @@ public final class PeerMetrics {
    * Registers the Raft snapshot metrics for one direction. The byte counter has a Mooring name,
    * because etcd has no equivalent.
    */
-  private void snapshots(
+  private void registerSnapshots(
       String direction,
       String helpPhrase,
       String[] label,
@@ -136,7 +137,7 @@ public final class PeerMetrics {
             forEachPeer((id, meter) -> series.add(snapshotMeter.apply(meter).bytes.sum(), id)));
   }
 
-  private void counters(
+  private void registerPeerCounter(
       String name, String help, String[] label, ToDoubleFunction<PeerMeter> value) {
     metrics.counters(
         "etcd_network_peer_" + name + "_total",

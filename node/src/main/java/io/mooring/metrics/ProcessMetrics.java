@@ -53,7 +53,7 @@ public final class ProcessMetrics {
       PrometheusRegistry present = registry.get();
       if (present == null) {
         MetricsRegistrar created = new MetricsRegistrar();
-        registerFiles(created);
+        registerFileDescriptors(created);
         JvmMetrics.builder().register(created.registry());
         // If two scrapes race, the first to get here wins.
         PrometheusRegistry other = registry.compareAndExchange(null, created.registry());
@@ -62,7 +62,7 @@ public final class ProcessMetrics {
       return present.scrape();
     }
 
-    private static void registerFiles(MetricsRegistrar metrics) {
+    private static void registerFileDescriptors(MetricsRegistrar metrics) {
       if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
         metrics.gauge(
             "os_fd_used", "Number of open file descriptors.", unix::getOpenFileDescriptorCount);

@@ -35,7 +35,7 @@ public final class RaftMetrics {
         "mooring_failure_tolerance",
         "Number of additional voting members that can fail without loss of quorum, as seen by this"
             + " member.",
-        () -> FailureTolerance.seenBy(memberId, raft.view().members(), links).failures());
+        () -> FailureTolerance.seenBy(memberId, raft.view().members(), links).toleratedFailures());
     metrics.counter(
         "etcd_server_leader_changes_seen_total",
         "Total number of leader changes seen.",

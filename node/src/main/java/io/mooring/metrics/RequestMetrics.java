@@ -28,18 +28,20 @@ public final class RequestMetrics {
       ReaderThreads readers,
       MemoryAccount replies) {
     RequestMetrics requests = new RequestMetrics(metrics, services);
-    requests.durations();
-    requests.results();
-    requests.probes();
+    requests.registerDurations();
+    requests.registerResults();
+    requests.registerHealthChecks();
     metrics.gauge(
-        "mooring_reads_waiting", "Number of reads waiting for a reader thread.", readers::waiting);
+        "mooring_reads_waiting",
+        "Number of reads waiting for a reader thread.",
+        readers::queuedCount);
     metrics.gauge(
         "mooring_replies_in_flight_bytes",
         "Size of the responses currently being built or sent.",
         replies::usedBytes);
   }
 
-  private void durations() {
+  private void registerDurations() {
     metrics.histograms(
         "etcd_server_request_duration_seconds",
         "Latency of requests, from arrival to response.",
@@ -72,7 +74,7 @@ public final class RequestMetrics {
     all.add(List.of(durations.failed), type, "false");
   }
 
-  private void results() {
+  private void registerResults() {
     metrics.counter(
         "etcd_mvcc_range_total", "Total number of range requests served.", services.ranges::sum);
     metrics.counter(
@@ -97,7 +99,7 @@ public final class RequestMetrics {
         series -> services.forEachPromotionFailure((reason, count) -> series.add(count, reason)));
   }
 
-  private void probes() {
+  private void registerHealthChecks() {
     metrics.countersWithoutTotal(
         "etcd_server_health_success",
         "Total number of successful health checks.",
@@ -117,7 +119,7 @@ public final class RequestMetrics {
             services.forEachCheck(
                 readiness,
                 (check, results) ->
-                    series.add(results.passing() ? 1 : 0, probe(readiness), check.label()));
+                    series.add(results.passing() ? 1 : 0, probeLabel(readiness), check.label()));
           }
         });
     metrics.counters(
@@ -129,14 +131,14 @@ public final class RequestMetrics {
             services.forEachCheck(
                 readiness,
                 (check, results) -> {
-                  series.add(results.passed.sum(), probe(readiness), check.label(), "success");
-                  series.add(results.failed.sum(), probe(readiness), check.label(), "error");
+                  series.add(results.passed.sum(), probeLabel(readiness), check.label(), "success");
+                  series.add(results.failed.sum(), probeLabel(readiness), check.label(), "error");
                 });
           }
         });
   }
 
-  private static String probe(boolean readiness) {
+  private static String probeLabel(boolean readiness) {
     return readiness ? "readyz" : "livez";
   }
 

@@ -39,10 +39,10 @@ public final class StoreMetrics {
       Histogram engineWritesNs,
       PinRegistry pins) {
     StoreMetrics store = new StoreMetrics(metrics, view);
-    store.disks(log, engineWritesNs);
-    store.keys();
-    store.engine();
-    store.alarms();
+    store.registerDiskWrites(log, engineWritesNs);
+    store.registerKeys();
+    store.registerEngine();
+    store.registerAuthAndAlarms();
     metrics.gauge(
         "mooring_pins",
         "Number of revisions that readers have pinned against compaction.",
@@ -142,10 +142,10 @@ public final class StoreMetrics {
         scans::lastBackupUnixSeconds);
   }
 
-  private void disks(LogMeter log, Histogram engineWritesNs) {
-    seconds(
+  private void registerDiskWrites(LogMeter log, Histogram engineWritesNs) {
+    registerLatency(
         "etcd_disk_wal_fsync_duration_seconds", "Latency of Raft log fsync calls.", log.fsyncNs());
-    seconds(
+    registerLatency(
         "etcd_disk_wal_write_duration_seconds",
         "Latency of Raft log writes, excluding fsync.",
         log.writeNs());
@@ -157,13 +157,13 @@ public final class StoreMetrics {
         "mooring_log_undeleted_segments",
         "Number of obsolete Raft log segments that could not be deleted yet.",
         log::undeletedSegments);
-    seconds(
+    registerLatency(
         "etcd_disk_backend_commit_duration_seconds",
         "Latency of the storage engine's background write transactions.",
         engineWritesNs);
   }
 
-  private void keys() {
+  private void registerKeys() {
     storeGauge(
         "etcd_mvcc_db_total_size_in_use_in_bytes",
         "Size of the part of the store that is in use.",
@@ -179,7 +179,7 @@ public final class StoreMetrics {
         () -> view.get().compactRevision());
   }
 
-  private void engine() {
+  private void registerEngine() {
     storeGauge(
         "etcd_mvcc_db_total_size_in_bytes",
         "Total allocated size of the store.",
@@ -210,7 +210,7 @@ public final class StoreMetrics {
         StoreStats::heapBytes);
   }
 
-  private void alarms() {
+  private void registerAuthAndAlarms() {
     metrics.gauge(
         "etcd_debugging_auth_revision",
         "Current revision of the auth store (users, roles and permissions).",
@@ -230,7 +230,7 @@ public final class StoreMetrics {
     metrics.gauge(name, help, () -> value.applyAsDouble(StoreStats.of(view.get())));
   }
 
-  private void seconds(String name, String help, Histogram ns) {
+  private void registerLatency(String name, String help, Histogram ns) {
     metrics.histogram(name, help, MetricsRegistrar.SECONDS, ns);
   }
 }

@@ -41,7 +41,7 @@ class KeyUsageTest {
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
     member = new MemberFixture(directory);
-    source = new ReadableKeys.Factory(member.services.core(loop).access(), member.readers);
+    source = new ReadableKeys.Factory(member.services.createCore(loop).access(), member.readers);
     put("/many/hot", 0);
     putSmallChildren();
     putSmallChildren();

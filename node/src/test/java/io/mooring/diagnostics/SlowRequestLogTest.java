@@ -111,7 +111,7 @@ class SlowRequestLogTest {
       if (i == 1_000) { // the classes are loaded now
         before = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
       }
-      slow.write(ClientIdentity.MEMBER, command, 999, times, result);
+      slow.recordWrite(ClientIdentity.MEMBER, command, 999, times, result);
     }
     long after = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
     assertThat(after - before).isLessThan(1_000);

@@ -134,7 +134,7 @@ class CredentialsFuzzTest {
     CertifiedKey server = issue("server", Use.SERVER);
     server.write(directory.resolve("a.crt"), directory.resolve("a.key"));
     Path trusted = directory.resolve("ca.crt");
-    CertifiedKey.write(trusted, CertifiedKey.pem(authority.key().certificate()));
+    CertifiedKey.write(trusted, CertifiedKey.toPem(authority.key().certificate()));
     CertifiedKey client = issue("ordinary", Use.CLIENT);
     SslContext tls =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)

@@ -9,7 +9,7 @@ import io.mooring.api.etcdserverpb.MemberListRequest;
 import io.mooring.api.etcdserverpb.MemberListResponse;
 import io.mooring.api.etcdserverpb.ResponseHeader;
 import io.mooring.api.internalpb.DescribeCluster;
-import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.ForwardedRequest;
 import io.mooring.api.internalpb.PeerBatch;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
@@ -107,7 +107,7 @@ class PeerPortFuzzTest {
                 .setRequest(
                     RenewalRequest.newBuilder()
                         .setPayload(
-                            LeaderAsk.RenewLeases.newBuilder()
+                            ForwardedRequest.RenewLeases.newBuilder()
                                 .addIds(1)
                                 .addIds(-1)
                                 .build()
@@ -120,9 +120,9 @@ class PeerPortFuzzTest {
                 .build(),
             TransferFrame.newBuilder().setChunk(ByteString.copyFromUtf8("chunk")).build()),
         List.of(
-            LeaderAsk.newBuilder()
+            ForwardedRequest.newBuilder()
                 .setGreeting(greeting())
-                .setRenewLeases(LeaderAsk.RenewLeases.newBuilder().addIds(1).addIds(-1))
+                .setRenewLeases(ForwardedRequest.RenewLeases.newBuilder().addIds(1).addIds(-1))
                 .build()),
         List.of(DescribeCluster.getDefaultInstance()));
   }

@@ -5,8 +5,8 @@ import static io.mooring.testing.TestCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.cluster.MemberIds;
@@ -244,9 +244,9 @@ class AutoClusterTest {
       until(
           () -> {
             String leaderUrl = (a.leads() ? a : b).peerUrl;
-            Promise<JoinAnswer> answer = loop.promise();
+            Promise<JoinResponse> answer = loop.promise();
             loop.execute(() -> stray.join(leaderUrl, request, timeoutNs).onComplete(answer));
-            String obstacle = answer.future().await().getObstacle();
+            String obstacle = answer.future().await().getFailureReason();
             assertThat(obstacle).isNotEmpty();
             return obstacle.contains("cannot reach this member at " + c.peerUrl);
           });

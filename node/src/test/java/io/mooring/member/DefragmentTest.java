@@ -166,7 +166,7 @@ class DefragmentTest {
   private CompletableFuture<Void> defragmentAndPause() {
     AtomicInteger asked = new AtomicInteger();
     member()
-        .alterStandbySpace(
+        .overrideStandbySpace(
             real -> {
               if (asked.incrementAndGet() == 2) {
                 paused.complete(null);
@@ -264,7 +264,7 @@ class DefragmentTest {
     int hash = hash("a");
     AtomicBoolean stepOnDeleteLoop = new AtomicBoolean();
     member()
-        .alterStandbySpace(
+        .overrideStandbySpace(
             real -> {
               stepOnDeleteLoop.compareAndSet(
                   false, member().core().apply().deleteLoop().isCurrent());
@@ -311,13 +311,13 @@ class DefragmentTest {
     fragment();
     for (IntPredicate isFull : List.<IntPredicate>of(asked -> true, asked -> asked > 1)) {
       AtomicInteger asked = new AtomicInteger();
-      member().alterStandbySpace(real -> isFull.test(asked.incrementAndGet()) ? 0 : real);
+      member().overrideStandbySpace(real -> isFull.test(asked.incrementAndGet()) ? 0 : real);
       assertThatThrownBy(this::defragment)
           .hasMessageContaining("not enough disk space: defragmentation");
       assertThat(engines()).containsExactly("engine-1");
       cluster.put("a", "later");
     }
-    member().alterStandbySpace(real -> real);
+    member().overrideStandbySpace(real -> real);
     defragment();
     assertThat(cluster.status("a").getDbSize()).isLessThan(MIB);
   }

@@ -56,7 +56,7 @@ class EngineConversionTest {
 
   @AfterEach
   void removePlugIns() {
-    Engines.plugIn(List.of());
+    Engines.registerPlugins(List.of());
   }
 
   @Test
@@ -211,7 +211,7 @@ class EngineConversionTest {
   @Test
   void aPlugInThatStoresSomethingElseDoesNotReplaceTheStore() {
     StoreContent before = fill("lmdb", 1);
-    Engines.plugIn(List.of(new PlugIn(true)));
+    Engines.registerPlugins(List.of(new PlugIn(true)));
     assertThatThrownBy(() -> TestNode.start(data, "acme"))
         .hasMessageMatching(".*the new store has hash \\w{64}, expected \\w{64}.*");
     assertUnchanged("lmdb", before);
@@ -221,15 +221,15 @@ class EngineConversionTest {
   @Covers("B73")
   void aPlugInIsNeededUntilItsStoreIsConverted() {
     StoreContent before = fill("lmdb", 1);
-    Engines.plugIn(List.of(new PlugIn(false)));
+    Engines.registerPlugins(List.of(new PlugIn(false)));
     TestNode.start(data, "acme").close();
     assertServes("acme", before);
 
-    Engines.plugIn(List.of());
+    Engines.registerPlugins(List.of());
     assertThatThrownBy(() -> TestNode.start(data, "lmdb"))
         .hasMessageContaining("to lmdb requires its current engine, acme, which is not installed");
 
-    Engines.plugIn(List.of(new PlugIn(false)));
+    Engines.registerPlugins(List.of(new PlugIn(false)));
     TestNode.start(data, "lmdb").close();
     assertServes("lmdb", before);
   }

@@ -183,7 +183,7 @@ class MetricsManualTest {
     MetricsRegistrar metrics = new MetricsRegistrar();
     CatalogueMetrics.registerDialects(metrics, requests);
     HttpTraffic traffic = new HttpTraffic();
-    traffic.replied(new HttpTraffic.Kind("any", HttpTraffic.Type.READ), 200, null, 1);
+    traffic.recordReply(new HttpTraffic.Kind("any", HttpTraffic.Type.READ), 200, null, 1);
     HttpMetrics.registerDialects(metrics, traffic, Set.of("any"));
     CorruptionMetrics.register(metrics, () -> 0, () -> Map.of(1L, RepairService.State.STOPPED), 0);
     ByteArrayOutputStream page = new ByteArrayOutputStream();

@@ -168,10 +168,10 @@ class SlowStartupTest {
     }
 
     @Override
-    public void failed(EmbeddedMember.Fault fault) {}
+    public void onFatalError(EmbeddedMember.Fault fault) {}
 
     @Override
-    public void removed() {}
+    public void onRemoved() {}
 
     @Override
     public void close() {

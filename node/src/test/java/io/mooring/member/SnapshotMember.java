@@ -99,7 +99,7 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.RaftConnect
                 directories, this::open, listener, directories::freeBytes, () -> 0),
             () -> {},
             this);
-    peer.network.receiveSnapshots(snapshots.sink());
+    peer.network.setSnapshotSink(snapshots.sink());
   }
 
   private MvccEngine open(Path directory, EngineListener listener, long storeBytes) {
@@ -188,7 +188,7 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.RaftConnect
   }
 
   @Override
-  public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
+  public Future<Boolean> receive(Loop caller, Message.InstallSnapshot snapshot) {
     if (snapshot.metadata().last().index() <= apply.view().appliedIndex()) {
       return Future.succeededFuture(false);
     }

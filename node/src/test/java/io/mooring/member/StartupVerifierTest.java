@@ -34,14 +34,14 @@ class StartupVerifierTest {
       assertThat(verifiesLargeStore()).isFalse();
     }
     assertThat(verifiesLargeStore()).isTrue();
-    new CrashDetector(root).verified();
+    new CrashDetector(root).recordVerified();
     assertThat(verifiesLargeStore()).isFalse();
   }
 
   @Test
   void cleanStopsAreNoReason() throws IOException {
     for (int run = 0; run <= CrashDetector.MAX_UNVERIFIED_RUNS; run++) {
-      open(LARGE).stopped();
+      open(LARGE).recordCleanShutdown();
     }
     assertThat(verifiesLargeStore()).isFalse();
   }
@@ -50,7 +50,7 @@ class StartupVerifierTest {
   void onlyACrashReportOfTheLastRunIsAReason() throws IOException {
     Files.writeString(root.resolve("RUNNING"), "0 0 " + root + "\n");
     Path report = Files.createFile(root.resolve("hs_err_pid0.log"));
-    new StartupVerifier(root, () -> false).stopped(); // a start that has failed early
+    new StartupVerifier(root, () -> false).recordCleanShutdown(); // a start that has failed early
     assertThat(verifiesLargeStore()).isTrue();
     Files.setLastModifiedTime(report, FileTime.fromMillis(1_000));
     assertThat(verifiesLargeStore()).isFalse();
@@ -58,7 +58,7 @@ class StartupVerifierTest {
 
   @Test
   void aRequestLastsUntilAVerificationHasEnded() throws IOException {
-    StartupVerifier.request(root);
+    StartupVerifier.requestVerification(root);
     assertThat(verifiesLargeStore()).isTrue();
     assertThat(verifiesLargeStore()).isTrue();
     open(0);

@@ -73,8 +73,8 @@ public final class Secrets {
       int scheme = text.indexOf("://");
       return text.substring(0, scheme >= 0 && scheme < end ? scheme + 3 : 0) + HIDDEN;
     }
-    boolean separator = ":= ".indexOf(text.charAt(end)) >= 0;
-    return text.substring(0, separator ? end + 1 : end) + HIDDEN;
+    boolean endsAtSeparator = ":= ".indexOf(text.charAt(end)) >= 0;
+    return text.substring(0, endsAtSeparator ? end + 1 : end) + HIDDEN;
   }
 
   /**

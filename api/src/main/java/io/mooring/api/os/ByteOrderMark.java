@@ -11,7 +11,7 @@ import java.util.Arrays;
 public final class ByteOrderMark {
 
   private static final String MARK = "\ufeff";
-  private static final byte[] IN_UTF_8 = MARK.getBytes(StandardCharsets.UTF_8);
+  private static final byte[] UTF_8_BOM = MARK.getBytes(StandardCharsets.UTF_8);
 
   private ByteOrderMark() {}
 
@@ -28,8 +28,8 @@ public final class ByteOrderMark {
     if (isUtf16(bytes)) {
       return new String(bytes, StandardCharsets.UTF_16).getBytes(StandardCharsets.UTF_8);
     }
-    int length = IN_UTF_8.length;
-    boolean hasBom = Arrays.equals(bytes, 0, Math.min(length, bytes.length), IN_UTF_8, 0, length);
+    int length = UTF_8_BOM.length;
+    boolean hasBom = Arrays.equals(bytes, 0, Math.min(length, bytes.length), UTF_8_BOM, 0, length);
     return hasBom ? Arrays.copyOfRange(bytes, length, bytes.length) : bytes;
   }
 

@@ -34,15 +34,15 @@ public final class CurrentProcess {
     for (String line : ProcFs.lines("self/limits")) {
       if (line.startsWith(name)) {
         String soft = line.substring(name.length()).strip().split(" ", 2)[0];
-        return soft.equals("unlimited") ? Integer.MAX_VALUE : limit(Long.parseLong(soft));
+        return soft.equals("unlimited") ? Integer.MAX_VALUE : toIntLimit(Long.parseLong(soft));
       }
     }
     return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-        ? limit(unix.getMaxFileDescriptorCount())
+        ? toIntLimit(unix.getMaxFileDescriptorCount())
         : Integer.MAX_VALUE;
   }
 
-  private static int limit(long count) {
+  private static int toIntLimit(long count) {
     return count > 0 && count < Integer.MAX_VALUE ? (int) count : Integer.MAX_VALUE;
   }
 

@@ -23,20 +23,21 @@ public final class FileModes {
   /** The ID of every user on a system without numeric user IDs. */
   public static final int NO_USER = -1;
 
-  private static final Set<PosixFilePermission> FILE = PosixFilePermissions.fromString("rw-------");
-  private static final Set<PosixFilePermission> DIRECTORY =
+  private static final Set<PosixFilePermission> PRIVATE_FILE_MODE =
+      PosixFilePermissions.fromString("rw-------");
+  private static final Set<PosixFilePermission> PRIVATE_DIRECTORY_MODE =
       PosixFilePermissions.fromString("rwx------");
 
   private FileModes() {}
 
   /** Returns the attributes for a new file that only its owner can access. */
   public static FileAttribute<?>[] privateFile() {
-    return attributes(FILE);
+    return attributes(PRIVATE_FILE_MODE);
   }
 
   /** Returns the attributes for a new directory that only its owner can access. */
   public static FileAttribute<?>[] privateDirectory() {
-    return attributes(DIRECTORY);
+    return attributes(PRIVATE_DIRECTORY_MODE);
   }
 
   /** Returns the attributes for a new file that its group can also read. */
@@ -49,9 +50,9 @@ public final class FileModes {
    * group keeps its mode.
    */
   public static void makePrivate(Path file) throws IOException {
-    if (!FILE.containsAll(mode(file))) {
+    if (!PRIVATE_FILE_MODE.containsAll(mode(file))) {
       try {
-        Files.setPosixFilePermissions(file, FILE);
+        Files.setPosixFilePermissions(file, PRIVATE_FILE_MODE);
       } catch (FileSystemException notOwner) {
         // If this matters, opening the file will fail.
       }
@@ -61,7 +62,7 @@ public final class FileModes {
   /** Returns a directory's mode, such as {@code rwxr-x---}, if it grants other users any access. */
   public static Optional<String> sharedMode(Path directory) throws IOException {
     Set<PosixFilePermission> mode = mode(directory);
-    return DIRECTORY.containsAll(mode)
+    return PRIVATE_DIRECTORY_MODE.containsAll(mode)
         ? Optional.empty()
         : Optional.of(PosixFilePermissions.toString(mode));
   }

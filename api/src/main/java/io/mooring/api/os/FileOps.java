@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  */
 public final class FileOps {
 
-  private static final int RETRIES = OperatingSystem.WINDOWS ? 40 : 0;
+  private static final int MAX_RETRIES = OperatingSystem.WINDOWS ? 40 : 0;
   private static final long RETRY_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(25);
 
   interface Operation {
@@ -58,12 +58,12 @@ public final class FileOps {
 
   /** Renames atomically. An existing target is replaced, and must not be open. */
   public static void rename(Path from, Path to) throws IOException {
-    retry(RETRIES, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
+    retry(MAX_RETRIES, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
   }
 
   /** Deletes a file or an empty directory, if it exists. */
   public static void delete(Path path) throws IOException {
-    retry(RETRIES, () -> Files.deleteIfExists(path));
+    retry(MAX_RETRIES, () -> Files.deleteIfExists(path));
   }
 
   /** Deletes a directory and its contents, without following links. */

@@ -124,8 +124,8 @@ public final class TemporaryDirectory implements AutoCloseable {
       return changed.plus(CREATION_GRACE_PERIOD).isBefore(Instant.now());
     }
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
-        FileLock free = channel.tryLock()) {
-      return free != null;
+        FileLock acquired = channel.tryLock()) {
+      return acquired != null;
     } catch (OverlappingFileLockException e) {
       return false; // in use by this process
     }

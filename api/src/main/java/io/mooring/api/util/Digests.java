@@ -9,14 +9,14 @@ public final class Digests {
   private Digests() {}
 
   public static MessageDigest sha1() {
-    return required("SHA-1");
+    return create("SHA-1");
   }
 
   public static MessageDigest sha256() {
-    return required("SHA-256");
+    return create("SHA-256");
   }
 
-  private static MessageDigest required(String algorithm) {
+  private static MessageDigest create(String algorithm) {
     try {
       return MessageDigest.getInstance(algorithm);
     } catch (NoSuchAlgorithmException e) {

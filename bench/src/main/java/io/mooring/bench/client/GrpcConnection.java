@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 }) // Netty futures; calls use identity
 public final class GrpcConnection extends ByteToMessageDecoder {
 
-  private static final long GO_PING = 0x02041010_090e0707L;
+  private static final long GRPC_GO_PING_PAYLOAD = 0x02041010_090e0707L;
 
   private static final int SETTING_TABLE_SIZE = 1;
   private static final int SETTING_INITIAL_WINDOW = 4;
@@ -36,7 +36,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
   private static final int FRAME_HEADER_BYTES = 9;
   private static final int GRPC_PREFIX_BYTES = 5;
   private static final int MAX_FRAME_BYTES = 16_384;
-  private static final int FIRST_WINDOW_BYTES = 65_535;
+  private static final int DEFAULT_WINDOW_BYTES = 65_535;
 
   /** This client's receive window, which is large enough never to delay responses. */
   private static final int RECEIVE_WINDOW_BYTES = 1 << 30;
@@ -53,19 +53,19 @@ public final class GrpcConnection extends ByteToMessageDecoder {
   private final boolean tls;
   private @Nullable String token;
   private final Runnable onOpen;
-  private final HpackCodec headers = new HpackCodec();
+  private final HpackCodec hpack = new HpackCodec();
   private final IntObjectHashMap<Call> calls = new IntObjectHashMap<>();
   private final ArrayDeque<BlockedBody> blockedBodies = new ArrayDeque<>();
 
   private @Nullable ChannelHandlerContext context;
   private ByteBuf out = Unpooled.EMPTY_BUFFER;
   private int nextStream = 1;
-  private long sendWindow = FIRST_WINDOW_BYTES;
-  private int initialSendWindow = FIRST_WINDOW_BYTES;
+  private long sendWindow = DEFAULT_WINDOW_BYTES;
+  private int initialSendWindow = DEFAULT_WINDOW_BYTES;
   private long unacknowledgedBytes;
   private boolean reading;
   private boolean pingsAfterData;
-  private boolean pinging;
+  private boolean pingOutstanding;
   private @Nullable String failureReason;
 
   // The partially received DATA frame. If there is none, missingDataBytes is 0.
@@ -76,7 +76,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
   /** A request body, or its remainder, that is blocked by flow control. */
   private record BlockedBody(Call call, ByteBuf body, boolean last) {}
 
-  /** One gRPC call. It is usable until {@link ResponseListener#end} has been called. */
+  /** One gRPC call. It is usable until {@link ResponseListener#onEnd} has been called. */
   public final class Call {
     private final int stream;
     private final ResponseListener listener;
@@ -154,28 +154,28 @@ public final class GrpcConnection extends ByteToMessageDecoder {
 
   /** Sends this timeout with every call. Must be set before the first call. */
   public void setTimeout(int seconds) {
-    headers.timeoutSeconds = seconds;
+    hpack.timeoutSeconds = seconds;
   }
 
   /** Sends this token with later calls. */
-  void setToken(@Nullable String next) {
-    token = next;
-    headers.clearRequestCache();
+  void setToken(@Nullable String newToken) {
+    token = newToken;
+    hpack.clearRequestCache();
   }
 
   /** Opens a call without sending a message. */
   public Call open(String path, ResponseListener listener) {
     Call call = new Call(nextStream, listener);
     nextStream += 2;
-    @Nullable String gone = failureReason;
-    if (gone != null) {
-      listener.end(ResponseListener.UNAVAILABLE, gone);
+    @Nullable String failure = failureReason;
+    if (failure != null) {
+      listener.onEnd(ResponseListener.UNAVAILABLE, failure);
       return call;
     }
     calls.put(call.stream, call);
     int start = out.writerIndex();
     writeFrameHeader(0, Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, call.stream);
-    headers.write(out, path, authority, tls, token);
+    hpack.write(out, path, authority, tls, token);
     out.setMedium(start, out.writerIndex() - start - FRAME_HEADER_BYTES);
     return call;
   }
@@ -284,7 +284,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     out.writeShort(SETTING_TABLE_SIZE).writeInt(0);
     out.writeShort(SETTING_INITIAL_WINDOW).writeInt(RECEIVE_WINDOW_BYTES);
     writeFrameHeader(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
-    out.writeInt(RECEIVE_WINDOW_BYTES - FIRST_WINDOW_BYTES);
+    out.writeInt(RECEIVE_WINDOW_BYTES - DEFAULT_WINDOW_BYTES);
     onOpen.run();
     flush();
   }
@@ -373,7 +373,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
       throws Http2Exception {
     switch (type) {
       case Http2FrameTypes.DATA -> onData(flags, stream, in, length);
-      case Http2FrameTypes.HEADERS -> headers(flags, stream, in, length);
+      case Http2FrameTypes.HEADERS -> onHeaders(flags, stream, in, length);
       case Http2FrameTypes.RST_STREAM -> {
         @Nullable Call call = calls.remove(stream);
         if (call != null) {
@@ -393,7 +393,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
           writeFrameHeader(length, Http2FrameTypes.PING, Http2Flags.ACK, 0);
           out.writeBytes(in, in.readerIndex(), length);
         } else {
-          pinging = false;
+          pingOutstanding = false;
         }
       }
       case Http2FrameTypes.GO_AWAY -> fail("the server is closing the connection (GOAWAY)");
@@ -429,7 +429,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     sendBlockedBodies();
   }
 
-  private void headers(int flags, int stream, ByteBuf in, int length) throws Http2Exception {
+  private void onHeaders(int flags, int stream, ByteBuf in, int length) throws Http2Exception {
     int blockLength = length;
     if ((flags & Http2Flags.PADDED) != 0) {
       blockLength -= 1 + in.readUnsignedByte();
@@ -438,7 +438,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
       in.skipBytes(5);
       blockLength -= 5;
     }
-    HpackCodec.Outcome outcome = headers.read(in, blockLength);
+    HpackCodec.Outcome outcome = hpack.read(in, blockLength);
     @Nullable Call call = calls.get(stream);
     if (call == null) {
       return;
@@ -461,16 +461,16 @@ public final class GrpcConnection extends ByteToMessageDecoder {
       bodyLength -= 1 + in.readUnsignedByte();
     }
     unacknowledgedBytes += length;
-    boolean ping = pingsAfterData && !pinging && length > 0;
-    if (ping || unacknowledgedBytes > RECEIVE_WINDOW_BYTES / 4) {
+    boolean shouldPing = pingsAfterData && !pingOutstanding && length > 0;
+    if (shouldPing || unacknowledgedBytes > RECEIVE_WINDOW_BYTES / 4) {
       writeFrameHeader(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
       out.writeInt((int) unacknowledgedBytes);
       unacknowledgedBytes = 0;
     }
-    if (ping) {
-      pinging = true;
+    if (shouldPing) {
+      pingOutstanding = true;
       writeFrameHeader(Long.BYTES, Http2FrameTypes.PING, 0, 0);
-      out.writeLong(GO_PING);
+      out.writeLong(GRPC_GO_PING_PAYLOAD);
     }
     @Nullable Call call = calls.get(stream);
     if (call == null) {
@@ -506,7 +506,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
         break;
       }
       from.setIndex(messageStart, messageStart + messageBytes);
-      call.listener.message(from);
+      call.listener.onMessage(from);
       boolean cancelled = calls.get(call.stream) != call;
       if (!cancelled || from == in) {
         from.setIndex(messageStart + messageBytes, writerIndex);
@@ -539,7 +539,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
 
   private static void end(Call call, int status, String reason) {
     call.release();
-    call.listener.end(status, reason);
+    call.listener.onEnd(status, reason);
   }
 
   @Override
@@ -562,11 +562,11 @@ public final class GrpcConnection extends ByteToMessageDecoder {
     ctx.close();
   }
 
-  private void fail(String why) {
+  private void fail(String reason) {
     if (failureReason != null) {
       return;
     }
-    failureReason = why;
+    failureReason = reason;
     blockedBodies.clear();
     Call[] open = calls.values().toArray(Call[]::new);
     calls.clear();
@@ -575,7 +575,7 @@ public final class GrpcConnection extends ByteToMessageDecoder {
       out = Unpooled.EMPTY_BUFFER;
     }
     for (Call call : open) {
-      end(call, ResponseListener.UNAVAILABLE, why);
+      end(call, ResponseListener.UNAVAILABLE, reason);
     }
   }
 }

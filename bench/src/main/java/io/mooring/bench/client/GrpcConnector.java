@@ -333,12 +333,12 @@ public final class GrpcConnector implements AutoCloseable {
     }
 
     @Override
-    public void message(ByteBuf message) {
+    public void onMessage(ByteBuf message) {
       last = ByteString.copyFrom(message.nioBuffer());
     }
 
     @Override
-    public void end(int status, String reason) {
+    public void onEnd(int status, String reason) {
       if (status == OK) {
         result.complete(last);
       } else {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class HpackCodec {
 
   private static final int STATIC_ENTRIES = 61;
-  private static final int TABLE_BYTES = 4_096;
+  private static final int MAX_TABLE_BYTES = 4_096;
   private static final int ENTRY_OVERHEAD_BYTES = 32;
   private static final int MAX_DECODED_BLOCKS = 8;
 
@@ -43,7 +43,7 @@ final class HpackCodec {
    * Cached blocks that contain only table references, by path. A new table entry invalidates them
    * all.
    */
-  private final Map<String, byte[]> blocks = new HashMap<>();
+  private final Map<String, byte[]> requestBlocks = new HashMap<>();
 
   private final List<DecodedBlock> decodedBlocks = new ArrayList<>();
   private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder(false);
@@ -55,7 +55,7 @@ final class HpackCodec {
 
   /** Clears the cached blocks, so that the next call can use a different token. */
   void clearRequestCache() {
-    blocks.clear();
+    requestBlocks.clear();
   }
 
   /**
@@ -63,7 +63,7 @@ final class HpackCodec {
    * #clearRequestCache} is called in between.
    */
   void write(ByteBuf out, String path, String authority, boolean tls, @Nullable String token) {
-    byte @Nullable [] cachedBlock = blocks.get(path);
+    byte @Nullable [] cachedBlock = requestBlocks.get(path);
     if (cachedBlock != null) {
       out.writeBytes(cachedBlock);
       return;
@@ -72,9 +72,9 @@ final class HpackCodec {
     int entries = table.size();
     compress(out, path, authority, tls, token);
     if (table.size() == entries) {
-      blocks.put(path, ByteBufUtil.getBytes(out, start, out.writerIndex() - start));
+      requestBlocks.put(path, ByteBufUtil.getBytes(out, start, out.writerIndex() - start));
     } else {
-      blocks.clear();
+      requestBlocks.clear();
     }
   }
 
@@ -105,7 +105,7 @@ final class HpackCodec {
       return;
     }
     int bytes = name.length() + value.length() + ENTRY_OVERHEAD_BYTES;
-    if (tableBytes + bytes <= TABLE_BYTES) {
+    if (tableBytes + bytes <= MAX_TABLE_BYTES) {
       out.writeByte(0x40);
       table.add(entry);
       tableBytes += bytes;
@@ -143,10 +143,10 @@ final class HpackCodec {
   /** Decodes a complete header block of {@code length} bytes, starting at the reader index. */
   Outcome read(ByteBuf in, int length) throws Http2Exception {
     for (int i = 0; i < decodedBlocks.size(); i++) {
-      DecodedBlock one = decodedBlocks.get(i);
-      if (one.block().readableBytes() == length
-          && ByteBufUtil.equals(one.block(), 0, in, in.readerIndex(), length)) {
-        return one.outcome();
+      DecodedBlock cached = decodedBlocks.get(i);
+      if (cached.block().readableBytes() == length
+          && ByteBufUtil.equals(cached.block(), 0, in, in.readerIndex(), length)) {
+        return cached.outcome();
       }
     }
     byte[] block = new byte[length];

@@ -101,19 +101,19 @@ public final class Http1Connections implements AutoCloseable {
     return before - inFlight;
   }
 
-  private void read(SocketChannel channel, Http1ResponseParser replies) throws IOException {
+  private void read(SocketChannel channel, Http1ResponseParser parser) throws IOException {
     if (channel.read(received.clear()) < 0) {
       channel.close();
       if (!idle.remove(channel)) {
         throw new IOException(
             "the server closed a connection; check the open file limit (ulimit -n)");
       }
-    } else if (replies.read(received.flip())) {
-      if (replies.status() / 100 != 2) {
-        throw new IOException("a measured request failed with HTTP status " + replies.status());
+    } else if (parser.read(received.flip())) {
+      if (parser.status() / 100 != 2) {
+        throw new IOException("a measured request failed with HTTP status " + parser.status());
       }
       inFlight--;
-      if (replies.closing()) {
+      if (parser.closing()) {
         channel.close();
       } else {
         idle.add(channel);

@@ -17,7 +17,7 @@ public interface ResponseListener {
    * @param message the encoded protobuf message, between its reader and writer indexes; valid only
    *     during this call
    */
-  default void message(ByteBuf message) {}
+  default void onMessage(ByteBuf message) {}
 
   /**
    * Called when the call ends. No callback follows.
@@ -25,5 +25,5 @@ public interface ResponseListener {
    * @param status the gRPC status code
    * @param reason the error message; empty if the call succeeded
    */
-  void end(int status, String reason);
+  void onEnd(int status, String reason);
 }

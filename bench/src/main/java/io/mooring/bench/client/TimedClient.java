@@ -141,13 +141,13 @@ public final class TimedClient implements AutoCloseable {
 
     private final class Receiver implements ResponseListener {
       @Override
-      public void message(ByteBuf message) {
+      public void onMessage(ByteBuf message) {
         long nowNs = System.nanoTime();
         arrivals.add(new Arrival(ByteString.copyFrom(message.nioBuffer()), null, nowNs));
       }
 
       @Override
-      public void end(int status, String reason) {
+      public void onEnd(int status, String reason) {
         String error = status == OK ? null : reason + " (gRPC status " + status + ")";
         arrivals.add(new Arrival(null, error, System.nanoTime()));
       }

@@ -31,7 +31,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 3, time = 5)
 public class ReadBench extends EngineFixture {
 
-  private static final int LISTED = 1_000;
+  private static final int RECORDS_PER_READ = 1_000;
   private static final int PUTS_PER_COMMIT = 1_000;
 
   /** Number of keys in the store. */
@@ -80,11 +80,11 @@ public class ReadBench extends EngineFixture {
   }
 
   private int list(long atRevision) {
-    int from = nextInt(Math.max(1, keys - LISTED));
+    int from = nextInt(Math.max(1, keys - RECORDS_PER_READ));
     int bytes = 0;
     try (Snapshot snapshot = engine().snapshot();
         VersionCursor cursor = snapshot.range(key(from), null, atRevision)) {
-      for (int i = 0; i < LISTED && cursor.next(); i++) {
+      for (int i = 0; i < RECORDS_PER_READ && cursor.next(); i++) {
         ByteBuffer payload = cursor.payload();
         int size = payload.remaining();
         payload.get(wire, bytes, size);
@@ -119,12 +119,12 @@ public class ReadBench extends EngineFixture {
 
   /** Reads the changes since a revision. The result is the time per change. */
   @Benchmark
-  @OperationsPerInvocation(LISTED)
+  @OperationsPerInvocation(RECORDS_PER_READ)
   public int changes() {
     int bytes = 0;
     try (Snapshot snapshot = engine().snapshot()) {
-      long from = 2L + nextInt((int) snapshot.state().revision() - LISTED);
-      try (ChangeCursor cursor = snapshot.changes(from, from + LISTED - 1)) {
+      long from = 2L + nextInt((int) snapshot.state().revision() - RECORDS_PER_READ);
+      try (ChangeCursor cursor = snapshot.changes(from, from + RECORDS_PER_READ - 1)) {
         while (cursor.next()) {
           ByteBuffer payload = cursor.payload();
           int size = payload.remaining();

@@ -91,12 +91,12 @@ public final class ApiScenarios {
    *
    * @param writes whether the scenario changes the store. If so, all history is compacted before it
    *     runs, including the old revision
-   * @param hasTail whether the scenario's p99 latency is also reported
+   * @param reportsP99 whether the scenario's p99 latency is also reported
    */
-  public record Scenario(String name, boolean writes, boolean hasTail, Script script) {
+  public record Scenario(String name, boolean writes, boolean reportsP99, Script script) {
     /** Returns the scenario's running time relative to the others. A p99 needs more samples. */
     public int weight() {
-      return hasTail ? 4 : 1;
+      return reportsP99 ? 4 : 1;
     }
   }
 
@@ -109,49 +109,52 @@ public final class ApiScenarios {
     addRanges(all, " (old)", true);
     all.addAll(
         List.of(
-            read("Serializable get", s -> range(s, randomRange(s, 1).setSerializable(true), 1)),
-            read("Get 1 MiB", ApiScenarios::getLarge),
-            read("Get all keys", s -> range(s, allKeysRange(s), keys(s))),
-            read("Stream all keys", ApiScenarios::streamRange),
-            read("Newest 10 of all keys", s -> range(s, newest(s), 10)),
-            read("Filter all keys by revision", ApiScenarios::filter),
-            read("Transaction of 100 gets", ApiScenarios::getInTransaction),
-            read("Replay history", s -> replay(s, false)),
-            read("Replay history with prev_kv", s -> replay(s, true)),
-            read("LeaseTimeToLive with 1,000 keys", ApiScenarios::leaseKeys),
-            read("Member", ApiScenarios::status),
-            read("Hash", s -> s.time("", "Maintenance/Hash", HashRequest.newBuilder())),
-            read("HashKV", s -> hashKv(s, 0)),
-            read("HashKV (old)", s -> hashKv(s, s.store.oldRevision())),
-            read("Backup", s -> s.time("", "Maintenance/Snapshot", SnapshotRequest.newBuilder())),
-            read("/metrics", s -> s.timePage("/metrics")),
-            new Scenario("Put", true, true, s -> s.time("", "KV/Put", s.update(s.randomStart(1)))),
-            write("Put 1 MiB", s -> s.time("", "KV/Put", put(LARGE_KEY, s.largeValue))),
-            write("Single key", ApiScenarios::singleKey),
-            write("Bulk", ApiScenarios::bulk),
-            write("Watch", ApiScenarios::watch),
-            write("Lease", ApiScenarios::lease),
-            write("Lock", ApiScenarios::lock),
-            write("Election", ApiScenarios::election),
-            write("Role", ApiScenarios::role),
-            write("User", ApiScenarios::user),
-            write("Authentication", ApiScenarios::authentication),
-            write("Compact 1,000 versions", ApiScenarios::compact),
-            write(
+            readScenario(
+                "Serializable get", s -> range(s, randomRange(s, 1).setSerializable(true), 1)),
+            readScenario("Get 1 MiB", ApiScenarios::getLarge),
+            readScenario("Get all keys", s -> range(s, allKeysRange(s), keyCount(s))),
+            readScenario("Stream all keys", ApiScenarios::streamRange),
+            readScenario("Newest 10 of all keys", s -> range(s, newestKeysRange(s), 10)),
+            readScenario("Filter all keys by revision", ApiScenarios::filter),
+            readScenario("Transaction of 100 gets", ApiScenarios::getInTransaction),
+            readScenario("Replay history", s -> replay(s, false)),
+            readScenario("Replay history with prev_kv", s -> replay(s, true)),
+            readScenario("LeaseTimeToLive with 1,000 keys", ApiScenarios::leaseKeys),
+            readScenario("Member", ApiScenarios::status),
+            readScenario("Hash", s -> s.time("", "Maintenance/Hash", HashRequest.newBuilder())),
+            readScenario("HashKV", s -> hashKv(s, 0)),
+            readScenario("HashKV (old)", s -> hashKv(s, s.store.oldRevision())),
+            readScenario(
+                "Backup", s -> s.time("", "Maintenance/Snapshot", SnapshotRequest.newBuilder())),
+            readScenario("/metrics", s -> s.timePage("/metrics")),
+            new Scenario(
+                "Put", true, true, s -> s.time("", "KV/Put", s.updateRequest(s.randomStart(1)))),
+            writeScenario("Put 1 MiB", s -> s.time("", "KV/Put", put(LARGE_KEY, s.largeValue))),
+            writeScenario("Single key", ApiScenarios::singleKey),
+            writeScenario("Bulk", ApiScenarios::bulk),
+            writeScenario("Watch", ApiScenarios::watch),
+            writeScenario("Lease", ApiScenarios::lease),
+            writeScenario("Lock", ApiScenarios::lock),
+            writeScenario("Election", ApiScenarios::election),
+            writeScenario("Role", ApiScenarios::role),
+            writeScenario("User", ApiScenarios::user),
+            writeScenario("Authentication", ApiScenarios::authentication),
+            writeScenario("Compact 1,000 versions", ApiScenarios::compact),
+            writeScenario(
                 "Defragment",
                 s -> s.time("", "Maintenance/Defragment", DefragmentRequest.newBuilder()))));
     return all;
   }
 
-  private static Scenario read(String name, Script script) {
+  private static Scenario readScenario(String name, Script script) {
     return new Scenario(name, false, false, script);
   }
 
-  private static Scenario write(String name, Script script) {
+  private static Scenario writeScenario(String name, Script script) {
     return new Scenario(name, true, false, script);
   }
 
-  private static void addRanges(List<Scenario> all, String suffix, boolean old) {
+  private static void addRanges(List<Scenario> all, String suffix, boolean atOldRevision) {
     record Query(String name, Function<ApiSession, RangeRequest.Builder> request, int results) {}
     for (Query query :
         List.of(
@@ -163,30 +166,33 @@ public final class ApiScenarios {
             new Query("All keys without values", s -> allKeysRange(s).setKeysOnly(true), -1))) {
       Script script =
           s -> {
-            long revision = old ? s.store.oldRevision() : 0;
+            long revision = atOldRevision ? s.store.oldRevision() : 0;
             RangeRequest.Builder request = query.request().apply(s).setRevision(revision);
-            range(s, request, query.results() < 0 ? keys(s) : Math.min(query.results(), keys(s)));
+            range(
+                s,
+                request,
+                query.results() < 0 ? keyCount(s) : Math.min(query.results(), keyCount(s)));
           };
-      all.add(read(query.name() + suffix, script));
+      all.add(readScenario(query.name() + suffix, script));
     }
   }
 
-  private static int keys(ApiSession s) {
+  private static int keyCount(ApiSession s) {
     return s.store.data().count();
   }
 
   private static RangeRequest.Builder allKeysRange(ApiSession s) {
-    return RangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(keys(s)));
+    return RangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(keyCount(s)));
   }
 
   private static RangeRequest.Builder randomRange(ApiSession s, int maxKeys) {
-    int length = Math.min(maxKeys, keys(s));
+    int length = Math.min(maxKeys, keyCount(s));
     int first = s.randomStart(length);
     RangeRequest.Builder request = RangeRequest.newBuilder().setKey(key(first));
     return length == 1 ? request : request.setRangeEnd(key(first + length));
   }
 
-  private static RangeRequest.Builder newest(ApiSession s) {
+  private static RangeRequest.Builder newestKeysRange(ApiSession s) {
     return allKeysRange(s)
         .setSortTarget(RangeRequest.SortTarget.MOD)
         .setSortOrder(RangeRequest.SortOrder.DESCEND)
@@ -196,9 +202,9 @@ public final class ApiScenarios {
   private static void range(ApiSession s, RangeRequest.Builder request, int results)
       throws IOException {
     ByteString response = s.time("", "KV/Range", request);
-    expect("keys", results, count(response, RangeResponse.KVS_FIELD_NUMBER));
+    expect("keys", results, countFields(response, RangeResponse.KVS_FIELD_NUMBER));
     if (request.getCountOnly()) {
-      expect("counted keys", keys(s), RangeResponse.parseFrom(response).getCount());
+      expect("counted keys", keyCount(s), RangeResponse.parseFrom(response).getCount());
     }
   }
 
@@ -216,7 +222,7 @@ public final class ApiScenarios {
       }
     }
     s.record("");
-    expect("keys", keys(s), received);
+    expect("keys", keyCount(s), received);
   }
 
   /** Filters for the keys written by the first transaction after the old revision. */
@@ -224,7 +230,7 @@ public final class ApiScenarios {
     long revision = s.store.oldRevision() + 1;
     RangeRequest.Builder request =
         allKeysRange(s).setMinModRevision(revision).setMaxModRevision(revision);
-    range(s, request, Math.min(TXN_OPERATIONS, s.store.overwritten()));
+    range(s, request, Math.min(TXN_OPERATIONS, s.store.overwrittenCount()));
   }
 
   private static void getInTransaction(ApiSession s) throws IOException {
@@ -242,25 +248,25 @@ public final class ApiScenarios {
     request
         .getCreateRequestBuilder()
         .setKey(key(0))
-        .setRangeEnd(key(keys(s)))
+        .setRangeEnd(key(keyCount(s)))
         .setStartRevision(s.store.oldRevision() + 1)
         .setPrevKv(prevKv);
     long events = 0;
     try (Stream stream = s.client.stream(path("Watch/Watch"))) {
       stream.send(request.build(), false);
-      while (events < s.store.overwritten()) {
-        events += count(stream.next(), WatchResponse.EVENTS_FIELD_NUMBER);
+      while (events < s.store.overwrittenCount()) {
+        events += countFields(stream.next(), WatchResponse.EVENTS_FIELD_NUMBER);
       }
     }
     s.record("");
-    expect("events", s.store.overwritten(), events);
+    expect("events", s.store.overwrittenCount(), events);
   }
 
   private static void leaseKeys(ApiSession s) throws IOException {
     Message.Builder request =
         LeaseTimeToLiveRequest.newBuilder().setID(s.store.lease()).setKeys(true);
     ByteString response = s.time("", "Lease/LeaseTimeToLive", request);
-    expect("keys", LEASE_KEYS, count(response, LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER));
+    expect("keys", LEASE_KEYS, countFields(response, LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER));
   }
 
   private static void status(ApiSession s) throws IOException {
@@ -275,7 +281,7 @@ public final class ApiScenarios {
   }
 
   private static void singleKey(ApiSession s) throws IOException {
-    PutRequest.Builder put = s.update(0).setKey(key("single/", 0));
+    PutRequest.Builder put = s.updateRequest(0).setKey(key("single/", 0));
     TxnRequest.Builder create = TxnRequest.newBuilder();
     create.addCompareBuilder().setKey(put.getKey()).setVersion(0);
     create.addSuccessBuilder().setRequestPut(put);
@@ -302,7 +308,7 @@ public final class ApiScenarios {
 
   private static void putBulk(ApiSession s, long lease) throws IOException {
     ApiSession.putAll(
-        s.client, BULK_KEYS, i -> s.update(i).setKey(key("bulk/", i)).setLease(lease));
+        s.client, BULK_KEYS, i -> s.updateRequest(i).setKey(key("bulk/", i)).setLease(lease));
   }
 
   private static void delete(ApiSession s, String step, Message.Builder request, int keys)
@@ -318,12 +324,12 @@ public final class ApiScenarios {
       stream.send(request.build(), false);
       long id = WatchResponse.parseFrom(stream.next()).getWatchId();
       s.record("create");
-      s.call("KV/Put", s.update(0));
-      expect("events", 1, count(stream.next(), WatchResponse.EVENTS_FIELD_NUMBER));
+      s.call("KV/Put", s.updateRequest(0));
+      expect("events", 1, countFields(stream.next(), WatchResponse.EVENTS_FIELD_NUMBER));
       s.record("put to event");
       request.getCancelRequestBuilder().setWatchId(id);
       stream.send(request.build(), false);
-      expect("cancellations", 1, count(stream.next(), WatchResponse.CANCELED_FIELD_NUMBER));
+      expect("cancellations", 1, countFields(stream.next(), WatchResponse.CANCELED_FIELD_NUMBER));
       s.record("cancel");
     }
   }
@@ -352,7 +358,7 @@ public final class ApiScenarios {
     s.time("leader", service + "Leader", LeaderRequest.newBuilder().setName(NAME));
     try (Stream stream = s.client.stream(path(service + "Observe"))) {
       stream.send(LeaderRequest.newBuilder().setName(NAME).build(), true);
-      expect("leaders", 1, count(stream.next(), LeaderResponse.KV_FIELD_NUMBER));
+      expect("leaders", 1, countFields(stream.next(), LeaderResponse.KV_FIELD_NUMBER));
       s.record("observe");
     }
     s.time("resign", service + "Resign", ResignRequest.newBuilder().setLeader(leader));
@@ -405,7 +411,7 @@ public final class ApiScenarios {
   }
 
   private static void compact(ApiSession s) throws IOException {
-    ApiSession.putAll(s.client, BULK_KEYS, i -> s.update(i).setKey(key("hot/", i)));
+    ApiSession.putAll(s.client, BULK_KEYS, i -> s.updateRequest(i).setKey(key("hot/", i)));
     s.compact();
     s.record("");
   }
@@ -413,7 +419,7 @@ public final class ApiScenarios {
   /**
    * Counts the occurrences of a field without decoding them, which would take CPU from the server.
    */
-  private static int count(ByteString message, int field) throws IOException {
+  private static int countFields(ByteString message, int field) throws IOException {
     CodedInputStream in = message.newCodedInput();
     int count = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {

@@ -38,7 +38,7 @@ public final class ApiSession implements AutoCloseable {
   /**
    * A prime larger than any key count, so that its multiples modulo that count visit each key once.
    */
-  private static final long SCATTER = 2_654_435_761L;
+  private static final long SCATTER_PRIME = 2_654_435_761L;
 
   /**
    * The data that {@link #load} wrote.
@@ -47,7 +47,7 @@ public final class ApiSession implements AutoCloseable {
    * @param lease a lease with {@link #LEASE_KEYS} keys attached
    */
   public record Store(GeneratedData data, long oldRevision, long lease) {
-    int overwritten() {
+    int overwrittenCount() {
       return (data.count() + 1) / 2;
     }
   }
@@ -79,10 +79,10 @@ public final class ApiSession implements AutoCloseable {
       SplittableRandom random = new SplittableRandom(0);
       int keys = data.count();
       IntFunction<PutRequest.Builder> record = i -> put(key(i), value(data, i, random));
-      long old = putAll(client, keys, i -> record.apply((int) (i * SCATTER % keys)));
-      Store store = new Store(data, old, lease);
-      int half = store.overwritten();
-      putAll(client, half, i -> record.apply(2 * (int) (i * SCATTER % half)));
+      long oldRevision = putAll(client, keys, i -> record.apply((int) (i * SCATTER_PRIME % keys)));
+      Store store = new Store(data, oldRevision, lease);
+      int half = store.overwrittenCount();
+      putAll(client, half, i -> record.apply(2 * (int) (i * SCATTER_PRIME % half)));
       return store;
     }
   }
@@ -169,7 +169,7 @@ public final class ApiSession implements AutoCloseable {
   }
 
   /** Returns a put of a new value for one of the loaded keys. */
-  PutRequest.Builder update(int index) {
+  PutRequest.Builder updateRequest(int index) {
     return put(key(index), value(store.data(), index, random));
   }
 

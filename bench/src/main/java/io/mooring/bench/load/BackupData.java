@@ -44,7 +44,7 @@ public final class BackupData implements Dataset {
    * Distance between the starts of the mappings. They overlap, so a key or value is read from the
    * mapping in which it starts.
    */
-  private static final int MAPPING_BYTES = 1 << 30;
+  private static final int MAPPING_STRIDE_BYTES = 1 << 30;
 
   /** Supplies entries in key order. */
   @FunctionalInterface
@@ -86,7 +86,7 @@ public final class BackupData implements Dataset {
           });
       endOffsets.add(append(ByteString.copyFromUtf8(PREFIX.replaceFirst("/$", "0")), out));
       out.flush();
-      for (long at = 0; at < fileBytes; at += MAPPING_BYTES) {
+      for (long at = 0; at < fileBytes; at += MAPPING_STRIDE_BYTES) {
         mappings.add(file.map(READ_ONLY, at, Math.min(Integer.MAX_VALUE, fileBytes - at)));
       }
     }
@@ -112,8 +112,8 @@ public final class BackupData implements Dataset {
   }
 
   private ByteBuffer slice(long from, long to) {
-    ByteBuffer mapping = mappings.get((int) (from / MAPPING_BYTES));
-    return mapping.slice((int) (from % MAPPING_BYTES), (int) (to - from));
+    ByteBuffer mapping = mappings.get((int) (from / MAPPING_STRIDE_BYTES));
+    return mapping.slice((int) (from % MAPPING_STRIDE_BYTES), (int) (to - from));
   }
 
   @Override

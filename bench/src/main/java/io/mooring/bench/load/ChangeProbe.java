@@ -29,7 +29,7 @@ import org.HdrHistogram.Histogram;
 public final class ChangeProbe implements AutoCloseable {
 
   /** The rate of changes, which drops if a change takes longer than its interval to propagate. */
-  public static final int PER_SECOND = 100;
+  public static final int CHANGES_PER_SECOND = 100;
 
   private static final double POLL_MS = 0.1;
   private static final int TIMEOUT_SECONDS = 30;
@@ -76,10 +76,10 @@ public final class ChangeProbe implements AutoCloseable {
     }
   }
 
-  /** Makes {@code seconds} × {@link #PER_SECOND} changes, and returns their latencies. */
+  /** Makes {@code seconds} × {@link #CHANGES_PER_SECOND} changes, and returns their latencies. */
   public Latencies run(double seconds) throws IOException {
     Latencies latencies = new Latencies(new Histogram(3), new Histogram(3));
-    for (int i = 0; i < seconds * PER_SECOND; i++) {
+    for (int i = 0; i < seconds * CHANGES_PER_SECOND; i++) {
       int instance = random.nextInt(instances.count());
       int address = Instances.address(instances.count() + changes++);
       byte[] put = instances.put(instance, address).toByteArray();
@@ -94,7 +94,7 @@ public final class ChangeProbe implements AutoCloseable {
       latencies.dns().recordValue((System.nanoTime() - sentNs) / 1_000);
       long arrivalNs = awaitLine('"' + NetUtil.intToIpAddress(address) + '"');
       latencies.stream().recordValue((arrivalNs - sentNs) / 1_000);
-      LockSupport.parkNanos(sentNs + 1_000_000_000 / PER_SECOND - System.nanoTime());
+      LockSupport.parkNanos(sentNs + 1_000_000_000 / CHANGES_PER_SECOND - System.nanoTime());
     }
     return latencies;
   }

@@ -30,7 +30,7 @@ public final class CheckedInstances implements AutoCloseable {
 
   private static final String HOST = "127.0.0.1";
   private static final int CONCURRENCY = 32;
-  private static final int PER_SERVICE = 100;
+  private static final int INSTANCES_PER_SERVICE = 100;
   private static final int TIMEOUT_SECONDS = 120;
   private static final int POLL_MS = 5;
 
@@ -47,7 +47,7 @@ public final class CheckedInstances implements AutoCloseable {
   }
 
   /** Returns how many probes have arrived. */
-  public long probes() {
+  public long probeCount() {
     return probes.sum();
   }
 
@@ -60,7 +60,8 @@ public final class CheckedInstances implements AutoCloseable {
           request.response().end("{\"status\":\"UP\"}");
         });
     int port = listen(server);
-    calls.forAll(CONCURRENCY, count, i -> register("service-" + i / PER_SERVICE, i, port));
+    calls.forAll(
+        CONCURRENCY, count, i -> register("service-" + i / INSTANCES_PER_SERVICE, i, port));
   }
 
   private static int listen(HttpServer server) throws IOException {

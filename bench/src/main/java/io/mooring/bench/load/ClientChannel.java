@@ -158,29 +158,29 @@ final class ClientChannel {
    * Retries a call, on any server, until it succeeds.
    *
    * @param request the encoded message, which is not released
-   * @param done runs when the call has succeeded
+   * @param onSuccess runs when the call has succeeded
    */
-  void callUntilSuccess(String path, ByteBuf request, Runnable done) {
-    @Nullable GrpcConnection open = nextConnection();
-    if (open == null) {
-      retry(() -> callUntilSuccess(path, request, done));
+  void callUntilSuccess(String path, ByteBuf request, Runnable onSuccess) {
+    @Nullable GrpcConnection connection = nextConnection();
+    if (connection == null) {
+      retry(() -> callUntilSuccess(path, request, onSuccess));
       return;
     }
-    open.call(
+    connection.call(
         path,
         request,
         (status, reason) -> {
           // These lease errors mean that an earlier attempt succeeded but its response was lost.
           if (status == ResponseListener.OK
               || reason.matches(".*lease (already exists|not found).*")) {
-            done.run();
+            onSuccess.run();
           } else {
             lastFailure = reason;
             if (status == Code.RESOURCE_EXHAUSTED.number()) {
               lastRejection = reason;
               rejections++;
             }
-            retry(() -> callUntilSuccess(path, request, done));
+            retry(() -> callUntilSuccess(path, request, onSuccess));
           }
         });
   }
@@ -214,7 +214,7 @@ final class ClientChannel {
         "/etcdserverpb.KV/Range",
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(prefix))
-            .setRangeEnd(ResumingWatcher.endOf(prefix))
+            .setRangeEnd(ResumingWatcher.rangeEnd(prefix))
             .build());
   }
 

@@ -30,12 +30,12 @@ public final class ClientPool implements AutoCloseable {
 
   private static final String TXN = "/etcdserverpb.KV/Txn";
   private static final String REVOKE = "/etcdserverpb.Lease/LeaseRevoke";
-  private static final int LOADING_CALLS = 256;
-  private static final int LOADING_TXNS = 16;
+  private static final int MAX_CONCURRENT_LOAD_CALLS = 256;
+  private static final int MAX_CONCURRENT_LOAD_TXNS = 16;
   private static final int MAX_CONNECTIONS = 10;
   private static final int START_DELAY_MS = 5;
-  private static final int WAIT_SECONDS = 60;
-  private static final int LOADING_SECONDS = 1_800;
+  private static final int CONNECT_TIMEOUT_SECONDS = 60;
+  private static final int LOAD_TIMEOUT_SECONDS = 1_800;
 
   private final GrpcConnector connector;
   private final List<Endpoint> endpoints;
@@ -68,7 +68,7 @@ public final class ClientPool implements AutoCloseable {
       opened.add(worker.connect(connector, endpoints, connections, first, count));
       pool.workers.add(worker);
     }
-    Waits.await(Waits.all(opened), WAIT_SECONDS);
+    Waits.await(Waits.all(opened), CONNECT_TIMEOUT_SECONDS);
     return pool;
   }
 
@@ -108,7 +108,7 @@ public final class ClientPool implements AutoCloseable {
     callAll(
         "/etcdserverpb.Lease/LeaseGrant",
         number -> number < space.leases(),
-        (out, number) -> Leases.grant(out, Operation.FIRST_LEASE + number));
+        (out, number) -> Leases.writeGrant(out, Operation.FIRST_LEASE + number));
   }
 
   /**
@@ -128,11 +128,11 @@ public final class ClientPool implements AutoCloseable {
    *
    * @throws IOException for the first request that fails
    */
-  public static void clean(GrpcConnector connector, Endpoint server, KeySpace space)
+  public static void deleteKeysAndLeases(GrpcConnector connector, Endpoint server, KeySpace space)
       throws IOException {
-    List<DeleteRangeRequest> deletes = new ArrayList<>(space.deleteInParts());
-    deletes.add(KeySpace.delete(Writes.Increment.PREFIX));
-    deletes.add(KeySpace.delete(FanOut.PREFIX));
+    List<DeleteRangeRequest> deletes = new ArrayList<>(space.splitDeleteRequests());
+    deletes.add(KeySpace.deletePrefixRequest(Writes.Increment.PREFIX));
+    deletes.add(KeySpace.deletePrefixRequest(FanOut.PREFIX));
     for (DeleteRangeRequest delete : deletes) {
       connector.call(server, "/etcdserverpb.KV/DeleteRange", delete, DeleteRangeResponse.parser());
     }
@@ -143,7 +143,7 @@ public final class ClientPool implements AutoCloseable {
     callAll(
         REVOKE,
         number -> number < space.leases(),
-        (out, number) -> Leases.revoke(out, Operation.FIRST_LEASE + number));
+        (out, number) -> Leases.writeRevoke(out, Operation.FIRST_LEASE + number));
   }
 
   /**
@@ -210,7 +210,7 @@ public final class ClientPool implements AutoCloseable {
       throws IOException {
     EventLoop loop = connector.nextLoop();
     GrpcConnection connection =
-        Waits.await(connector.connect(loop, endpoints.get(0)), WAIT_SECONDS);
+        Waits.await(connector.connect(loop, endpoints.get(0)), CONNECT_TIMEOUT_SECONDS);
     ByteBuf request = Unpooled.buffer(1 << 10);
     ConcurrentSteps calls =
         new ConcurrentSteps(
@@ -220,8 +220,8 @@ public final class ClientPool implements AutoCloseable {
               return call(connection, path, request);
             });
     try {
-      int concurrency = path.equals(TXN) ? LOADING_TXNS : LOADING_CALLS;
-      Waits.await(calls.start(concurrency, loop), LOADING_SECONDS);
+      int concurrency = path.equals(TXN) ? MAX_CONCURRENT_LOAD_TXNS : MAX_CONCURRENT_LOAD_CALLS;
+      Waits.await(calls.start(concurrency, loop), LOAD_TIMEOUT_SECONDS);
     } finally {
       loop.execute(connection::close);
     }

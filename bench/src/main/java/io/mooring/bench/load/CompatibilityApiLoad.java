@@ -98,7 +98,7 @@ public final class CompatibilityApiLoad implements AutoCloseable {
   }
 
   /** Cycles through {@code count} requests until stopped, and returns the responses per second. */
-  public double rate(int count, IntFunction<Call> call, ClientPool.PhaseListener until)
+  public double measureRate(int count, IntFunction<Call> call, ClientPool.PhaseListener until)
       throws IOException {
     List<byte[]> requests = encode(0, count, call);
     long startNs = System.nanoTime();

@@ -15,8 +15,8 @@ final class ConcurrentSteps {
   private final IntPredicate shouldContinue;
   private final IntFunction<CompletionStage<?>> step;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
-  private int started;
-  private int running;
+  private int startedCount;
+  private int activeLanes;
 
   /**
    * Creates the steps without starting them. The predicate tests whether to run the step with a
@@ -32,25 +32,25 @@ final class ConcurrentSteps {
    * future fails as soon as any step does.
    */
   CompletableFuture<Void> start(int lanes, Executor loop) {
-    running = lanes;
+    activeLanes = lanes;
     for (int i = 0; i < lanes; i++) {
-      loop.execute(this::next);
+      loop.execute(this::startNextStep);
     }
     return done;
   }
 
   /** Returns the number of steps started. Must be called on the event loop. */
-  int started() {
-    return started;
+  int startedCount() {
+    return startedCount;
   }
 
-  private void next() {
-    if (!done.isDone() && shouldContinue.test(started)) {
+  private void startNextStep() {
+    if (!done.isDone() && shouldContinue.test(startedCount)) {
       var unused =
-          step.apply(started++)
-              .thenRun(this::next)
+          step.apply(startedCount++)
+              .thenRun(this::startNextStep)
               .handle((end, failure) -> failure != null && done.completeExceptionally(failure));
-    } else if (--running == 0) {
+    } else if (--activeLanes == 0) {
       done.complete(null);
     }
   }

@@ -15,7 +15,7 @@ public enum Distribution {
   private static final double SKEW = 0.99;
 
   /** A prime larger than any bound, so that multiplying by it modulo the bound is a permutation. */
-  private static final long SCATTER = 2_654_435_761L;
+  private static final long SCATTER_PRIME = 2_654_435_761L;
 
   /** The upper 31 bits of a random number choose the key; the lower bits choose the operation. */
   private static final int UNUSED_BITS = 33;
@@ -39,7 +39,7 @@ public enum Distribution {
     return random -> {
       double share = (double) (random >>> UNUSED_BITS) / (1L << (Long.SIZE - UNUSED_BITS));
       long rank = Math.round(Math.pow(lowest + share * span, 1 / exponent));
-      return (int) (rank * SCATTER % bound);
+      return (int) (rank * SCATTER_PRIME % bound);
     };
   }
 }

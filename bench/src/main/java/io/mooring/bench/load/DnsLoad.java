@@ -16,10 +16,10 @@ import java.util.SplittableRandom;
 public final class DnsLoad implements AutoCloseable {
 
   /** A datagram size that fits all SRV records of a service, and their addresses. */
-  public static final int UDP_BYTES = 8_192;
+  public static final int MAX_UDP_BYTES = 8_192;
 
   /** Number of queries in flight. */
-  public static final int WINDOW = 32;
+  public static final int MAX_IN_FLIGHT = 32;
 
   private static final int TIMEOUT_MS = 1_000;
 
@@ -33,7 +33,7 @@ public final class DnsLoad implements AutoCloseable {
   private static final int ADDRESS_RECORD_BYTES = 16;
 
   /** Header flags of an authoritative response that is not truncated and has no error. */
-  private static final short GOOD_FLAGS = (short) 0x8400;
+  private static final short EXPECTED_FLAGS = (short) 0x8400;
 
   /** The record type of a query. */
   public enum Type {
@@ -59,7 +59,7 @@ public final class DnsLoad implements AutoCloseable {
   private final DatagramChannel channel = DatagramChannel.open();
   private final Selector selector = Selector.open();
   private final ByteBuffer query = ByteBuffer.allocateDirect(512);
-  private final ByteBuffer response = ByteBuffer.allocateDirect(UDP_BYTES);
+  private final ByteBuffer response = ByteBuffer.allocateDirect(MAX_UDP_BYTES);
   private final SplittableRandom random = new SplittableRandom(1);
 
   /** The service most recently queried with each query ID. */
@@ -82,7 +82,7 @@ public final class DnsLoad implements AutoCloseable {
     return List.of(
         "--listen-dns=" + address.getAddress().getHostAddress() + ":" + address.getPort(),
         "--dns-rate-limit=0",
-        "--dns-max-udp-bytes=" + UDP_BYTES);
+        "--dns-max-udp-bytes=" + MAX_UDP_BYTES);
   }
 
   /** Waits until both A and SRV queries return all instances of every service. */
@@ -126,7 +126,7 @@ public final class DnsLoad implements AutoCloseable {
     long sent = 0;
     int inFlight = 0;
     do {
-      for (; inFlight < WINDOW && System.nanoTime() - endNs < 0; inFlight++, sent++) {
+      for (; inFlight < MAX_IN_FLIGHT && System.nanoTime() - endNs < 0; inFlight++, sent++) {
         send(random.nextInt(instances.services()), type);
       }
       if (receive()) {
@@ -170,7 +170,7 @@ public final class DnsLoad implements AutoCloseable {
       query.put((byte) label.length()).put(label.getBytes(StandardCharsets.US_ASCII));
     }
     query.putShort((short) type.number).putShort((short) 1);
-    query.put((byte) 0).putShort((short) 41).putShort((short) UDP_BYTES); // EDNS
+    query.put((byte) 0).putShort((short) 41).putShort((short) MAX_UDP_BYTES); // EDNS
     channel.write(query.putInt(0).putShort((short) 0).flip());
   }
 
@@ -186,7 +186,7 @@ public final class DnsLoad implements AutoCloseable {
   }
 
   private boolean responseHasAllInstances() {
-    return response.getShort(2) == GOOD_FLAGS
+    return response.getShort(2) == EXPECTED_FLAGS
         && response.getShort(6) == instances.sizeOf(serviceByQueryId[response.getChar(0)]);
   }
 

@@ -24,7 +24,7 @@ final class EurekaRecords {
   /** The characters that Kubernetes uses in pod name suffixes. */
   private static final String POD_ALPHABET = "bcdfghjklmnpqrstvwxz2456789";
 
-  private static final long FIRST_MS = 1_760_000_000_000L;
+  private static final long MIN_TIMESTAMP_MS = 1_760_000_000_000L;
   private static final long MONTH_MS = 30L * 24 * 3_600 * 1_000;
 
   private EurekaRecords() {}
@@ -65,9 +65,9 @@ final class EurekaRecords {
         version,
         oneOf(List.of("a", "b", "c"), random),
         service.toUpperCase(Locale.ROOT),
-        FIRST_MS + random.nextLong(MONTH_MS),
+        MIN_TIMESTAMP_MS + random.nextLong(MONTH_MS),
         random.nextInt(),
-        FIRST_MS + random.nextLong(MONTH_MS));
+        MIN_TIMESTAMP_MS + random.nextLong(MONTH_MS));
   }
 
   private static String oneOf(List<String> words, SplittableRandom random) {

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 public final class ExpiringSessions {
 
   /** Consul's minimum TTL is 10 s, and it expires a session after twice the TTL. */
-  private static final int LIFE_SECONDS = 20;
+  private static final int LIFETIME_SECONDS = 20;
 
   private static final String SESSION = "{\"TTL\":\"10s\",\"LockDelay\":\"0s\"}";
   private static final String LOCKS = "/v1/kv/bench-locks/";
@@ -42,8 +42,8 @@ public final class ExpiringSessions {
         CompatibilityApiLoad.CONNECTIONS,
         ids.length,
         number -> put("/v1/session/renew/" + ids[number], ""));
-    long dueNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIFE_SECONDS);
-    Waits.pause(TimeUnit.SECONDS.toMillis(LIFE_SECONDS));
+    long dueNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIFETIME_SECONDS);
+    Waits.pause(TimeUnit.SECONDS.toMillis(LIFETIME_SECONDS));
     Waits.until(
         () -> !isAnyLocked(), POLL_MS, TIMEOUT_SECONDS, "expired sessions still hold their locks");
     return System.nanoTime() - dueNs;

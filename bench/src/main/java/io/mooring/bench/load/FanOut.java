@@ -37,7 +37,7 @@ public final class FanOut implements AutoCloseable {
   private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
   private static final int WATCHERS_PER_CONNECTION = 10;
   private static final int MAX_CONNECTIONS = 200;
-  private static final int WAIT_SECONDS = 60;
+  private static final int START_TIMEOUT_SECONDS = 60;
   private static final long DELIVERY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
   private static final int TICK_MS = 5;
 
@@ -51,19 +51,24 @@ public final class FanOut implements AutoCloseable {
 
   private @Nullable Phase phase;
   private int inFlight;
-  private boolean flushing;
+  private boolean flushScheduled;
 
   /**
    * The results of one phase.
    *
    * @param events the total number of events that the watchers received before the phase ended
-   * @param first microseconds from each change's scheduled time until the first watcher received it
-   * @param last the same for the last watcher
+   * @param toFirstWatcher microseconds from each change's scheduled time until the first watcher
+   *     received it
+   * @param toLastWatcher the same for the last watcher
    * @param missed events that were still undelivered ten seconds after the phase ended
    * @param failure the most recent error of a put, which was then retried; empty if none has failed
    */
   public record Outcome(
-      long events, Histogram first, Histogram last, long missed, String failure) {}
+      long events,
+      Histogram toFirstWatcher,
+      Histogram toLastWatcher,
+      long missed,
+      String failure) {}
 
   private static final class Change {
     final long intendedNs;
@@ -82,8 +87,8 @@ public final class FanOut implements AutoCloseable {
     final Pacer arrivals;
     final int firstChange;
     final long eventsBefore;
-    final Histogram first = Recorder.newHistogram();
-    final Histogram last = Recorder.newHistogram();
+    final Histogram toFirstWatcher = Recorder.newHistogram();
+    final Histogram toLastWatcher = Recorder.newHistogram();
     final CompletableFuture<Outcome> done = new CompletableFuture<>();
     boolean ended;
 
@@ -134,7 +139,7 @@ public final class FanOut implements AutoCloseable {
       accepted.add(group.start());
     }
     try {
-      Waits.await(Waits.all(accepted), WAIT_SECONDS);
+      Waits.await(Waits.all(accepted), START_TIMEOUT_SECONDS);
     } catch (IOException e) {
       fanOut.close();
       throw e;
@@ -177,17 +182,17 @@ public final class FanOut implements AutoCloseable {
 
   private void sendDue(Phase currentPhase) {
     while (currentPhase.arrivals.isDue(System.nanoTime())) {
-      change(currentPhase.arrivals.take());
+      sendChange(currentPhase.arrivals.take());
     }
   }
 
   private void fillWindow(Phase currentPhase) {
     while (!currentPhase.hasFixedRate && !currentPhase.ended && inFlight < WINDOW) {
-      change(System.nanoTime());
+      sendChange(System.nanoTime());
     }
   }
 
-  private void change(long intendedNs) {
+  private void sendChange(long intendedNs) {
     int number = changes.size();
     changes.add(new Change(intendedNs));
     inFlight++;
@@ -199,13 +204,13 @@ public final class FanOut implements AutoCloseable {
     GeneratedData.writeDigits(put, number % space.count());
     space.writeNumberedValue(put, number, number * 0x9E3779B97F4A7C15L);
     writerChannel.callUntilSuccess("/etcdserverpb.KV/Put", put, () -> {});
-    if (!flushing) {
+    if (!flushScheduled) {
       // Flush after the event loop has processed this iteration's reads, so that many puts share
       // one write.
-      flushing = true;
+      flushScheduled = true;
       loop.execute(
           () -> {
-            flushing = false;
+            flushScheduled = false;
             writerChannel.flush();
           });
     }
@@ -230,8 +235,8 @@ public final class FanOut implements AutoCloseable {
     if (change.deliveredGroups == groups.size()
         && currentPhase != null
         && number >= currentPhase.firstChange) {
-      Recorder.record(currentPhase.first, change.intendedNs, change.firstNs);
-      Recorder.record(currentPhase.last, change.intendedNs, change.lastNs);
+      Recorder.record(currentPhase.toFirstWatcher, change.intendedNs, change.firstNs);
+      Recorder.record(currentPhase.toLastWatcher, change.intendedNs, change.lastNs);
       inFlight--;
       fillWindow(currentPhase);
     }
@@ -255,15 +260,16 @@ public final class FanOut implements AutoCloseable {
     CompletableFuture<Long> missed = CompletableFuture.completedFuture(0L);
     for (WatcherGroup group : groups) {
       missed =
-          missed.thenCombine(group.missing(currentPhase.firstChange, changes.size()), Long::sum);
+          missed.thenCombine(
+              group.countMissing(currentPhase.firstChange, changes.size()), Long::sum);
     }
     missed.thenAccept(
         sum ->
             currentPhase.done.complete(
                 new Outcome(
                     events,
-                    currentPhase.first,
-                    currentPhase.last,
+                    currentPhase.toFirstWatcher,
+                    currentPhase.toLastWatcher,
                     sum,
                     writerChannel.lastFailure())));
   }

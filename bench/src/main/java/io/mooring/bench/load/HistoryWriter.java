@@ -22,14 +22,14 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class HistoryWriter implements AutoCloseable {
 
-  private static final int PER_TXN = 50;
+  private static final int RECORDS_PER_TXN = 50;
   private static final int SERVICES = 250;
   private static final int CONCURRENCY = 16;
   private static final int RECORD_BYTES = Values.RECORDS.defaultBytes();
 
   private final EventLoop loop;
   private final ClientChannel channel;
-  private final Dataset records = new GeneratedData(PER_TXN, RECORD_BYTES, Values.RECORDS);
+  private final Dataset records = new GeneratedData(RECORDS_PER_TXN, RECORD_BYTES, Values.RECORDS);
   private final SplittableRandom random = new SplittableRandom(1);
   private long nextKeyNumber;
 
@@ -41,7 +41,8 @@ public final class HistoryWriter implements AutoCloseable {
   /** Writes about {@code bytes} of records, in at least one transaction. */
   public CompletableFuture<Void> write(long bytes) {
     return new ConcurrentSteps(
-            number -> (long) number * PER_TXN * RECORD_BYTES <= bytes, number -> putAndDelete())
+            number -> (long) number * RECORDS_PER_TXN * RECORD_BYTES <= bytes,
+            number -> putAndDelete())
         .start(CONCURRENCY, loop);
   }
 
@@ -49,7 +50,7 @@ public final class HistoryWriter implements AutoCloseable {
     TxnRequest.Builder puts = TxnRequest.newBuilder();
     TxnRequest.Builder deletes = TxnRequest.newBuilder();
     ByteBuf record = Unpooled.buffer(RECORD_BYTES);
-    for (int i = 0; i < PER_TXN; i++, nextKeyNumber++) {
+    for (int i = 0; i < RECORDS_PER_TXN; i++, nextKeyNumber++) {
       ByteString key =
           ByteString.copyFromUtf8(
               Text.format("bench-past/s%03d/%010d", nextKeyNumber % SERVICES, nextKeyNumber));

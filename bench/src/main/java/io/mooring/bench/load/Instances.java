@@ -14,13 +14,13 @@ import io.netty.util.NetUtil;
  */
 public record Instances(int count) {
 
-  private static final int PER_SERVICE = 100;
-  private static final int PER_TXN = 100;
+  private static final int INSTANCES_PER_SERVICE = 100;
+  private static final int INSTANCES_PER_TXN = 100;
   private static final int FIRST_ADDRESS = 10 << 24;
 
   /** Returns the number of services. */
   public int services() {
-    return (count - 1) / PER_SERVICE + 1;
+    return (count - 1) / INSTANCES_PER_SERVICE + 1;
   }
 
   String nameOf(int service) {
@@ -40,12 +40,12 @@ public record Instances(int count) {
   PutRequest put(int instance, int address) {
     String name = nameOf(instance % services());
     String id = NetUtil.intToIpAddress(address(instance)) + ":9000";
-    String at = NetUtil.intToIpAddress(address) + ":9000";
+    String endpoint = NetUtil.intToIpAddress(address) + ":9000";
     String value =
         """
         {"id":"%s","name":"%s","version":"1.4.2","endpoints":["grpc://%s"],\
         "metadata":{"weight":"100","zone":"eu-west-1a"},"Addr":"%s"}"""
-            .formatted(id, name, at, at);
+            .formatted(id, name, endpoint, endpoint);
     return PutRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8("/services/" + name + "/" + id))
         .setValue(ByteString.copyFromUtf8(value))
@@ -54,12 +54,14 @@ public record Instances(int count) {
 
   /** Returns the number of transactions needed to register all instances. */
   int txnCount() {
-    return (count - 1) / PER_TXN + 1;
+    return (count - 1) / INSTANCES_PER_TXN + 1;
   }
 
   TxnRequest txn(int number) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    for (int i = number * PER_TXN; i < Math.min(count, (number + 1) * PER_TXN); i++) {
+    for (int i = number * INSTANCES_PER_TXN;
+        i < Math.min(count, (number + 1) * INSTANCES_PER_TXN);
+        i++) {
       txn.addSuccess(RequestOp.newBuilder().setRequestPut(put(i, address(i))));
     }
     return txn.build();

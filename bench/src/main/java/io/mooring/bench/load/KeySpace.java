@@ -21,7 +21,7 @@ public record KeySpace(Dataset data, int leases, Distribution distribution, bool
   static final String PREFIX = "bench/";
 
   /** Keys per delete. A server may reject a larger delete, or stall its other clients during it. */
-  private static final int DELETE_KEYS = 10_000;
+  private static final int MAX_KEYS_PER_DELETE = 10_000;
 
   /** Creates a key space with random values and a uniform key distribution. */
   public static KeySpace of(int count, int valueBytes, int leases) {
@@ -35,15 +35,15 @@ public record KeySpace(Dataset data, int leases, Distribution distribution, bool
   }
 
   /** Returns the request that deletes all keys under {@link #PREFIX}. */
-  public static DeleteRangeRequest deleteAll() {
-    return delete(PREFIX);
+  public static DeleteRangeRequest deleteAllRequest() {
+    return deletePrefixRequest(PREFIX);
   }
 
-  /** Splits {@link #deleteAll} into small requests. */
-  List<DeleteRangeRequest> deleteInParts() {
+  /** Splits {@link #deleteAllRequest} into small requests. */
+  List<DeleteRangeRequest> splitDeleteRequests() {
     List<DeleteRangeRequest> parts = new ArrayList<>();
-    DeleteRangeRequest.Builder rest = deleteAll().toBuilder();
-    for (int end = DELETE_KEYS; end < count(); end += DELETE_KEYS) {
+    DeleteRangeRequest.Builder rest = deleteAllRequest().toBuilder();
+    for (int end = MAX_KEYS_PER_DELETE; end < count(); end += MAX_KEYS_PER_DELETE) {
       parts.add(rest.clone().setRangeEnd(key(end)).build());
       rest.setKey(key(end));
     }
@@ -55,7 +55,7 @@ public record KeySpace(Dataset data, int leases, Distribution distribution, bool
    * Returns the request that deletes a prefix. The prefix must contain exactly one slash, at its
    * end.
    */
-  static DeleteRangeRequest delete(String prefix) {
+  static DeleteRangeRequest deletePrefixRequest(String prefix) {
     return DeleteRangeRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8(prefix))
         .setRangeEnd(ByteString.copyFromUtf8(prefix.replace('/', '0')))

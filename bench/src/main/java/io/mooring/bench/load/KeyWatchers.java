@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 /** Watchers that divide the benchmark's keys among them, and count the events they receive. */
 public final class KeyWatchers implements AutoCloseable {
   private static final int MAX_CONNECTIONS = 10;
-  private static final int WAIT_SECONDS = 60;
+  private static final int START_TIMEOUT_SECONDS = 60;
 
   private final EventLoop loop;
   private final List<ClientChannel> channels = new ArrayList<>();
@@ -37,7 +37,7 @@ public final class KeyWatchers implements AutoCloseable {
       watchers.add(new ResumingWatcher(channels.get(i % channels.size()), from, to, null));
     }
     try {
-      Waits.await(ResumingWatcher.startAll(watchers, loop, revision), WAIT_SECONDS);
+      Waits.await(ResumingWatcher.startAll(watchers, loop, revision), START_TIMEOUT_SECONDS);
     } catch (IOException e) {
       close();
       throw e;

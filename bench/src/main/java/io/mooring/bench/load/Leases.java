@@ -11,12 +11,12 @@ final class Leases {
   private Leases() {}
 
   /** Writes a request to grant a lease with the given ID. */
-  static void grant(ByteBuf out, long id) {
+  static void writeGrant(ByteBuf out, long id) {
     Protobuf.writeNumber(out, 1, TTL_SECONDS);
     Protobuf.writeNumber(out, 2, id);
   }
 
-  static void revoke(ByteBuf out, long id) {
+  static void writeRevoke(ByteBuf out, long id) {
     Protobuf.writeNumber(out, 1, id);
   }
 
@@ -34,7 +34,7 @@ final class Leases {
 
     @Override
     public void read(ByteBuf reply, OperationState state) {
-      long ttlSeconds = Protobuf.number(reply, 3);
+      long ttlSeconds = Protobuf.peekNumber(reply, 3);
       if (ttlSeconds != TTL_SECONDS) {
         state.error = "a renewed lease has a TTL of " + ttlSeconds + " s instead of " + TTL_SECONDS;
       }
@@ -52,9 +52,9 @@ final class Leases {
     public void write(ByteBuf out, OperationState state) {
       long id = FIRST_LEASE - 1 - state.client;
       if (state.step == 0) {
-        grant(out, id);
+        writeGrant(out, id);
       } else {
-        revoke(out, id);
+        writeRevoke(out, id);
       }
     }
 

@@ -10,12 +10,12 @@ import java.util.List;
  */
 public final class Mix {
 
-  private static final int MAX_SHARE = 1_000_000;
+  private static final int WEIGHT_LIMIT = 1_000_000;
 
   private final List<String> names = new ArrayList<>();
   private final List<Operation> operations = new ArrayList<>();
-  private final List<Integer> bounds = new ArrayList<>();
-  private int total;
+  private final List<Integer> cumulativeWeights = new ArrayList<>();
+  private int totalWeight;
 
   private Mix() {}
 
@@ -29,8 +29,8 @@ public final class Mix {
     for (String part : text.split(",", -1)) {
       int equals = part.indexOf('=');
       String name = equals < 0 ? part : part.substring(0, equals);
-      int share = equals < 0 ? 1 : share(part.substring(equals + 1));
-      mix.add(name, Operation.named(name, space), share);
+      int weight = equals < 0 ? 1 : parseWeight(part.substring(equals + 1));
+      mix.add(name, Operation.parse(name, space), weight);
     }
     return mix;
   }
@@ -42,17 +42,17 @@ public final class Mix {
     return mix;
   }
 
-  private void add(String name, Operation operation, int share) {
-    total += share;
+  private void add(String name, Operation operation, int weight) {
+    totalWeight += weight;
     names.add(name);
     operations.add(operation);
-    bounds.add(total);
+    cumulativeWeights.add(totalWeight);
   }
 
-  private static int share(String digits) {
+  private static int parseWeight(String digits) {
     if (!digits.matches("[1-9][0-9]{0,5}")) {
       throw new IllegalArgumentException(
-          "the weight of an operation must be an integer from 1 to " + (MAX_SHARE - 1));
+          "the weight of an operation must be an integer from 1 to " + (WEIGHT_LIMIT - 1));
     }
     return Integer.parseInt(digits);
   }
@@ -74,16 +74,16 @@ public final class Mix {
     }
     List<String> parts = new ArrayList<>();
     for (int i = 0; i < names.size(); i++) {
-      int share = bounds.get(i) - (i == 0 ? 0 : bounds.get(i - 1));
-      parts.add(Math.round(100.0 * share / total) + "% " + names.get(i));
+      int weight = cumulativeWeights.get(i) - (i == 0 ? 0 : cumulativeWeights.get(i - 1));
+      parts.add(Math.round(100.0 * weight / totalWeight) + "% " + names.get(i));
     }
     return String.join(", ", parts);
   }
 
   int choose(long random) {
-    int point = (int) ((random & Integer.MAX_VALUE) % total);
+    int point = (int) ((random & Integer.MAX_VALUE) % totalWeight);
     int index = 0;
-    while (point >= bounds.get(index)) {
+    while (point >= cumulativeWeights.get(index)) {
       index++;
     }
     return index;

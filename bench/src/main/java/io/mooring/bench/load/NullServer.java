@@ -76,19 +76,21 @@ public final class NullServer implements AutoCloseable {
   }
 
   private static final class NoOpHandler extends ByteToMessageDecoder {
-    private boolean greeted;
+    private boolean prefaceReceived;
     private int unacknowledgedBytes;
 
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> unused) {
       ByteBuf out = ctx.alloc().directBuffer();
-      if (!greeted && in.readableBytes() >= PREFACE_BYTES) {
+      if (!prefaceReceived && in.readableBytes() >= PREFACE_BYTES) {
         in.skipBytes(PREFACE_BYTES);
-        greeted = true;
-        frame(out, 6, Http2FrameTypes.SETTINGS, 0, 0).writeShort(4).writeInt(WINDOW_BYTES);
-        frame(out, 4, Http2FrameTypes.WINDOW_UPDATE, 0, 0).writeInt(WINDOW_BYTES);
+        prefaceReceived = true;
+        writeFrameHeader(out, 6, Http2FrameTypes.SETTINGS, 0, 0)
+            .writeShort(4)
+            .writeInt(WINDOW_BYTES);
+        writeFrameHeader(out, 4, Http2FrameTypes.WINDOW_UPDATE, 0, 0).writeInt(WINDOW_BYTES);
       }
-      while (greeted && in.readableBytes() >= FRAME_HEADER_BYTES) {
+      while (prefaceReceived && in.readableBytes() >= FRAME_HEADER_BYTES) {
         int length = in.getUnsignedMedium(in.readerIndex());
         if (in.readableBytes() < FRAME_HEADER_BYTES + length) {
           break;
@@ -98,9 +100,9 @@ public final class NullServer implements AutoCloseable {
         int stream = in.getInt(in.readerIndex() + 5);
         in.skipBytes(FRAME_HEADER_BYTES + length);
         if (type == Http2FrameTypes.SETTINGS && flags == 0) {
-          frame(out, 0, Http2FrameTypes.SETTINGS, 1, 0);
+          writeFrameHeader(out, 0, Http2FrameTypes.SETTINGS, 1, 0);
         } else if (type == Http2FrameTypes.DATA) {
-          data(out, length, flags, stream);
+          onData(out, length, flags, stream);
         }
       }
       if (out.isReadable()) {
@@ -110,21 +112,23 @@ public final class NullServer implements AutoCloseable {
       }
     }
 
-    private void data(ByteBuf out, int length, int flags, int stream) {
+    private void onData(ByteBuf out, int length, int flags, int stream) {
       unacknowledgedBytes += length;
       if (unacknowledgedBytes > WINDOW_BYTES / 4) {
-        frame(out, 4, Http2FrameTypes.WINDOW_UPDATE, 0, 0).writeInt(unacknowledgedBytes);
+        writeFrameHeader(out, 4, Http2FrameTypes.WINDOW_UPDATE, 0, 0).writeInt(unacknowledgedBytes);
         unacknowledgedBytes = 0;
       }
       if ((flags & Http2Flags.END_STREAM) != 0) {
-        frame(out, 1, Http2FrameTypes.HEADERS, 4, stream).writeByte(0x88);
-        frame(out, REPLY.length, Http2FrameTypes.DATA, 0, stream).writeBytes(REPLY);
-        frame(out, TRAILERS.length, Http2FrameTypes.HEADERS, 4 | Http2Flags.END_STREAM, stream)
+        writeFrameHeader(out, 1, Http2FrameTypes.HEADERS, 4, stream).writeByte(0x88);
+        writeFrameHeader(out, REPLY.length, Http2FrameTypes.DATA, 0, stream).writeBytes(REPLY);
+        writeFrameHeader(
+                out, TRAILERS.length, Http2FrameTypes.HEADERS, 4 | Http2Flags.END_STREAM, stream)
             .writeBytes(TRAILERS);
       }
     }
 
-    private static ByteBuf frame(ByteBuf out, int length, int type, int flags, int stream) {
+    private static ByteBuf writeFrameHeader(
+        ByteBuf out, int length, int type, int flags, int stream) {
       return out.writeMedium(length).writeByte(type).writeByte(flags).writeInt(stream);
     }
   }

@@ -48,7 +48,7 @@ public final class OpenLoopTraffic {
   private final RegistryClients registry;
   private final EventLoop loop;
   private final RegistryShape shape;
-  private final List<KeepAlives> streams = new ArrayList<>();
+  private final List<KeepAliveStream> streams = new ArrayList<>();
   private final SplittableRandom random = new SplittableRandom(1);
   private final ByteBuf encoded = Unpooled.buffer();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -62,7 +62,7 @@ public final class OpenLoopTraffic {
     this.loop = registry.loop;
     this.shape = registry.shape;
     for (int i = 0; i < shape.clients(); i++) {
-      streams.add(new KeepAlives(registry.client(i)));
+      streams.add(new KeepAliveStream(registry.client(i)));
     }
   }
 
@@ -74,7 +74,7 @@ public final class OpenLoopTraffic {
   public void start(int perSecond, int maxInFlight) {
     loop.execute(
         () -> {
-          streams.forEach(KeepAlives::open);
+          streams.forEach(KeepAliveStream::open);
           var unused =
               Pacer.poisson(perSecond, random)
                   .forEach(
@@ -90,7 +90,7 @@ public final class OpenLoopTraffic {
 
   private void send(long dueNs) {
     Request request = nextRequest();
-    int instance = registry.idleFrom(random.nextInt(shape.instances()));
+    int instance = registry.firstIdleFrom(random.nextInt(shape.instances()));
     inFlight++;
     if (instance < 0) {
       // Every instance is being replaced, so the request waits for one.
@@ -131,7 +131,7 @@ public final class OpenLoopTraffic {
   }
 
   /** Returns the latencies, in microseconds, of the responses since the last call. */
-  public CompletableFuture<Map<Request, Histogram>> latencies() {
+  public CompletableFuture<Map<Request, Histogram>> takeLatencies() {
     Map<Request, Histogram> next = newHistograms();
     return CompletableFuture.supplyAsync(
         () -> {
@@ -143,7 +143,7 @@ public final class OpenLoopTraffic {
   }
 
   /** Moves the clients that started on a member back to it, spread evenly over {@code seconds}. */
-  public void returnClients(int member, int members, double seconds) {
+  public void moveClientsBack(int member, int members, double seconds) {
     for (int i = member; i < streams.size(); i += members) {
       ClientChannel channel = streams.get(i).channel;
       long delayNs = (long) (seconds * 1e9 * i / streams.size());
@@ -171,12 +171,12 @@ public final class OpenLoopTraffic {
   private record Renewal(long lease, CompletableFuture<Void> response) {}
 
   /** One client's keepalive stream. If it ends, it is reopened and pending renewals are resent. */
-  private final class KeepAlives implements ResponseListener {
+  private final class KeepAliveStream implements ResponseListener {
     final ClientChannel channel;
     private final List<Renewal> pending = new ArrayList<>();
     private GrpcConnection.@Nullable Call stream;
 
-    KeepAlives(ClientChannel channel) {
+    KeepAliveStream(ClientChannel channel) {
       this.channel = channel;
     }
 
@@ -208,8 +208,8 @@ public final class OpenLoopTraffic {
     }
 
     @Override
-    public void message(ByteBuf message) {
-      long lease = Protobuf.number(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER);
+    public void onMessage(ByteBuf message) {
+      long lease = Protobuf.peekNumber(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER);
       for (int i = 0; i < pending.size(); i++) {
         if (pending.get(i).lease == lease) {
           pending.remove(i).response.complete(null);
@@ -219,7 +219,7 @@ public final class OpenLoopTraffic {
     }
 
     @Override
-    public void end(int status, String reason) {
+    public void onEnd(int status, String reason) {
       stream = null;
       channel.retry(this::open);
     }

@@ -22,10 +22,10 @@ interface Operation {
   }
 
   /** Maximum number of keys in a {@code range-N} operation. */
-  int MAX_RANGE = 1_000_000;
+  int MAX_RANGE_KEYS = 1_000_000;
 
   /** Keys per page of a paged range. Kubernetes uses the same page size. */
-  int PAGE = 500;
+  int PAGE_KEYS = 500;
 
   /** The ID of a key space's first lease. The others are numbered consecutively. */
   long FIRST_LEASE = 7_587_869_134_000L;
@@ -56,12 +56,12 @@ interface Operation {
    *
    * @throws IllegalArgumentException if there is none
    */
-  static Operation named(String name, KeySpace space) {
+  static Operation parse(String name, KeySpace space) {
     Matcher range = Pattern.compile("range-([0-9]{1,7})(-paged|-streamed|-counted)?").matcher(name);
     if (range.matches()) {
       int keys = Integer.parseInt(range.group(1));
-      if (keys < 1 || keys > MAX_RANGE) {
-        throw new IllegalArgumentException(name + ": N must be from 1 to " + MAX_RANGE);
+      if (keys < 1 || keys > MAX_RANGE_KEYS) {
+        throw new IllegalArgumentException(name + ": N must be from 1 to " + MAX_RANGE_KEYS);
       }
       return switch (range.group(2) == null ? "" : range.group(2)) {
         case "-paged" -> new Reads.Pages(space, keys);

@@ -26,8 +26,8 @@ final class OperationState {
     this.client = client;
   }
 
-  void begin(long chosen) {
-    random = chosen;
+  void begin(long newRandom) {
+    random = newRandom;
     step = 0;
     foundKeys = 0;
     carriedValue = 0;

@@ -20,7 +20,7 @@ final class Pacer {
 
   private final double perSecond;
   private final long startNs;
-  private final long lengthNs;
+  private final long durationNs;
   private final DoubleSupplier gaps;
 
   /**
@@ -29,16 +29,16 @@ final class Pacer {
    */
   private double position;
 
-  private Pacer(double perSecond, long startNs, long lengthNs, DoubleSupplier gaps) {
+  private Pacer(double perSecond, long startNs, long durationNs, DoubleSupplier gaps) {
     this.perSecond = perSecond;
     this.startNs = startNs;
-    this.lengthNs = lengthNs;
+    this.durationNs = durationNs;
     this.gaps = gaps;
   }
 
   /** Returns evenly spaced arrivals, the first of them at the start. A rate of 0 has none. */
-  static Pacer even(double perSecond, long startNs, long lengthNs) {
-    return new Pacer(perSecond, startNs, lengthNs, () -> 1);
+  static Pacer even(double perSecond, long startNs, long durationNs) {
+    return new Pacer(perSecond, startNs, durationNs, () -> 1);
   }
 
   /** Returns an endless Poisson process that starts now. */
@@ -103,7 +103,7 @@ final class Pacer {
   }
 
   private boolean hasNext() {
-    return perSecond > 0 && dueNs() - startNs < lengthNs;
+    return perSecond > 0 && dueNs() - startNs < durationNs;
   }
 
   private long dueNs() {

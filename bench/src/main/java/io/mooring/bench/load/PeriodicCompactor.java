@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class PeriodicCompactor {
   private final GrpcConnector admin;
   private final double intervalSeconds;
-  private final Set<String> problems = ConcurrentHashMap.newKeySet();
+  private final Set<String> warnings = ConcurrentHashMap.newKeySet();
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
 
   // Accessed only by the running compaction; there is at most one at a time.
@@ -41,7 +41,7 @@ public final class PeriodicCompactor {
    * Divides a phase into a whole number of periods, and wraps the phase's listener so that it
    * compacts at the start of each period.
    */
-  public ClientPool.PhaseListener during(
+  public ClientPool.PhaseListener wrapListener(
       double seconds, List<Endpoint> members, ClientPool.PhaseListener listener) {
     long periods = intervalSeconds == 0 ? 0 : Math.max(1, Math.round(seconds / intervalSeconds));
     AtomicLong startedPeriods = new AtomicLong();
@@ -83,18 +83,18 @@ public final class PeriodicCompactor {
             member, "/etcdserverpb.KV/Compact", request.build(), CompactionResponse.parser());
       }
     } catch (IOException e) {
-      problems.add("compaction failed: " + e.getMessage());
+      warnings.add("compaction failed: " + e.getMessage());
     }
     if (System.nanoTime() - startNs > periodSeconds * 1e9) {
-      problems.add("compaction is falling behind: it takes longer than the --compaction interval.");
+      warnings.add("compaction is falling behind: it takes longer than the --compaction interval.");
     }
   }
 
   /** Waits for any running compaction, and returns the problems recorded since the last call. */
-  public List<String> takeProblems() {
+  public List<String> takeWarnings() {
     running.join();
-    List<String> taken = List.copyOf(problems);
-    problems.clear();
+    List<String> taken = List.copyOf(warnings);
+    warnings.clear();
     return taken;
   }
 }

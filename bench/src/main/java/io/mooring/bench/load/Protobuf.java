@@ -57,7 +57,7 @@ final class Protobuf {
   /**
    * Returns the value of a varint field, or 0 if it is absent. Leaves the reader index unchanged.
    */
-  static long number(ByteBuf message, int field) {
+  static long peekNumber(ByteBuf message, int field) {
     int start = message.readerIndex();
     long value =
         seek(message, field << 3 | VARINT, message.writerIndex()) ? readVarint(message) : 0;
@@ -65,12 +65,12 @@ final class Protobuf {
     return value;
   }
 
-  /** Like {@link #number}, but for a field of the first message in field {@code outer}. */
-  static long nestedNumber(ByteBuf message, int outer, int field) {
+  /** Like {@link #peekNumber}, but for a field of the first message in field {@code outer}. */
+  static long peekNestedNumber(ByteBuf message, int outer, int field) {
     int start = message.readerIndex();
     boolean found =
         seek(message, outer << 3 | BYTES, message.writerIndex())
-            && seek(message, field << 3 | VARINT, endOfField(message));
+            && seek(message, field << 3 | VARINT, readFieldEnd(message));
     long value = found ? readVarint(message) : 0;
     message.readerIndex(start);
     return value;
@@ -92,7 +92,7 @@ final class Protobuf {
   }
 
   /** Reads the length of a length-delimited field, and returns the index just past its contents. */
-  static int endOfField(ByteBuf in) {
+  static int readFieldEnd(ByteBuf in) {
     int length = (int) readVarint(in);
     return in.readerIndex() + length;
   }

@@ -11,10 +11,10 @@ final class Reads {
 
   private static final String RANGE = "/etcdserverpb.KV/Range";
 
-  private static final int KEY_VALUES = 2 << 3 | Protobuf.BYTES;
-  private static final int COUNT = 4 << 3;
-  private static final int KEY = 1 << 3 | Protobuf.BYTES;
-  private static final int VALUE = 5 << 3 | Protobuf.BYTES;
+  private static final int KEY_VALUES_TAG = 2 << 3 | Protobuf.BYTES;
+  private static final int COUNT_TAG = 4 << 3;
+  private static final int KEY_TAG = 1 << 3 | Protobuf.BYTES;
+  private static final int VALUE_TAG = 5 << 3 | Protobuf.BYTES;
 
   private Reads() {}
 
@@ -23,7 +23,7 @@ final class Reads {
     final KeySpace space;
     final int keys;
     private final boolean serializable;
-    private final LongToIntFunction ranges;
+    private final LongToIntFunction rangeChooser;
 
     Range(KeySpace space, int keys, boolean serializable) {
       if (keys > space.count()) {
@@ -38,7 +38,7 @@ final class Reads {
       this.space = space;
       this.keys = keys;
       this.serializable = serializable;
-      this.ranges = space.distribution().chooser(space.count() / keys);
+      this.rangeChooser = space.distribution().chooser(space.count() / keys);
     }
 
     @Override
@@ -49,7 +49,7 @@ final class Reads {
     int firstKey(OperationState state) {
       // Ranges start at multiples of their size, so they are disjoint, like the instances of
       // different services.
-      return ranges.applyAsInt(state.random) * keys;
+      return rangeChooser.applyAsInt(state.random) * keys;
     }
 
     @Override
@@ -76,8 +76,8 @@ final class Reads {
       try {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
           switch (tag) {
-            case KEY_VALUES -> keyValue(in, bytes, start, first + state.foundKeys, state);
-            case COUNT -> state.carriedValue = in.readInt64();
+            case KEY_VALUES_TAG -> readKeyValue(in, bytes, start, first + state.foundKeys, state);
+            case COUNT_TAG -> state.carriedValue = in.readInt64();
             default -> in.skipField(tag);
           }
         }
@@ -91,7 +91,7 @@ final class Reads {
      * Verifies the next key-value pair against the key at {@code index}. The stream's position 0
      * corresponds to {@code bytes[start]}.
      */
-    private void keyValue(
+    private void readKeyValue(
         CodedInputStream in, byte[] bytes, int start, int index, OperationState state)
         throws IOException {
       int length = in.readRawVarint32();
@@ -102,11 +102,11 @@ final class Reads {
       int valueBytes = 0;
       while (in.getTotalBytesRead() < end) {
         int tag = in.readRawVarint32();
-        if (tag == KEY) {
+        if (tag == KEY_TAG) {
           keyBytes = in.readRawVarint32();
           keyAt = start + in.getTotalBytesRead();
           in.skipRawBytes(keyBytes);
-        } else if (tag == VALUE) {
+        } else if (tag == VALUE_TAG) {
           valueBytes = in.readRawVarint32();
           valueAt = start + in.getTotalBytesRead();
           in.skipRawBytes(valueBytes);
@@ -170,13 +170,13 @@ final class Reads {
     @Override
     public void write(ByteBuf out, OperationState state) {
       int first = firstKey(state);
-      writePage(out, space, first + state.step * PAGE, first + keys, PAGE);
+      writePage(out, space, first + state.step * PAGE_KEYS, first + keys, PAGE_KEYS);
     }
 
     @Override
     public boolean finishStep(OperationState state) {
       int pages = state.step + 1;
-      if (state.foundKeys < Math.min(keys, pages * PAGE)) {
+      if (state.foundKeys < Math.min(keys, pages * PAGE_KEYS)) {
         state.error = "found " + state.foundKeys + " keys on " + pages + " pages";
       }
       return state.foundKeys >= keys || state.error != null;

@@ -14,7 +14,7 @@ import org.HdrHistogram.Histogram;
 public final class Recorder {
 
   private static final long MAX_LATENCY_US = TimeUnit.MINUTES.toMicros(2);
-  private static final int DIGITS = 3;
+  private static final int SIGNIFICANT_DIGITS = 3;
   private static final int MAX_REASONS = 10;
 
   private final List<Histogram> latencies = new ArrayList<>();
@@ -32,7 +32,7 @@ public final class Recorder {
 
   /** Creates a histogram for latencies in microseconds. */
   static Histogram newHistogram() {
-    return new Histogram(1, MAX_LATENCY_US, DIGITS);
+    return new Histogram(1, MAX_LATENCY_US, SIGNIFICANT_DIGITS);
   }
 
   /** Records one latency, capped at two minutes. */
@@ -40,14 +40,14 @@ public final class Recorder {
     latencies.recordValue(Math.min(MAX_LATENCY_US, Math.max(1, (nowNs - intendedNs) / 1_000)));
   }
 
-  void succeeded(int operation, long intendedNs, long nowNs) {
+  void recordSuccess(int operation, long intendedNs, long nowNs) {
     record(latencies.get(operation), intendedNs, nowNs);
     if (nowNs < endNs) {
       succeeded++;
     }
   }
 
-  void failed(String reason) {
+  void recordFailure(String reason) {
     String key = failures.size() < MAX_REASONS || failures.containsKey(reason) ? reason : "other";
     failures.merge(key, 1L, Long::sum);
   }
@@ -56,7 +56,7 @@ public final class Recorder {
    * Records a request that was due, but was never sent because no client became free before the
    * phase ended.
    */
-  void unsent(int operation, long intendedNs, long nowNs) {
+  void recordUnsent(int operation, long intendedNs, long nowNs) {
     unsent++;
     record(latencies.get(operation), intendedNs, nowNs);
   }

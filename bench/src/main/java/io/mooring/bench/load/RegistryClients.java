@@ -174,7 +174,7 @@ public final class RegistryClients implements AutoCloseable {
   }
 
   private CompletableFuture<Void> register(int instance) {
-    long id = renewals.nextLease(instance);
+    long id = renewals.assignNextLease(instance);
     var grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(shape.ttlSeconds()).build();
     return client(instance)
         .send("/etcdserverpb.Lease/LeaseGrant", grant)
@@ -193,7 +193,7 @@ public final class RegistryClients implements AutoCloseable {
   }
 
   /** Updates instances at a fixed rate. The future completes when the last update has been sent. */
-  public CompletableFuture<Void> change(int perSecond, double seconds) {
+  public CompletableFuture<Void> updateAtRate(int perSecond, double seconds) {
     return atRate(
         perSecond,
         seconds,
@@ -263,7 +263,7 @@ public final class RegistryClients implements AutoCloseable {
   }
 
   /** Lists services as fast as the members respond, and returns the number of lists. */
-  public CompletableFuture<Integer> list(IntPredicate shouldContinue) {
+  public CompletableFuture<Integer> listAtFullSpeed(IntPredicate shouldContinue) {
     return runAtFullSpeed(
         shouldContinue,
         number -> client(number).list(service(random.nextInt(services.size())).prefix));
@@ -275,7 +275,7 @@ public final class RegistryClients implements AutoCloseable {
         new ConcurrentSteps(number -> !closed && shouldContinue.test(number), job);
     return lanes
         .start(Math.min(shape.concurrency(), shape.instances()), loop)
-        .thenApply(end -> lanes.started());
+        .thenApply(end -> lanes.startedCount());
   }
 
   private int nextIdle() {
@@ -333,14 +333,14 @@ public final class RegistryClients implements AutoCloseable {
   }
 
   /** Returns how many renewals have succeeded so far. */
-  public long renewed() {
+  public long renewalCount() {
     return renewals.succeeded();
   }
 
   /**
    * Returns the delays from each put to each of its watchers since the last call, in microseconds.
    */
-  public CompletableFuture<Histogram> latencies() {
+  public CompletableFuture<Histogram> takeLatencies() {
     return CompletableFuture.supplyAsync(() -> take(delaysToEachWatcher), loop);
   }
 
@@ -417,7 +417,7 @@ public final class RegistryClients implements AutoCloseable {
    * Returns the first instance at or after this one, wrapping around, that is not being replaced;
    * -1 if there is none.
    */
-  int idleFrom(int instance) {
+  int firstIdleFrom(int instance) {
     int idle = reregistering.nextClearBit(instance);
     idle = idle < shape.instances() ? idle : reregistering.nextClearBit(0);
     return idle < shape.instances() ? idle : -1;
@@ -558,7 +558,7 @@ public final class RegistryClients implements AutoCloseable {
     }
 
     @Override
-    public void changed(int number) {
+    public void onChange(int number) {
       if (number == UNWATCHED) {
         return;
       }
@@ -573,7 +573,7 @@ public final class RegistryClients implements AutoCloseable {
     }
 
     @Override
-    public void deleted(int instance) {
+    public void onDelete(int instance) {
       if (unseenDeletes[instance] > 0) {
         unseenDeletes[instance]--;
         unseenEvents--;

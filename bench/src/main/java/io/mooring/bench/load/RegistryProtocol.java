@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Builds the requests that Eureka and Consul clients send. Each service has {@link #PER_SERVICE}
- * instances.
+ * Builds the requests that Eureka and Consul clients send. Each service has {@link
+ * #INSTANCES_PER_SERVICE} instances.
  */
 public enum RegistryProtocol {
   EUREKA {
@@ -56,9 +56,9 @@ public enum RegistryProtocol {
     }
 
     @Override
-    public int count(Buffer list) {
-      String code = list.getString(0, Math.min(200, list.length()));
-      Matcher up = Pattern.compile("\"UP_([0-9]+)_\"").matcher(code);
+    public int countHealthy(Buffer list) {
+      String head = list.getString(0, Math.min(200, list.length()));
+      Matcher up = Pattern.compile("\"UP_([0-9]+)_\"").matcher(head);
       return up.find() ? Integer.parseInt(up.group(1)) : 0;
     }
   },
@@ -91,18 +91,18 @@ public enum RegistryProtocol {
     }
 
     @Override
-    public int count(Buffer list) {
+    public int countHealthy(Buffer list) {
       return list.toJsonArray().size();
     }
   };
 
-  public static final int PER_SERVICE = 25;
+  public static final int INSTANCES_PER_SERVICE = 25;
 
   private static final String DATA_CENTER =
       "com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo";
 
   static String serviceOf(int number) {
-    return "service-" + number / PER_SERVICE;
+    return "service-" + number / INSTANCES_PER_SERVICE;
   }
 
   /** Returns an instance's address, which is stored and listed but never contacted. */
@@ -125,10 +125,12 @@ public enum RegistryProtocol {
   public abstract Call list(int port, int number);
 
   /** Returns the number of healthy instances in the response to {@link #list}. */
-  public abstract int count(Buffer list);
+  public abstract int countHealthy(Buffer list);
 
   /** Starts a real Eureka or Consul server. */
   public RegistryServer startServer(Path program) throws IOException {
-    return this == EUREKA ? RegistryServer.eureka(program) : RegistryServer.consul(program);
+    return this == EUREKA
+        ? RegistryServer.startEureka(program)
+        : RegistryServer.startConsul(program);
   }
 }

@@ -118,7 +118,7 @@ public record RegistryShape(
    * measurement without being renewed.
    */
   public static RegistryShape fleet(int instances) {
-    return production(instances, 10, TransientClients.SERVICES).withTtl(3_600);
+    return production(instances, 10, TransientClients.SERVICES_PER_CLIENT).withTtl(3_600);
   }
 
   private static RegistryShape production(
@@ -158,14 +158,14 @@ public record RegistryShape(
     return with(Style.UNRENEWED, ttlSeconds);
   }
 
-  private RegistryShape with(Style renewing, int seconds) {
+  private RegistryShape with(Style newStyle, int newTtlSeconds) {
     return new RegistryShape(
         instances,
         services,
         watchers,
         clients,
-        renewing,
-        seconds,
+        newStyle,
+        newTtlSeconds,
         prefixFormat,
         valueBytes,
         watchConnections,

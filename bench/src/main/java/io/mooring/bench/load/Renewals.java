@@ -39,7 +39,7 @@ final class Renewals {
 
   private static final long JAVA_RESEND_NS = SECONDS.toNanos(2);
   private static final int BATCH_MS = 50;
-  private static final int BATCHED_PER_STREAM = 50_000;
+  private static final int BATCHED_LEASES_PER_STREAM = 50_000;
 
   private final EventLoop loop;
   private final Style style;
@@ -61,7 +61,7 @@ final class Renewals {
   private final @Nullable Future<?>[] timers;
   private final BitSet renewing = new BitSet();
 
-  private long batched;
+  private long batchCursor;
   private boolean stopped;
 
   /**
@@ -81,7 +81,9 @@ final class Renewals {
     sentNs = new long[leases.length];
     timers = new Future<?>[leases.length];
     int count =
-        style == Style.BATCHED ? (leases.length - 1) / BATCHED_PER_STREAM + 1 : channels.size();
+        style == Style.BATCHED
+            ? (leases.length - 1) / BATCHED_LEASES_PER_STREAM + 1
+            : channels.size();
     for (int i = 0; i < count; i++) {
       streams.add(new Stream(channels.get(i % channels.size()), phases.nextLong(GO_TICK_NS)));
     }
@@ -105,7 +107,7 @@ final class Renewals {
    * Assigns an instance's next lease ID. An ID's offset from {@link #firstLease}, modulo the number
    * of instances, identifies its instance.
    */
-  long nextLease(int instance) {
+  long assignNextLease(int instance) {
     leases[instance] += leases[instance] == 0 ? firstLease + instance : leases.length;
     return leases[instance];
   }
@@ -148,8 +150,10 @@ final class Renewals {
       long due =
           (long)
               ((double) (System.nanoTime() - createdNs) / ttlNs * RENEWALS_PER_TTL * leases.length);
-      for (batched = Math.max(batched, due - leases.length); batched < due; batched++) {
-        int instance = (int) (batched % leases.length);
+      for (batchCursor = Math.max(batchCursor, due - leases.length);
+          batchCursor < due;
+          batchCursor++) {
+        int instance = (int) (batchCursor % leases.length);
         if (renewing.get(instance)) {
           stream(instance).send(instance);
         }
@@ -219,13 +223,13 @@ final class Renewals {
     }
 
     @Override
-    public void message(ByteBuf message) {
-      long id = Protobuf.number(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER);
+    public void onMessage(ByteBuf message) {
+      long id = Protobuf.peekNumber(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER);
       int instance = Math.floorMod(id - firstLease, leases.length);
       if (!renewing.get(instance) || lease(instance) != id) {
         return;
       }
-      if (Protobuf.number(message, LeaseKeepAliveResponse.TTL_FIELD_NUMBER) <= 0) {
+      if (Protobuf.peekNumber(message, LeaseKeepAliveResponse.TTL_FIELD_NUMBER) <= 0) {
         stopRenewing(instance);
         onExpired.accept(instance);
         return;
@@ -238,7 +242,7 @@ final class Renewals {
     }
 
     @Override
-    public void end(int status, String reason) {
+    public void onEnd(int status, String reason) {
       openCall = null;
     }
   }

@@ -28,12 +28,12 @@ final class ResumingWatcher implements ResponseListener {
 
   private static final int MAX_NUMBER_DIGITS = GeneratedData.DIGITS;
 
-  private static final int EVENTS = 11 << 3 | Protobuf.BYTES;
-  private static final int EVENT_TYPE = 1 << 3;
-  private static final int EVENT_KEY_VALUE = 2 << 3 | Protobuf.BYTES;
-  private static final int KEY = 1 << 3 | Protobuf.BYTES;
-  private static final int MOD_REVISION = 3 << 3;
-  private static final int VALUE = 5 << 3 | Protobuf.BYTES;
+  private static final int EVENTS_TAG = 11 << 3 | Protobuf.BYTES;
+  private static final int EVENT_TYPE_TAG = 1 << 3;
+  private static final int EVENT_KEY_VALUE_TAG = 2 << 3 | Protobuf.BYTES;
+  private static final int KEY_TAG = 1 << 3 | Protobuf.BYTES;
+  private static final int MOD_REVISION_TAG = 3 << 3;
+  private static final int VALUE_TAG = 5 << 3 | Protobuf.BYTES;
 
   /** Receives a watcher's events, on its event loop. */
   interface Observer {
@@ -43,13 +43,13 @@ final class ResumingWatcher implements ResponseListener {
     }
 
     /** Called the first time that the watcher receives a change. */
-    void changed(int change);
+    void onChange(int change);
 
     /**
      * Called when a key is deleted. {@code number} is the part of the key after the prefix, up to
      * any hyphen.
      */
-    default void deleted(int number) {}
+    default void onDelete(int number) {}
   }
 
   private static final class Watch {
@@ -96,11 +96,11 @@ final class ResumingWatcher implements ResponseListener {
 
   /** Adds a watch to the stream. Must be called before the watcher starts. */
   void add(String prefix, @Nullable Observer observer) {
-    watches.add(new Watch(ByteString.copyFromUtf8(prefix), endOf(prefix), observer));
+    watches.add(new Watch(ByteString.copyFromUtf8(prefix), rangeEnd(prefix), observer));
   }
 
   /** Returns the range end for a prefix that ends with a slash. */
-  static ByteString endOf(String prefix) {
+  static ByteString rangeEnd(String prefix) {
     return ByteString.copyFromUtf8(prefix.substring(0, prefix.length() - 1) + '0');
   }
 
@@ -150,9 +150,9 @@ final class ResumingWatcher implements ResponseListener {
   }
 
   @Override
-  public void message(ByteBuf message) {
+  public void onMessage(ByteBuf message) {
     long id =
-        watches.size() == 1 ? 0 : Protobuf.number(message, WatchResponse.WATCH_ID_FIELD_NUMBER);
+        watches.size() == 1 ? 0 : Protobuf.peekNumber(message, WatchResponse.WATCH_ID_FIELD_NUMBER);
     if (id < 0) {
       return; // rejected: the watch is never accepted, or its events count as missed
     }
@@ -166,32 +166,32 @@ final class ResumingWatcher implements ResponseListener {
         accepted.complete(null);
       }
     }
-    while (Protobuf.seek(message, EVENTS, message.writerIndex())) {
+    while (Protobuf.seek(message, EVENTS_TAG, message.writerIndex())) {
       eventCount++;
-      event(watch, message);
+      readEvent(watch, message);
     }
   }
 
-  private static void event(Watch watch, ByteBuf message) {
-    int end = Protobuf.endOfField(message);
+  private static void readEvent(Watch watch, ByteBuf message) {
+    int end = Protobuf.readFieldEnd(message);
     boolean deletion = false;
     int change = -1;
     while (message.readerIndex() < end) {
       int tag = (int) Protobuf.readVarint(message);
-      if (tag == EVENT_TYPE) {
+      if (tag == EVENT_TYPE_TAG) {
         deletion = Protobuf.readVarint(message) != 0;
-      } else if (tag == EVENT_KEY_VALUE) {
-        change = keyValue(watch, message, deletion);
+      } else if (tag == EVENT_KEY_VALUE_TAG) {
+        change = readKeyValue(watch, message, deletion);
       } else {
         Protobuf.skip(message, tag);
       }
     }
     @Nullable Observer observer = watch.observer;
     if (observer != null && deletion) {
-      observer.deleted(change);
+      observer.onDelete(change);
     } else if (observer != null && change >= 0 && !watch.seen.get(change)) {
       watch.seen.set(change);
-      observer.changed(change);
+      observer.onChange(change);
     }
   }
 
@@ -199,17 +199,17 @@ final class ResumingWatcher implements ResponseListener {
    * Parses a key-value pair. Returns the change number in its value or, for a delete, the number in
    * its key; -1 if there is none.
    */
-  private static int keyValue(Watch watch, ByteBuf message, boolean deleted) {
-    int end = Protobuf.endOfField(message);
+  private static int readKeyValue(Watch watch, ByteBuf message, boolean deleted) {
+    int end = Protobuf.readFieldEnd(message);
     int change = -1;
     while (message.readerIndex() < end) {
       int tag = (int) Protobuf.readVarint(message);
-      if (tag == MOD_REVISION) {
+      if (tag == MOD_REVISION_TAG) {
         watch.nextRevision = Protobuf.readVarint(message) + 1;
-      } else if (watch.observer != null && tag == (deleted ? KEY : VALUE)) {
-        int valueEnd = Protobuf.endOfField(message);
+      } else if (watch.observer != null && tag == (deleted ? KEY_TAG : VALUE_TAG)) {
+        int valueEnd = Protobuf.readFieldEnd(message);
         message.skipBytes(deleted ? watch.from.size() : watch.observer.numberOffset());
-        change = number(message, Math.min(valueEnd, message.readerIndex() + MAX_NUMBER_DIGITS));
+        change = readNumber(message, Math.min(valueEnd, message.readerIndex() + MAX_NUMBER_DIGITS));
         message.readerIndex(valueEnd);
       } else {
         Protobuf.skip(message, tag);
@@ -218,7 +218,7 @@ final class ResumingWatcher implements ResponseListener {
     return change;
   }
 
-  private static int number(ByteBuf message, int end) {
+  private static int readNumber(ByteBuf message, int end) {
     int number = message.readerIndex() < end ? 0 : -1;
     while (message.readerIndex() < end && message.getByte(message.readerIndex()) != '-') {
       number = 10 * number + message.readByte() - '0';
@@ -227,7 +227,7 @@ final class ResumingWatcher implements ResponseListener {
   }
 
   @Override
-  public void end(int status, String reason) {
+  public void onEnd(int status, String reason) {
     channel.retry(this::start);
   }
 }

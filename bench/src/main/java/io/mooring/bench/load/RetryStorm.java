@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class RetryStorm {
 
   private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
-  private static final int ATTEMPTS = 3;
+  private static final int MAX_ATTEMPTS = 3;
   private static final int TICK_MS = 4;
 
   /**
@@ -189,18 +189,18 @@ public final class RetryStorm {
       if (call != null) {
         call.cancel();
       }
-      if (attempts < ATTEMPTS && (call != null || retriesRejected)) {
+      if (attempts < MAX_ATTEMPTS && (call != null || retriesRejected)) {
         send(nowNs);
       }
     }
 
     @Override
-    public void message(ByteBuf message) {
+    public void onMessage(ByteBuf message) {
       // Only the status matters.
     }
 
     @Override
-    public void end(int status, String reason) {
+    public void onEnd(int status, String reason) {
       call = null;
       long nowNs = System.nanoTime() - startNs;
       succeeded = status == OK && nowNs - sentNs < SECOND_NS;

@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  */
 public final class TransientClients implements AutoCloseable {
   /** Number of services that each client watches. */
-  public static final int SERVICES = 5;
+  public static final int SERVICES_PER_CLIENT = 5;
 
   private final GrpcConnector connector;
   private final EventLoop loop;
@@ -45,12 +45,12 @@ public final class TransientClients implements AutoCloseable {
    * @param shouldContinue whether to run the client with a given number
    * @return the number of clients that ran
    */
-  public CompletableFuture<Integer> connect(IntPredicate shouldContinue) {
+  public CompletableFuture<Integer> runConnections(IntPredicate shouldContinue) {
     return run(shouldContinue, this::watch);
   }
 
-  /** Like {@link #connect}, but each client first authenticates and lists its services. */
-  public CompletableFuture<Integer> start(IntPredicate shouldContinue) {
+  /** Like {@link #runConnections}, but each client first authenticates and lists its services. */
+  public CompletableFuture<Integer> runStartups(IntPredicate shouldContinue) {
     return run(
         shouldContinue,
         (channel, prefixes) ->
@@ -81,11 +81,11 @@ public final class TransientClients implements AutoCloseable {
                       },
                       loop);
             });
-    return lanes.start(concurrency, loop).thenApply(end -> lanes.started());
+    return lanes.start(concurrency, loop).thenApply(end -> lanes.startedCount());
   }
 
   private List<String> prefixes(int client) {
-    return IntStream.range(client * SERVICES, (client + 1) * SERVICES)
+    return IntStream.range(client * SERVICES_PER_CLIENT, (client + 1) * SERVICES_PER_CLIENT)
         .mapToObj(service -> shape.prefix(service % shape.services()))
         .toList();
   }

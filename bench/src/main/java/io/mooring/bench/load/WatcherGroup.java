@@ -27,7 +27,7 @@ final class WatcherGroup implements ResumingWatcher.Observer {
      * @param firstNs when the first watcher received it
      * @param lastNs when the last watcher received it
      */
-    void seenByAll(int change, long firstNs, long lastNs);
+    void onSeenByAll(int change, long firstNs, long lastNs);
   }
 
   private final EventLoop loop;
@@ -82,7 +82,7 @@ final class WatcherGroup implements ResumingWatcher.Observer {
    * @param first the first change number
    * @param end the change number after the last
    */
-  CompletableFuture<Long> missing(int first, int end) {
+  CompletableFuture<Long> countMissing(int first, int end) {
     return CompletableFuture.supplyAsync(
         () -> {
           long missing = 0;
@@ -100,7 +100,7 @@ final class WatcherGroup implements ResumingWatcher.Observer {
   }
 
   @Override
-  public void changed(int change) {
+  public void onChange(int change) {
     events.lazySet(events.get() + 1);
     if (change >= deliveries.length) {
       int length = Math.max(change + 1, 2 * deliveries.length);
@@ -112,7 +112,7 @@ final class WatcherGroup implements ResumingWatcher.Observer {
       firstDeliveryNs[change] = System.nanoTime();
     }
     if (deliveries[change] == watchers.size()) {
-      observer.seenByAll(change, firstDeliveryNs[change], System.nanoTime());
+      observer.onSeenByAll(change, firstDeliveryNs[change], System.nanoTime());
     }
   }
 }

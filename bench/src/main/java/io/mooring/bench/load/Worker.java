@@ -147,7 +147,7 @@ final class Worker {
     currentPhase.stopped = true;
     long endNs = System.nanoTime();
     while (currentPhase.arrivals.isDue(endNs)) {
-      currentPhase.recorder.unsent(
+      currentPhase.recorder.recordUnsent(
           currentPhase.mix.choose(random.nextLong()), currentPhase.arrivals.take(), endNs);
     }
     awaitReplies(currentPhase, endNs + RESPONSE_TIMEOUT_NS);
@@ -191,17 +191,17 @@ final class Worker {
       intendedNs = intended;
       state.begin(random.nextLong());
       operationIndex = currentPhase.mix.choose(state.random);
-      step(currentPhase);
+      sendStep(currentPhase);
     }
 
     private Operation operation(Phase currentPhase) {
       return currentPhase.mix.operation(operationIndex);
     }
 
-    private void step(Phase currentPhase) {
+    private void sendStep(Phase currentPhase) {
       @Nullable GrpcConnection connection = channel.nextConnection();
       if (connection == null) {
-        failed(currentPhase, "no connection");
+        onFailure(currentPhase, "no connection");
         return;
       }
       Operation operation = operation(currentPhase);
@@ -227,7 +227,7 @@ final class Worker {
     }
 
     @Override
-    public void message(ByteBuf message) {
+    public void onMessage(ByteBuf message) {
       @Nullable Phase currentPhase = phase;
       if (currentPhase == null || !busy) {
         return;
@@ -238,41 +238,41 @@ final class Worker {
         if (call != null) {
           call.cancel();
         }
-        stepEnded(currentPhase);
+        onStepEnded(currentPhase);
       }
     }
 
     @Override
-    public void end(int status, String reason) {
+    public void onEnd(int status, String reason) {
       @Nullable Phase currentPhase = phase;
       if (currentPhase == null || !busy) {
         return;
       }
       if (status != OK) {
-        failed(currentPhase, reason.isEmpty() ? "gRPC status " + status : reason);
+        onFailure(currentPhase, reason.isEmpty() ? "gRPC status " + status : reason);
       } else if (!hasResponse) {
-        failed(currentPhase, "empty response");
+        onFailure(currentPhase, "empty response");
       } else {
-        stepEnded(currentPhase);
+        onStepEnded(currentPhase);
       }
     }
 
-    private void stepEnded(Phase currentPhase) {
+    private void onStepEnded(Phase currentPhase) {
       boolean complete = operation(currentPhase).finishStep(state);
       if (state.error != null) {
-        failed(currentPhase, "incorrect response: " + state.error);
+        onFailure(currentPhase, "incorrect response: " + state.error);
       } else if (complete) {
         long nowNs = System.nanoTime();
-        currentPhase.recorder.succeeded(operationIndex, intendedNs, nowNs);
+        currentPhase.recorder.recordSuccess(operationIndex, intendedNs, nowNs);
         succeededCount.lazySet(currentPhase.recorder.succeededCalls());
-        next(currentPhase, nowNs);
+        startNext(currentPhase, nowNs);
       } else {
         state.step++;
-        step(currentPhase);
+        sendStep(currentPhase);
       }
     }
 
-    private void next(Phase currentPhase, long nowNs) {
+    private void startNext(Phase currentPhase, long nowNs) {
       if (currentPhase.stopped) {
         busy = false;
       } else if (!currentPhase.hasFixedRate) {
@@ -286,11 +286,11 @@ final class Worker {
     }
 
     /** Records a failure and backs off, to avoid flooding a server that rejects everything. */
-    private void failed(Phase currentPhase, String reason) {
-      currentPhase.recorder.failed(reason);
+    private void onFailure(Phase currentPhase, String reason) {
+      currentPhase.recorder.recordFailure(reason);
       loop.schedule(
           () -> {
-            next(currentPhase, System.nanoTime());
+            startNext(currentPhase, System.nanoTime());
             channel.flush();
           },
           RETRY_MS,
@@ -298,7 +298,7 @@ final class Worker {
     }
 
     private void giveUp(Phase currentPhase) {
-      currentPhase.recorder.failed("no response within 10 s");
+      currentPhase.recorder.recordFailure("no response within 10 s");
       if (call != null) {
         call.cancel();
       }
@@ -315,22 +315,22 @@ final class Worker {
     /** Receives the responses on the stream that stays open between operations. */
     private final class SharedReplies implements ResponseListener {
       @Override
-      public void message(ByteBuf message) {
+      public void onMessage(ByteBuf message) {
         @Nullable Phase currentPhase = phase;
         if (currentPhase != null && busy) {
           operation(currentPhase).read(message, state);
-          stepEnded(currentPhase);
+          onStepEnded(currentPhase);
         }
       }
 
       @Override
-      public void end(int status, String reason) {
+      public void onEnd(int status, String reason) {
         sharedStream = null;
         @Nullable Phase currentPhase = phase;
         if (currentPhase != null
             && busy
             && operation(currentPhase).style() == Operation.Style.SHARED_STREAM) {
-          failed(currentPhase, reason.isEmpty() ? "the server closed the stream" : reason);
+          onFailure(currentPhase, reason.isEmpty() ? "the server closed the stream" : reason);
         }
       }
     }

@@ -18,8 +18,8 @@ import java.util.function.LongToIntFunction;
 final class Writes {
 
   private static final String PUT = "/etcdserverpb.KV/Put";
-  private static final int TXN_KEYS = 100;
-  private static final int TXN_BYTES = 256 << 10;
+  private static final int MAX_TXN_KEYS = 100;
+  private static final int MAX_TXN_BYTES = 256 << 10;
 
   private Writes() {}
 
@@ -50,9 +50,9 @@ final class Writes {
    */
   static int putMany(ByteBuf out, KeySpace space, LoadOrder order, int first) {
     int position = first;
-    for (; position < Math.min(space.count(), first + TXN_KEYS); position++) {
+    for (; position < Math.min(space.count(), first + MAX_TXN_KEYS); position++) {
       int key = order.key(position, space.count());
-      if (position > first && out.readableBytes() + putBytes(space, key) > TXN_BYTES) {
+      if (position > first && out.readableBytes() + putBytes(space, key) > MAX_TXN_BYTES) {
         break;
       }
       putOnSuccess(out, space, key, key * 0x9E3779B97F4A7C15L);
@@ -62,7 +62,7 @@ final class Writes {
 
   /** Returns the revision in any response's header; 0 if it has none. */
   static long revision(ByteBuf reply) {
-    return Protobuf.nestedNumber(reply, 1, ResponseHeader.REVISION_FIELD_NUMBER);
+    return Protobuf.peekNestedNumber(reply, 1, ResponseHeader.REVISION_FIELD_NUMBER);
   }
 
   /** An operation that writes. */
@@ -81,7 +81,7 @@ final class Writes {
   }
 
   /** Puts a new value for a random key. */
-  record Put(KeySpace space, LongToIntFunction keys) implements Write {
+  record Put(KeySpace space, LongToIntFunction keyChooser) implements Write {
     Put(KeySpace space) {
       this(space, space.distribution().chooser(space.count()));
     }
@@ -93,7 +93,7 @@ final class Writes {
 
     @Override
     public void write(ByteBuf out, OperationState state) {
-      put(out, space, keys.applyAsInt(state.random), state.random);
+      put(out, space, keyChooser.applyAsInt(state.random), state.random);
     }
   }
 
@@ -111,7 +111,7 @@ final class Writes {
 
     @Override
     public void write(ByteBuf out, OperationState state) {
-      int key = put.keys.applyAsInt(state.random);
+      int key = put.keyChooser.applyAsInt(state.random);
       int keyBytes = Protobuf.fieldSize(put.space.data().keyBytes(key));
       Protobuf.writeBytesHeader(out, TxnRequest.COMPARE_FIELD_NUMBER, keyBytes + CONDITION_BYTES);
       Protobuf.writeNumber(out, Compare.RESULT_FIELD_NUMBER, Compare.CompareResult.GREATER_VALUE);
@@ -122,7 +122,7 @@ final class Writes {
 
     @Override
     public void read(ByteBuf reply, OperationState state) {
-      if (Protobuf.number(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER) != 1) {
+      if (Protobuf.peekNumber(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER) != 1) {
         state.error = "a transaction's comparison did not find its key";
       }
     }
@@ -151,7 +151,8 @@ final class Writes {
     public void read(ByteBuf reply, OperationState state) {
       Write.super.read(reply, state);
       if (state.step == 1) {
-        state.foundKeys = (int) Protobuf.number(reply, DeleteRangeResponse.DELETED_FIELD_NUMBER);
+        state.foundKeys =
+            (int) Protobuf.peekNumber(reply, DeleteRangeResponse.DELETED_FIELD_NUMBER);
       }
     }
 
@@ -173,7 +174,7 @@ final class Writes {
     static final String PREFIX = "bench-counter/";
 
     private static final int COUNTERS = 16;
-    private static final int MAX_ATTEMPTS = 1_000;
+    private static final int MAX_STEPS = 1_000;
 
     private static ByteString key(OperationState state) {
       return ByteString.copyFromUtf8(PREFIX + state.pick(COUNTERS));
@@ -210,17 +211,17 @@ final class Writes {
       Write.super.read(reply, state);
       if (state.step % 2 == 0) {
         state.carriedValue =
-            Protobuf.nestedNumber(
+            Protobuf.peekNestedNumber(
                 reply, RangeResponse.KVS_FIELD_NUMBER, KeyValue.MOD_REVISION_FIELD_NUMBER);
       } else {
-        state.foundKeys = (int) Protobuf.number(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER);
+        state.foundKeys = (int) Protobuf.peekNumber(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER);
       }
     }
 
     @Override
     public boolean finishStep(OperationState state) {
-      if (state.step >= MAX_ATTEMPTS) {
-        state.error = "no success in " + MAX_ATTEMPTS / 2 + " attempts";
+      if (state.step >= MAX_STEPS) {
+        state.error = "no success in " + MAX_STEPS / 2 + " attempts";
       }
       return state.foundKeys == 1 || state.error != null;
     }

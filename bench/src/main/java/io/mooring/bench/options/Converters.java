@@ -60,30 +60,30 @@ final class Converters {
   private @Nullable Type typeOf(OptionSpec option) {
     Class<?> declared = option.auxiliaryTypes()[0];
     if (declared.isEnum()) {
-      return new Type(option.paramLabel(), text -> constant(declared, text));
+      return new Type(option.paramLabel(), text -> parseEnum(declared, text));
     }
     return switch (option.longestName()) {
-      case "--keys" -> number(10, 100_000_000);
-      case "--leases", "--behind" -> number(1, 100_000_000);
-      case "--clients", "--watchers", "--versions" -> number(1, 100_000);
-      case "--instances" -> number(1, 10_000_000);
-      case "--rate" -> number(0, 10_000_000);
-      case "--members" -> number(1, 7);
-      case "--rounds" -> number(1, 100);
-      case "--threads" -> number(1, 64);
+      case "--keys" -> intType(10, 100_000_000);
+      case "--leases", "--behind" -> intType(1, 100_000_000);
+      case "--clients", "--watchers", "--versions" -> intType(1, 100_000);
+      case "--instances" -> intType(1, 10_000_000);
+      case "--rate" -> intType(0, 10_000_000);
+      case "--members" -> intType(1, 7);
+      case "--rounds" -> intType(1, 100);
+      case "--threads" -> intType(1, 64);
       case "--seconds", "--warm-up", "--idle" ->
           declared == int.class
-              ? new Type("TIME", text -> (int) Math.ceil(seconds(text)))
-              : new Type("TIME", this::seconds);
-      case "--peer-delay" -> new Type("TIME", this::delayNs);
-      case "--compaction" -> new Type("TIME", text -> text.equals("off") ? 0 : seconds(text));
+              ? new Type("TIME", text -> (int) Math.ceil(parseSeconds(text)))
+              : new Type("TIME", this::parseSeconds);
+      case "--peer-delay" -> new Type("TIME", this::parseDelayNs);
+      case "--compaction" -> new Type("TIME", text -> text.equals("off") ? 0 : parseSeconds(text));
       case "--value-size" -> new Type("SIZE", text -> SIZE.parse(text).intValue());
       case "--quota" -> new Type("SIZE", QUOTA::parse);
       case "--from" -> new Type("BACKUP", Path::of);
-      case "--peer" -> new Type("FILE", Converters::input);
-      case "--output", "--markdown" -> new Type("FILE", Converters::output);
-      case "--data-dir" -> new Type("DIRECTORY", Converters::directory);
-      case "--against" -> new Type("etcd", Converters::etcd);
+      case "--peer" -> new Type("FILE", Converters::parseInputFile);
+      case "--output", "--markdown" -> new Type("FILE", Converters::parseOutputFile);
+      case "--data-dir" -> new Type("DIRECTORY", Converters::parseDirectory);
+      case "--against" -> new Type("etcd", Converters::findEtcd);
       case "--engines" -> new Type("A,B", EngineChoice::parse);
       case "--endpoints" -> new Type("URL,...", Endpoint::parse);
       case "--like" -> new Type("URL", Endpoint::parse);
@@ -91,11 +91,11 @@ final class Converters {
     };
   }
 
-  private static Type number(int min, int max) {
-    return new Type("N", text -> wholeNumber(text, min, max));
+  private static Type intType(int min, int max) {
+    return new Type("N", text -> parseInt(text, min, max));
   }
 
-  private static int wholeNumber(String text, int min, int max) {
+  private static int parseInt(String text, int min, int max) {
     try {
       int number = Integer.parseInt(text);
       if (number >= min && number <= max) {
@@ -108,7 +108,7 @@ final class Converters {
   }
 
   /** Finds an enum constant by its lowercase name. */
-  private static <T> T constant(Class<T> type, String text) {
+  private static <T> T parseEnum(Class<T> type, String text) {
     List<String> words = new ArrayList<>();
     for (T constant : type.getEnumConstants()) {
       String word = constant.toString().toLowerCase(Locale.ROOT);
@@ -126,16 +126,16 @@ final class Converters {
    * Parses a duration or a number of seconds. A workload that samples once per second declares its
    * option as an {@code int}, and gets the value rounded up to whole seconds.
    */
-  private double seconds(String text) {
-    @Nullable Duration time = program.duration(text.matches("[0-9.]+") ? text + "s" : text);
+  private double parseSeconds(String text) {
+    @Nullable Duration time = program.parseDuration(text.matches("[0-9.]+") ? text + "s" : text);
     if (time == null || time.compareTo(MIN_DURATION) < 0 || time.compareTo(MAX_DURATION) > 0) {
       throw new IllegalArgumentException("must be a duration from 0.1s to 1h, such as 0.5s or 2m");
     }
     return time.toNanos() / 1e9;
   }
 
-  private long delayNs(String text) {
-    @Nullable Duration time = program.duration(text);
+  private long parseDelayNs(String text) {
+    @Nullable Duration time = program.parseDuration(text);
     if (time == null || time.isNegative() || time.compareTo(MAX_DELAY) > 0) {
       throw new IllegalArgumentException("must be a duration of up to 100ms, such as 2ms");
     }
@@ -143,7 +143,7 @@ final class Converters {
   }
 
   /** Parses the path of a readable file. */
-  private static Path input(String text) {
+  private static Path parseInputFile(String text) {
     Path file = Path.of(text);
     if (!Files.isReadable(file) || Files.isDirectory(file)) {
       throw new IllegalArgumentException(
@@ -160,7 +160,7 @@ final class Converters {
   }
 
   /** Parses the path of a file whose directory is writable. */
-  private static Path output(String text) {
+  private static Path parseOutputFile(String text) {
     Path file = Path.of(text);
     @Nullable Path directory = file.toAbsolutePath().getParent();
     if (directory == null || !Files.isWritable(directory)) {
@@ -171,7 +171,7 @@ final class Converters {
   }
 
   /** Parses the path of a writable directory. */
-  private static Path directory(String text) {
+  private static Path parseDirectory(String text) {
     Path directory = Path.of(text);
     if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
       throw new IllegalArgumentException(text + " is not a writable directory");
@@ -182,7 +182,7 @@ final class Converters {
   /**
    * Resolves the etcd executable: {@code etcd} searches the PATH, and {@code etcd=FILE} names it.
    */
-  private static Path etcd(String text) {
+  private static Path findEtcd(String text) {
     if (!text.equals("etcd") && !text.startsWith("etcd=")) {
       throw new IllegalArgumentException("must be etcd or etcd=/path/to/etcd");
     }

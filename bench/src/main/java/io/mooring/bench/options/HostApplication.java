@@ -41,7 +41,7 @@ public interface HostApplication {
   Map<String, String> engineSettings(String engine, List<String> options);
 
   /** Parses a duration such as {@code 1m30s} as a member does; returns null if it is invalid. */
-  @Nullable Duration duration(String text);
+  @Nullable Duration parseDuration(String text);
 
   /**
    * Passes each key that exists at a backup's latest revision to {@code each}, in key order.

@@ -39,11 +39,11 @@ public final class KeyOptions {
       description = "Size of each value, such as 100 or 4KiB [256; 850 for records]")
   private @Nullable Integer valueBytes;
 
-  private final Function<Path, Dataset> backups;
+  private final Function<Path, Dataset> backupReader;
   private @Nullable Dataset data;
 
-  KeyOptions(Function<Path, Dataset> backups) {
-    this.backups = backups;
+  KeyOptions(Function<Path, Dataset> backupReader) {
+    this.backupReader = backupReader;
   }
 
   public boolean isFromBackup() {
@@ -55,7 +55,7 @@ public final class KeyOptions {
     if (data == null) {
       data =
           backup != null
-              ? backups.apply(backup)
+              ? backupReader.apply(backup)
               : new GeneratedData(
                   count, valueBytes == null ? values.defaultBytes() : valueBytes, values);
     }

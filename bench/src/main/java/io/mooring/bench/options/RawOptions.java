@@ -35,7 +35,7 @@ public final class RawOptions {
           "--members");
 
   private final Map<String, List<String>> valuesByOption;
-  private final HostApplication program;
+  private final HostApplication application;
   private final Converters converters;
   private final Map<String, Object> converted = new HashMap<>();
 
@@ -44,7 +44,7 @@ public final class RawOptions {
    *
    * @param valuesByOption the values given for each option, keyed by its name including the dashes
    */
-  public RawOptions(Map<String, List<String>> valuesByOption, HostApplication program) {
+  public RawOptions(Map<String, List<String>> valuesByOption, HostApplication application) {
     valuesByOption.forEach(
         (name, values) -> {
           if (values.contains("")) {
@@ -52,15 +52,15 @@ public final class RawOptions {
           }
         });
     this.valuesByOption = valuesByOption;
-    this.program = program;
-    this.converters = new Converters(program);
+    this.application = application;
+    this.converters = new Converters(application);
   }
 
   /** Returns a copy with default values added for the options that were not given. */
   public RawOptions withDefaults(Map<String, String> defaults) {
     Map<String, List<String>> all = new LinkedHashMap<>(valuesByOption);
     defaults.forEach((name, text) -> all.putIfAbsent(name, List.of(text)));
-    return new RawOptions(all, program);
+    return new RawOptions(all, application);
   }
 
   /** Returns the names of the options that were given. */
@@ -137,7 +137,7 @@ public final class RawOptions {
       }
       Map<String, List<String>> stepValues = new LinkedHashMap<>(valuesByOption);
       stepValues.put(name, List.of(value));
-      steps.add(new RawOptions(stepValues, program));
+      steps.add(new RawOptions(stepValues, application));
     }
     return steps;
   }

@@ -32,10 +32,10 @@ public final class StoreOptions {
   /**
    * Creates the options with their defaults.
    *
-   * @param backups reads the {@code --from} file
+   * @param backupReader reads the {@code --from} file
    */
-  public StoreOptions(Function<Path, Dataset> backups) {
-    this.keys = new KeyOptions(backups);
+  public StoreOptions(Function<Path, Dataset> backupReader) {
+    this.keys = new KeyOptions(backupReader);
   }
 
   public KeyOptions keys() {

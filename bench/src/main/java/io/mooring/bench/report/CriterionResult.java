@@ -25,7 +25,7 @@ record CriterionResult(
    * If an engine uses less than this, saving space does not justify a switch to another engine: a
    * few megabytes don't matter, and a small store is mostly buffers.
    */
-  private static final double SMALL_BYTES = 256 << 20;
+  private static final double MIN_BYTES_WORTH_SAVING = 256 << 20;
 
   /**
    * Returns the throughput and latency results of every workload, and the RAM and disk results of
@@ -88,6 +88,6 @@ record CriterionResult(
   /** Whether one engine is significantly better than another, in a way that justifies a switch. */
   boolean prefers(String one, String other) {
     return Ratio.between(metric, one, other).isSignificant()
-        && !(criterion.isSize() && metric.median(other) < SMALL_BYTES);
+        && !(criterion.isSize() && metric.median(other) < MIN_BYTES_WORTH_SAVING);
   }
 }

@@ -35,10 +35,10 @@ public final class HtmlReport {
    * @throws IOException if a bundled resource is missing
    */
   public static String of(Report report) throws IOException {
-    return new HtmlReport(report).page();
+    return new HtmlReport(report).render();
   }
 
-  private String page() throws IOException {
+  private String render() throws IOException {
     out.append(
         """
         <!doctype html>
@@ -55,33 +55,33 @@ public final class HtmlReport {
         """
             .formatted(
                 escape(headline()),
-                resource(UPLOT + "uPlot.min.css"),
-                resource("report.css"),
+                readResource(UPLOT + "uPlot.min.css"),
+                readResource("report.css"),
                 report.targets().stream().mapToInt(it -> it.name().length() + 1).max().orElse(0),
                 escape(report.finished())));
     List<String> warnings = report.allWarnings();
     if (!warnings.isEmpty()) {
       out.append("<ul class=\"warnings\">");
-      warnings.forEach(warning -> element("li", "", warning));
+      warnings.forEach(warning -> appendElement("li", "", warning));
       out.append("</ul>\n");
     }
-    element("h1", "", headline());
+    appendElement("h1", "", headline());
     if (report.verdict() != null) {
-      verdict(report.verdict());
+      appendVerdict(report.verdict());
     }
     for (int i = 0; i < report.sections().size(); i++) {
-      section(i, report.sections().size() == 1 && report.verdict() == null);
+      appendSection(i, report.sections().size() == 1 && report.verdict() == null);
     }
     for (int i = 0; i < report.growth().size(); i++) {
-      growth(i);
+      appendGrowth(i);
     }
-    environment();
+    appendEnvironment();
     out.append("</main>\n<script type=\"application/json\" id=\"data\">")
         .append(JsonReport.of(report).replace("<", "\\u003c"))
         .append("</script>\n<script>")
-        .append(resource(UPLOT + "uPlot.iife.min.js"))
+        .append(readResource(UPLOT + "uPlot.iife.min.js"))
         .append("</script>\n<script>")
-        .append(resource("report.js"))
+        .append(readResource("report.js"))
         .append("</script>\n</body>\n</html>\n");
     return out.toString();
   }
@@ -99,64 +99,65 @@ public final class HtmlReport {
         : workloadCount + " workloads compared";
   }
 
-  private void verdict(Verdict verdict) {
+  private void appendVerdict(Verdict verdict) {
     out.append("<div class=\"grid\">\n");
     if (!verdict.table().isEmpty()) {
       openCard("card wide answers", "Best engine by criterion", Verdict.METHOD);
-      table(verdict.table());
+      appendTable(verdict.table());
       out.append("</div>\n");
     }
     openCard("card wide", verdict.recommendation().text(), verdict.recommendation().instructions());
-    element("pre", "", verdict.recommendation().configYaml());
+    appendElement("pre", "", verdict.recommendation().configYaml());
     out.append("</div>\n</div>\n");
   }
 
-  private void section(int index, boolean single) {
+  private void appendSection(int index, boolean single) {
     Section section = report.sections().get(index);
     if (!single) {
-      element("p", "kicker", Labels.of(section.name()));
-      element("h2", "", section.headline());
+      appendElement("p", "kicker", Labels.of(section.name()));
+      appendElement("h2", "", section.headline());
     }
-    element("p", "soft", section.description());
+    appendElement("p", "soft", section.description());
     out.append("<div class=\"grid\">\n");
     for (int i = 0; i < section.metrics().size(); i++) {
       // After the first card there are two per row, and an odd one at the end fills its row.
       boolean alone = i == section.metrics().size() - 1 && i % 2 == 1;
-      bars(section.metrics().get(i), i == 0 || alone);
+      appendBars(section.metrics().get(i), i == 0 || alone);
     }
     if (!section.latencies().isEmpty()) {
-      histogram(section.latencies());
+      appendHistogram(section.latencies());
     }
     if (!section.curves().warmUp().isEmpty()) {
-      curves(index, section);
+      appendWarmUpCurves(index, section);
     }
     for (int i = 0; i < section.curves().timelines().size(); i++) {
       Metric timeline = section.curves().timelines().get(i);
-      openCard("card", timeline.label() + " over time", sentence(timeline.explanation));
-      chart(timeline.targets(), "data-section=\"%s\" data-timeline=\"%s\"".formatted(index, i));
+      openCard("card", timeline.label() + " over time", capitalize(timeline.explanation));
+      appendChart(
+          timeline.targets(), "data-section=\"%s\" data-timeline=\"%s\"".formatted(index, i));
       out.append("</div>\n");
     }
     if (!section.details().isEmpty()) {
       openCard("card wide", "Details", "Median of all rounds");
-      table(report.table("", section.details(), Metric::text));
+      appendTable(report.table("", section.details(), Metric::format));
       out.append("</div>\n");
     }
     out.append("</div>\n");
-    rounds(section);
+    appendRounds(section);
   }
 
-  private void growth(int index) {
+  private void appendGrowth(int index) {
     Growth growth = report.growth().get(index);
-    element("h2", "", growth.title());
-    element("p", "soft", growth.description());
+    appendElement("h2", "", growth.title());
+    appendElement("p", "soft", growth.description());
     out.append("<div class=\"grid\">\n");
     for (Map.Entry<String, List<Metric>> curve : growth.curves().entrySet()) {
       Metric first = curve.getValue().get(0);
-      openCard("card", Labels.of(curve.getKey()), sentence(direction(first)));
-      chart(
+      openCard("card", Labels.of(curve.getKey()), capitalize(direction(first)));
+      appendChart(
           first.targets(),
           "data-growth=\"%s\" data-metric=\"%s\"".formatted(index, curve.getKey()));
-      table(report.table("", curve.getValue(), Metric::text));
+      appendTable(report.table("", curve.getValue(), Metric::format));
       out.append("</div>\n");
     }
     out.append("</div>\n");
@@ -166,12 +167,12 @@ public final class HtmlReport {
     return metric.moreIsBetter ? "higher is better" : "lower is better";
   }
 
-  private void bars(Metric metric, boolean wide) {
+  private void appendBars(Metric metric, boolean wide) {
     String caption =
         Stream.of(metric.explanation, metric.ranked ? direction(metric) : "")
             .filter(part -> !part.isEmpty())
             .collect(Collectors.joining(" · "));
-    openCard(wide ? "card wide" : "card", metric.label(), sentence(caption));
+    openCard(wide ? "card wide" : "card", metric.label(), capitalize(caption));
     double max = metric.targets().stream().mapToDouble(metric::highest).max().orElse(1);
     double scale = max > 0 ? 100 / max : 0;
     String best = metric.ranked ? metric.ranking().get(0) : "";
@@ -179,7 +180,7 @@ public final class HtmlReport {
       double low = metric.lowest(target) * scale;
       double high = metric.highest(target) * scale;
       out.append("<div class=\"bar").append(target.equals(best) ? " best" : "").append("\">");
-      element("span", "name", target);
+      appendElement("span", "name", target);
       out.append(
           Text.format(
               "<div class=\"track %s\"><div class=\"fill\" style=\"width:%.2f%%\"></div>",
@@ -191,13 +192,13 @@ public final class HtmlReport {
                 low, high - low));
       }
       out.append("</div>");
-      element("span", "value", metric.text(target));
+      appendElement("span", "value", metric.format(target));
       out.append("</div>\n");
     }
     out.append("</div>\n");
   }
 
-  private static String sentence(String text) {
+  private static String capitalize(String text) {
     return text.isEmpty()
         ? text
         : text.substring(0, 1).toUpperCase(Locale.ROOT) + text.substring(1);
@@ -221,15 +222,15 @@ public final class HtmlReport {
    * Draws the histograms side by side. It also prints the counts, because the tail's bars are too
    * small to see.
    */
-  private void histogram(Latencies latencies) {
+  private void appendHistogram(Latencies latencies) {
     Metric samples = latencies.samples();
     List<String> targets = report.targetsIn(List.of(samples));
     openCard("card wide", "Latency histogram", latencies.subject + ", all rounds");
     out.append("<div class=\"scroll\"><table class=\"histogram\">");
-    row("th", Report.row("", targets.stream()));
+    appendRow("th", Report.row("", targets.stream()));
     for (Metric bucket : latencies.buckets()) {
       out.append("<tr>");
-      element("td", "", bucket.title);
+      appendElement("td", "", bucket.title);
       for (String target : targets) {
         double count = bucket.median(target);
         out.append(
@@ -237,17 +238,17 @@ public final class HtmlReport {
                 "<td class=\"%s\" style=\"--share:%.1f%%\">%s</td>",
                 color(target),
                 100 * count / samples.median(target),
-                count == 0 ? "" : bucket.text(target)));
+                count == 0 ? "" : bucket.format(target)));
       }
       out.append("</tr>\n");
     }
-    row("td", Report.row("Samples", targets.stream().map(samples::text)));
+    appendRow("td", Report.row("Samples", targets.stream().map(samples::format)));
     out.append("</table></div></div>\n");
   }
 
-  private void curves(int index, Section section) {
+  private void appendWarmUpCurves(int index, Section section) {
     openCard("card wide", "Warm-up", "Requests or events per second while each target warms up.");
-    chart(section.curves().warmUp().keySet(), "data-section=\"" + index + "\"");
+    appendChart(section.curves().warmUp().keySet(), "data-section=\"" + index + "\"");
     out.append("</div>\n");
   }
 
@@ -255,7 +256,7 @@ public final class HtmlReport {
    * Adds a legend, and a container in which the script draws the data that {@code attributes}
    * identify.
    */
-  private void chart(Collection<String> targets, String attributes) {
+  private void appendChart(Collection<String> targets, String attributes) {
     out.append("<div class=\"legend\">");
     for (String target : targets) {
       out.append("<span><i class=\"dot ").append(color(target)).append("\"></i>");
@@ -264,44 +265,44 @@ public final class HtmlReport {
     out.append("</div><div class=\"chart\" ").append(attributes).append("></div>");
   }
 
-  private void table(List<List<String>> rows) {
+  private void appendTable(List<List<String>> rows) {
     out.append("<div class=\"scroll\"><table>");
     for (int i = 0; i < rows.size(); i++) {
-      row(i == 0 ? "th" : "td", rows.get(i));
+      appendRow(i == 0 ? "th" : "td", rows.get(i));
     }
     out.append("</table></div>");
   }
 
-  private void rounds(Section section) {
+  private void appendRounds(Section section) {
     out.append("<details><summary>Individual rounds</summary><div class=\"scroll\"><table>\n");
     for (Metric metric : section.metrics()) {
       for (String target : metric.targets()) {
         Stream<String> values = metric.values(target).stream().map(metric.unit::format);
-        row("td", Report.row(metric.label() + ", " + target, values));
+        appendRow("td", Report.row(metric.label() + ", " + target, values));
       }
     }
     out.append("</table></div></details>\n");
   }
 
-  private void environment() {
+  private void appendEnvironment() {
     out.append("<details><summary>Machine, versions and commands</summary><dl>\n");
-    fact("Machine", report.machine().hardware());
-    fact("System", report.machine().system());
-    fact("Commit", report.commit());
+    appendDefinition("Machine", report.machine().hardware());
+    appendDefinition("System", report.machine().system());
+    appendDefinition("Commit", report.commit());
     if (!report.machine().fileSystem().isEmpty()) {
-      fact("File system", report.machine().fileSystem());
+      appendDefinition("File system", report.machine().fileSystem());
     }
-    fact(
+    appendDefinition(
         "Load generator",
         "up to "
             + Unit.PER_SECOND.format(report.ceilingPerSecond())
             + ", measured against a no-op server");
-    report.targets().forEach(target -> fact(target.name(), target.version()));
+    report.targets().forEach(target -> appendDefinition(target.name(), target.version()));
     out.append("</dl>\n");
-    element("p", "soft", "To repeat this benchmark:");
-    element("pre", "", report.command());
-    element("p", "soft", "The targets were started with:");
-    report.targets().forEach(target -> element("pre", "", target.command()));
+    appendElement("p", "soft", "To repeat this benchmark:");
+    appendElement("pre", "", report.command());
+    appendElement("p", "soft", "The targets were started with:");
+    report.targets().forEach(target -> appendElement("pre", "", target.command()));
     out.append(
         """
         <p><a id="raw" download="benchmark.json">Download all results as JSON</a></p>
@@ -312,27 +313,27 @@ public final class HtmlReport {
         """);
   }
 
-  private void openCard(String style, String title, String caption) {
-    out.append("<div class=\"").append(style).append("\">");
-    element("h3", "", title);
-    element("p", "soft", caption);
+  private void openCard(String cssClass, String title, String caption) {
+    out.append("<div class=\"").append(cssClass).append("\">");
+    appendElement("h3", "", title);
+    appendElement("p", "soft", caption);
   }
 
-  private void row(String tag, List<String> cells) {
+  private void appendRow(String tag, List<String> cells) {
     out.append("<tr>");
-    cells.forEach(cell -> element(tag, "", cell));
+    cells.forEach(cell -> appendElement(tag, "", cell));
     out.append("</tr>\n");
   }
 
-  private void fact(String name, String value) {
-    element("dt", "", name);
-    element("dd", "", value);
+  private void appendDefinition(String name, String value) {
+    appendElement("dt", "", name);
+    appendElement("dd", "", value);
   }
 
-  private void element(String tag, String style, String text) {
+  private void appendElement(String tag, String cssClass, String text) {
     out.append('<').append(tag);
-    if (!style.isEmpty()) {
-      out.append(" class=\"").append(style).append('"');
+    if (!cssClass.isEmpty()) {
+      out.append(" class=\"").append(cssClass).append('"');
     }
     out.append('>').append(escape(text)).append("</").append(tag).append(">\n");
   }
@@ -344,7 +345,7 @@ public final class HtmlReport {
         .replaceAll("(?<=[0-9]) (?=([µm]?s|[KMG]?i?B)\\b)", "&nbsp;");
   }
 
-  private static String resource(String name) throws IOException {
+  private static String readResource(String name) throws IOException {
     try (InputStream in = HtmlReport.class.getResourceAsStream(name)) {
       if (in == null) {
         throw new IOException("mooring.jar is missing the resource " + name);

@@ -73,7 +73,12 @@ public final class JsonReport {
       leads.put(
           other,
           JsonObject.of(
-              "ratio", finite(lead.value()), "low", lead.low(), "high", finite(lead.high())));
+              "ratio",
+              nullIfInfinite(lead.value()),
+              "low",
+              lead.low(),
+              "high",
+              nullIfInfinite(lead.high())));
     }
     return new JsonObject()
         .put("need", lowerCaseName(result.criterion()))
@@ -85,7 +90,7 @@ public final class JsonReport {
         .put("leads", leads);
   }
 
-  private static @Nullable Double finite(double value) {
+  private static @Nullable Double nullIfInfinite(double value) {
     return Double.isInfinite(value) ? null : value;
   }
 

@@ -64,13 +64,13 @@ public final class Latencies {
 
   /** Returns the inclusive upper bounds of the {@link #buckets}. */
   List<Long> boundsUs() {
-    return occupied().mapToObj(bucket -> BOUNDS_US[bucket]).toList();
+    return usedBucketRange().mapToObj(bucket -> BOUNDS_US[bucket]).toList();
   }
 
   /** Returns the counts, from the first non-empty bucket to the last. */
   List<Metric> buckets() {
     List<Metric> all = new ArrayList<>();
-    for (int bucket : occupied().toArray()) {
+    for (int bucket : usedBucketRange().toArray()) {
       String title = "up to " + Unit.MICROSECONDS.format((double) BOUNDS_US[bucket]);
       Metric metric = Metric.count(title, "");
       counts.forEach((target, buckets) -> metric.add(target, (double) buckets[bucket]));
@@ -79,7 +79,7 @@ public final class Latencies {
     return all;
   }
 
-  private IntStream occupied() {
+  private IntStream usedBucketRange() {
     int[] used =
         IntStream.range(0, BOUNDS_US.length)
             .filter(bucket -> counts.values().stream().anyMatch(buckets -> buckets[bucket] > 0))

@@ -18,49 +18,49 @@ public final class MarkdownReport {
 
   /** Returns the whole page. */
   public static String of(Report report) {
-    return new MarkdownReport(report).page();
+    return new MarkdownReport(report).render();
   }
 
-  private String page() {
+  private String render() {
     out.append("# Benchmarks\n\n");
-    report.allWarnings().forEach(warning -> paragraph("> " + warning));
+    report.allWarnings().forEach(warning -> appendParagraph("> " + warning));
     @Nullable Verdict verdict = report.verdict();
     if (verdict != null) {
-      paragraph("## Verdict");
-      table(verdict.table());
-      paragraph(Verdict.METHOD);
-      paragraph(
+      appendParagraph("## Verdict");
+      appendTable(verdict.table());
+      appendParagraph(Verdict.METHOD);
+      appendParagraph(
           "**" + verdict.recommendation().text() + "** " + verdict.recommendation().instructions());
-      paragraph("```yaml\n" + verdict.recommendation().configYaml() + "```");
+      appendParagraph("```yaml\n" + verdict.recommendation().configYaml() + "```");
     }
     for (Section section : report.sections()) {
-      paragraph("## " + Labels.of(section.name()));
-      paragraph("**" + section.headline() + "**");
-      paragraph(section.description());
-      table(report.table("", section.metrics(), MarkdownReport::withSpread));
-      figures(section.details());
+      appendParagraph("## " + Labels.of(section.name()));
+      appendParagraph("**" + section.headline() + "**");
+      appendParagraph(section.description());
+      appendTable(report.table("", section.metrics(), MarkdownReport::withSpread));
+      appendMetrics(section.details());
       if (!section.latencies().isEmpty()) {
-        paragraph(section.latencies().subject + ", by latency:");
+        appendParagraph(section.latencies().subject + ", by latency:");
         List<Metric> rows = new ArrayList<>(section.latencies().buckets());
         rows.add(section.latencies().samples());
-        figures(rows);
+        appendMetrics(rows);
       }
     }
     for (Growth growth : report.growth()) {
-      paragraph("## " + growth.title());
-      paragraph(growth.description());
+      appendParagraph("## " + growth.title());
+      appendParagraph(growth.description());
       for (Map.Entry<String, List<Metric>> curve : growth.curves().entrySet()) {
-        paragraph("### " + Labels.of(curve.getKey()));
-        figures(curve.getValue());
+        appendParagraph("### " + Labels.of(curve.getKey()));
+        appendMetrics(curve.getValue());
       }
     }
-    paragraph("## Method");
+    appendParagraph("## Method");
     HostInfo machine = report.machine();
-    paragraph(
+    appendParagraph(
         "Measured on %s, %s, with data on %s. Finished at %s."
             .formatted(
                 machine.hardware(), machine.system(), machine.fileSystem(), report.finished()));
-    paragraph(
+    appendParagraph(
         "Targets were measured in turn on this machine, which also ran the load generator. Figures"
             + " are medians of all rounds, with the range in parentheses where shown. The load"
             + " generator reaches "
@@ -72,30 +72,30 @@ public final class MarkdownReport {
     return out.toString();
   }
 
-  private void paragraph(String text) {
+  private void appendParagraph(String text) {
     out.append(text.strip()).append("\n\n");
   }
 
-  private void figures(List<Metric> metrics) {
-    table(report.table("", metrics, Metric::text));
+  private void appendMetrics(List<Metric> metrics) {
+    appendTable(report.table("", metrics, Metric::format));
   }
 
-  private void table(List<List<String>> rows) {
+  private void appendTable(List<List<String>> rows) {
     if (rows.size() > 1) {
       List<String> lines = new ArrayList<>();
       rows.forEach(row -> lines.add("| " + String.join(" | ", row) + " |"));
       lines.add(1, "|" + "---|".repeat(rows.get(0).size()));
-      paragraph(String.join("\n", lines));
+      appendParagraph(String.join("\n", lines));
     }
   }
 
   private static String withSpread(Metric metric, String target) {
     if (metric.values(target).size() < 2) {
-      return metric.text(target);
+      return metric.format(target);
     }
     return "%s (%s to %s)"
         .formatted(
-            metric.text(target),
+            metric.format(target),
             metric.unit.format(metric.lowest(target)),
             metric.unit.format(metric.highest(target)));
   }

@@ -128,8 +128,8 @@ public final class Metric {
   }
 
   /** Returns a copy with another title. */
-  Metric withTitle(String other) {
-    Metric copy = new Metric(other, explanation, unit, moreIsBetter);
+  Metric withTitle(String newTitle) {
+    Metric copy = new Metric(newTitle, explanation, unit, moreIsBetter);
     rounds.forEach((target, values) -> copy.rounds.put(target, new ArrayList<>(values)));
     notes.forEach((target, texts) -> copy.notes.put(target, new ArrayList<>(texts)));
     copy.criterion = criterion;
@@ -204,7 +204,7 @@ public final class Metric {
   }
 
   /** Formats a target's median with its unit and note, or returns a dash if it has no values. */
-  public String text(String target) {
+  public String format(String target) {
     String note = note(target).isEmpty() ? "" : " (" + note(target) + ")";
     return values(target).isEmpty() ? "–" : unit.format(median(target)) + note;
   }

@@ -11,7 +11,7 @@ public final class MetricTable {
   private final Map<String, Metric> byTitle = new LinkedHashMap<>();
 
   /** Returns the existing metric with the same title, or adds and returns this one. */
-  public Metric of(Metric metric) {
+  public Metric getOrAdd(Metric metric) {
     return Objects.requireNonNullElse(byTitle.putIfAbsent(metric.title, metric), metric);
   }
 

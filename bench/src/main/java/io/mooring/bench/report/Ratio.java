@@ -57,7 +57,7 @@ public record Ratio(double value, double low, double high) {
     double noise = criterion != null && criterion.isSize() ? 0 : Double.POSITIVE_INFINITY;
     if (rounds > 1) {
       double variance = Arrays.stream(logs).map(it -> Math.pow(it - mean, 2)).sum() / (rounds - 1);
-      noise = quantile(rounds - 1) * Math.sqrt(variance / rounds);
+      noise = criticalValue(rounds - 1) * Math.sqrt(variance / rounds);
     }
     double margin = criterion == null ? 1 : criterion.margin;
     double width = Math.hypot(noise, Math.log(margin));
@@ -76,10 +76,10 @@ public record Ratio(double value, double low, double high) {
    * Returns the critical value of t. Beyond the table, the Cornish-Fisher expansion is accurate to
    * two decimals.
    */
-  private static double quantile(int degrees) {
-    return degrees <= T_QUANTILES.length
-        ? T_QUANTILES[degrees - 1]
-        : 1.96 + (2.372 + (2.823 + 2.556 / degrees) / degrees) / degrees;
+  private static double criticalValue(int degreesOfFreedom) {
+    return degreesOfFreedom <= T_QUANTILES.length
+        ? T_QUANTILES[degreesOfFreedom - 1]
+        : 1.96 + (2.372 + (2.823 + 2.556 / degreesOfFreedom) / degreesOfFreedom) / degreesOfFreedom;
   }
 
   /** Whether the lead is significant, meaning that the whole interval is above 1. */
@@ -88,7 +88,7 @@ public record Ratio(double value, double low, double high) {
   }
 
   String text() {
-    return number(value) + "×";
+    return formatNumber(value) + "×";
   }
 
   String interval() {
@@ -96,10 +96,10 @@ public record Ratio(double value, double low, double high) {
         isSignificant() && low < 1.005 ? ">" : ""; // a rounded 1.00 would look insignificant
     return low == 0 && Double.isInfinite(high)
         ? "unknown"
-        : above + number(low) + " to " + number(high);
+        : above + formatNumber(low) + " to " + formatNumber(high);
   }
 
-  private static String number(double ratio) {
+  private static String formatNumber(double ratio) {
     return Double.isInfinite(ratio) ? "∞" : Text.format("%.2f", ratio);
   }
 }

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 public record Recommendation(Candidate choice, boolean decided, String text) {
 
   /** An engine must sustain this multiple of the user's request rate. */
-  private static final int HEADROOM = 2;
+  private static final int HEADROOM_FACTOR = 2;
 
   /**
    * A target that is a Mooring storage engine.
@@ -32,7 +32,7 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
   /** Returns an undecided recommendation, for a run with no reliable result. */
   static Recommendation none(Candidate baseline, List<ReliabilityIssue> issues) {
     return new Recommendation(
-        baseline, false, "No recommendation from this run: " + causes(issues));
+        baseline, false, "No recommendation from this run: " + describeCauses(issues));
   }
 
   /**
@@ -52,11 +52,11 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
         "No recommendation on "
             + Text.join(subjects, "or")
             + ": "
-            + causes(issues.affecting(results));
+            + describeCauses(issues.affecting(results));
     return new Recommendation(choice, decided, text + " " + caveat);
   }
 
-  private static String causes(List<ReliabilityIssue> issues) {
+  private static String describeCauses(List<ReliabilityIssue> issues) {
     return Text.join(issues.stream().map(issue -> issue.cause).toList(), "and") + ".";
   }
 
@@ -98,7 +98,7 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
 
   private static boolean sustainsRate(Candidate candidate, Metric rate) {
     List<Double> rounds = rate.values(candidate.name);
-    List<Double> needed = Collections.nCopies(rounds.size(), HEADROOM * rate.requiredRate);
+    List<Double> needed = Collections.nCopies(rounds.size(), HEADROOM_FACTOR * rate.requiredRate);
     return Ratio.of(rounds, needed, Criterion.SPEED).isSignificant();
   }
 
@@ -122,7 +122,7 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
             ? ": it is the only one shown to %s."
             : ": among the engines that %s, none is significantly cheaper in RAM or, as a"
                 + " tiebreaker, in disk space.";
-    return new Recommendation(choice, true, choose(choice) + reason.formatted(requirement));
+    return new Recommendation(choice, true, describeChoice(choice) + reason.formatted(requirement));
   }
 
   private static String describeWhenToSwitch(List<CriterionResult> results, Candidate baseline) {
@@ -135,11 +135,11 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
       }
     }
     return reasons.isEmpty()
-        ? choose(baseline) + ": this run shows no reason to switch."
-        : choose(baseline) + ", unless you need " + Text.join(reasons, "or") + ".";
+        ? describeChoice(baseline) + ": this run shows no reason to switch."
+        : describeChoice(baseline) + ", unless you need " + Text.join(reasons, "or") + ".";
   }
 
-  private static String choose(Candidate choice) {
+  private static String describeChoice(Candidate choice) {
     return (choice.isCurrent ? "Keep" : "Switch to") + " " + choice.name;
   }
 

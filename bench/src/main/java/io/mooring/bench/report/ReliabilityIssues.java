@@ -15,7 +15,7 @@ public record ReliabilityIssues(Set<ReliabilityIssue> all, Set<String> warmingUp
    * The largest factor by which further warm-up may improve an engine relative to another that had
    * the same warm-up.
    */
-  private static final double MAX_GAIN = 2;
+  private static final double MAX_WARM_UP_GAIN = 2;
 
   boolean isReliable(CriterionResult result) {
     return affecting(List.of(result)).isEmpty();
@@ -47,6 +47,8 @@ public record ReliabilityIssues(Set<ReliabilityIssue> all, Set<String> warmingUp
   private boolean couldBeOvertaken(CriterionResult result) {
     return result.ranking().stream()
         .skip(1)
-        .anyMatch(engine -> warmingUp.contains(engine) && result.leadOver(engine).low() < MAX_GAIN);
+        .anyMatch(
+            engine ->
+                warmingUp.contains(engine) && result.leadOver(engine).low() < MAX_WARM_UP_GAIN);
   }
 }

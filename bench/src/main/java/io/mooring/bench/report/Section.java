@@ -76,20 +76,20 @@ public record Section(
    */
   public Section snapshot(UnaryOperator<String> redact) {
     List<String> allWarnings = new ArrayList<>(warnings.stream().map(redact).toList());
-    List<String> titles =
+    List<String> unmeasurable =
         Stream.of(metrics, details, curves.timelines)
             .flatMap(List::stream)
             .filter(metric -> metric.attempted && metric.targets().isEmpty())
             .map(Metric::label)
             .distinct()
             .toList();
-    if (!titles.isEmpty()) {
-      allWarnings.add("Not measurable on this system: " + String.join("; ", titles) + ".");
+    if (!unmeasurable.isEmpty()) {
+      allWarnings.add("Not measurable on this system: " + String.join("; ", unmeasurable) + ".");
     }
-    Curves drawn =
+    Curves curvesCopy =
         new Curves(new LinkedHashMap<>(curves.warmUp), copy(curves.timelines), curves.stepMs);
     return new Section(
-        name, description, copy(metrics), copy(details), latencies.copy(), drawn, allWarnings);
+        name, description, copy(metrics), copy(details), latencies.copy(), curvesCopy, allWarnings);
   }
 
   private static List<Metric> copy(List<Metric> all) {
@@ -106,21 +106,22 @@ public record Section(
     if (metrics.isEmpty()) {
       return "No target could be measured.";
     }
-    Metric lead = metrics.get(0);
-    List<String> ranking = lead.ranking();
+    Metric mainMetric = metrics.get(0);
+    List<String> ranking = mainMetric.ranking();
     String best = ranking.get(0);
-    String first = "%s: %s at %s".formatted(lead.label(), best, lead.text(best));
-    List<String> others = ranking.stream().skip(1).map(it -> compared(lead, best, it)).toList();
+    String first = "%s: %s at %s".formatted(mainMetric.label(), best, mainMetric.format(best));
+    List<String> others =
+        ranking.stream().skip(1).map(it -> describeComparison(mainMetric, best, it)).toList();
     return others.isEmpty() ? first + "." : first + ", " + Text.join(others, "and") + ".";
   }
 
-  private static String compared(Metric lead, String best, String other) {
-    Ratio ratio = Ratio.between(lead, best, other);
+  private static String describeComparison(Metric mainMetric, String best, String other) {
+    Ratio ratio = Ratio.between(mainMetric, best, other);
     String text =
-        lead.moreIsBetter && lead.roundedMedian(other) > 0
+        mainMetric.moreIsBetter && mainMetric.roundedMedian(other) > 0
             ? Text.format("%.1f× %s", ratio.value(), other)
-            : other + " at " + lead.text(other);
-    boolean unclear = lead.values(other).size() > 1 && ratio.low() <= 1 && ratio.high() >= 1;
+            : other + " at " + mainMetric.format(other);
+    boolean unclear = mainMetric.values(other).size() > 1 && ratio.low() <= 1 && ratio.high() >= 1;
     return unclear ? text + " (" + CriterionResult.NO_DIFFERENCE + ")" : text;
   }
 }

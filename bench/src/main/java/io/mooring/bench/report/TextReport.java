@@ -18,16 +18,16 @@ public final class TextReport {
 
   /** Returns the whole text. */
   public static String of(Report report) {
-    return new TextReport(report).text();
+    return new TextReport(report).render();
   }
 
-  private String text() {
-    paragraph(report.allWarnings().stream().map(warning -> "! " + warning).toList());
+  private String render() {
+    appendParagraph(report.allWarnings().stream().map(warning -> "! " + warning).toList());
     Verdict verdict = report.verdict();
     if (verdict != null) {
-      table(verdict.table(), "-");
+      appendTable(verdict.table(), "-");
       Recommendation advice = verdict.recommendation();
-      paragraph(
+      appendParagraph(
           List.of(
               advice.text(),
               advice.instructions(),
@@ -38,30 +38,30 @@ public final class TextReport {
       List<Metric> decisive =
           section.metrics().stream().filter(it -> it.criterion != null).toList();
       if (verdict != null && !decisive.isEmpty()) {
-        figures(Labels.of(section.name()), decisive);
+        appendMetrics(Labels.of(section.name()), decisive);
         continue;
       }
-      paragraph(List.of(section.headline()));
+      appendParagraph(List.of(section.headline()));
       List<Metric> rows = new ArrayList<>(section.metrics());
       rows.add(section.latencies().samples());
-      figures(Labels.of(section.name()), rows);
+      appendMetrics(Labels.of(section.name()), rows);
     }
     for (Growth growth : report.growth()) {
-      paragraph(List.of(growth.title()));
-      growth.curves().forEach((title, steps) -> figures(Labels.of(title), steps));
+      appendParagraph(List.of(growth.title()));
+      growth.curves().forEach((title, steps) -> appendMetrics(Labels.of(title), steps));
     }
     return out.toString();
   }
 
-  private void figures(String title, List<Metric> metrics) {
-    table(report.table("%-34.34s".formatted(title), metrics, Metric::text), "");
+  private void appendMetrics(String title, List<Metric> metrics) {
+    appendTable(report.table("%-34.34s".formatted(title), metrics, Metric::format), "");
   }
 
   /**
    * Appends a table. {@code alignment} is the {@link String#format} flag for all columns but the
    * first.
    */
-  private void table(List<List<String>> rows, String alignment) {
+  private void appendTable(List<List<String>> rows, String alignment) {
     List<String> lines = new ArrayList<>();
     for (List<String> row : rows) {
       StringBuilder line = new StringBuilder();
@@ -72,10 +72,10 @@ public final class TextReport {
       }
       lines.add(line.toString().stripTrailing());
     }
-    paragraph(lines);
+    appendParagraph(lines);
   }
 
-  private void paragraph(List<String> lines) {
+  private void appendParagraph(List<String> lines) {
     if (!lines.isEmpty()) {
       out.append(String.join("\n", lines)).append("\n\n");
     }

@@ -24,13 +24,13 @@ public enum Unit {
    */
   public String format(double value) {
     Scale scale = scale(value);
-    return number(value / scale.factor) + scale.suffix;
+    return formatNumber(value / scale.factor) + scale.suffix;
   }
 
   /** Rounds a value exactly as {@link #format} does. */
   double round(double value) {
     double factor = scale(value).factor;
-    return Double.parseDouble(number(value / factor).replace(",", "")) * factor;
+    return Double.parseDouble(formatNumber(value / factor).replace(",", "")) * factor;
   }
 
   private Scale scale(double value) {
@@ -51,7 +51,7 @@ public enum Unit {
     return new Scale(Math.pow(base, power), suffixes[power]);
   }
 
-  private static String number(double value) {
+  private static String formatNumber(double value) {
     double size = Math.abs(value);
     if (size >= 10_000) {
       return Text.format("%,d", Math.round(value / 100) * 100);

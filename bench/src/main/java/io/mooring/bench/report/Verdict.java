@@ -77,14 +77,14 @@ public record Verdict(
     List<List<String>> rows = new ArrayList<>();
     rows.add(List.of("Criterion", "Best", "Lead", "95% interval"));
     for (CriterionResult result : results) {
-      String next = result.ranking().get(1);
-      Ratio lead = result.leadOver(next);
+      String runnerUp = result.ranking().get(1);
+      Ratio lead = result.leadOver(runnerUp);
       rows.add(
           List.of(
               result.withWorkload(result.criterion().title)
                   + (issues.isReliable(result) ? "" : " (unreliable)"),
               lead.isSignificant() ? result.winner() : CriterionResult.NO_DIFFERENCE,
-              "%s, %s over %s".formatted(lead.text(), result.best(), next),
+              "%s, %s over %s".formatted(lead.text(), result.best(), runnerUp),
               lead.interval()));
     }
     return rows;

@@ -28,13 +28,14 @@ public final class Waits {
   /**
    * Waits for a future's result. If the future fails, the exception has the message of its cause.
    */
-  public static <T> T await(Future<T> future, double seconds) throws IOException {
+  public static <T> T await(Future<T> future, double timeoutSeconds) throws IOException {
     try {
-      return future.get((long) (seconds * 1e9), TimeUnit.NANOSECONDS);
+      return future.get((long) (timeoutSeconds * 1e9), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
     } catch (TimeoutException e) {
-      throw new IOException("the server did not respond within " + Text.decimal(seconds) + " s", e);
+      throw new IOException(
+          "the server did not respond within " + Text.decimal(timeoutSeconds) + " s", e);
     } catch (InterruptedException e) {
       throw new IOException("interrupted", e);
     }
@@ -45,12 +46,12 @@ public final class Waits {
   }
 
   /** Polls until a condition holds. On timeout, throws with {@code failure} in the message. */
-  public static void until(Condition condition, double pollMs, long seconds, String failure)
+  public static void until(Condition condition, double pollMs, long timeoutSeconds, String failure)
       throws IOException {
-    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
     while (!condition.holds()) {
       if (System.nanoTime() - deadlineNs >= 0) {
-        throw new IOException(failure + " after " + seconds + " s");
+        throw new IOException(failure + " after " + timeoutSeconds + " s");
       }
       LockSupport.parkNanos((long) (pollMs * 1e6));
     }

@@ -58,14 +58,14 @@ final class DelayProxy implements AutoCloseable {
   }
 
   private void connect(Channel accepted, int port) {
-    ChannelFuture onward =
+    ChannelFuture upstream =
         new Bootstrap()
             .group(loop)
             .channel(EPOLL ? EpollSocketChannel.class : NioSocketChannel.class)
             .handler(new Relay(accepted))
             .connect(loopback(port));
-    accepted.pipeline().addLast(new Relay(onward.channel()));
-    onward.addListener(
+    accepted.pipeline().addLast(new Relay(upstream.channel()));
+    upstream.addListener(
         done -> {
           if (done.isSuccess()) {
             accepted.config().setAutoRead(true);
@@ -97,7 +97,7 @@ final class DelayProxy implements AutoCloseable {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object data) {
-      later(() -> other.writeAndFlush(data));
+      runAfterDelay(() -> other.writeAndFlush(data));
     }
 
     @Override
@@ -107,7 +107,7 @@ final class DelayProxy implements AutoCloseable {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-      later(other::close);
+      runAfterDelay(other::close);
     }
 
     @Override
@@ -115,7 +115,7 @@ final class DelayProxy implements AutoCloseable {
       context.close();
     }
 
-    private void later(Runnable task) {
+    private void runAfterDelay(Runnable task) {
       other.eventLoop().schedule(task, delayNs, TimeUnit.NANOSECONDS);
     }
   }

@@ -21,7 +21,7 @@ import java.util.List;
 public record DiskUsage(double totalBytes, double engineBytes, double logBytes) {
 
   private static final int SECTOR_BYTES = 512;
-  private static final int WRITTEN_SECTORS = 6;
+  private static final int WRITTEN_SECTORS_FIELD = 6;
 
   // File name patterns in a member directory, each matching Mooring's name and etcd's.
   private static final String ENGINE = "engine-[0-9]+|snap";
@@ -69,7 +69,7 @@ public record DiskUsage(double totalBytes, double engineBytes, double logBytes) 
       Path statistics = Path.of("/sys/dev/block/" + major + ":" + minor + "/stat");
       String[] fields =
           Files.readString(statistics, StandardCharsets.US_ASCII).strip().split(" +", -1);
-      return Long.parseLong(fields[WRITTEN_SECTORS]) * SECTOR_BYTES;
+      return Long.parseLong(fields[WRITTEN_SECTORS_FIELD]) * SECTOR_BYTES;
     } catch (IOException e) {
       return Double.NaN;
     }

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalServers implements Target {
 
-  private static final int STOP_SECONDS = 30;
-  private static final int UDP_ATTEMPTS = 20;
-  private static final int PORT_RETRIES = 8;
+  private static final int STOP_TIMEOUT_SECONDS = 30;
+  private static final int MAX_UDP_ATTEMPTS = 20;
+  private static final int MAX_PORT_RETRIES = 8;
 
   /** Matches both Mooring's message and the operating system's. */
   private static final Pattern PORT_TAKEN =
@@ -75,7 +75,7 @@ public final class LocalServers implements Target {
    * Delays traffic between members by this time in each direction. Must be called before they
    * start.
    */
-  public synchronized void delayPeers(long nanoseconds) {
+  public synchronized void setPeerDelay(long nanoseconds) {
     peerDelayNs = nanoseconds;
   }
 
@@ -117,7 +117,8 @@ public final class LocalServers implements Target {
     }
     for (int i = 0; i < count; i++) {
       members.add(
-          member(memberName(i), ports[2 * i], ports[2 * i + 1], advertised[i], cluster.toString()));
+          newMember(
+              memberName(i), ports[2 * i], ports[2 * i + 1], advertised[i], cluster.toString()));
       members.get(i).command.addAll(flagsByMember.get(i));
     }
     startAll();
@@ -129,8 +130,8 @@ public final class LocalServers implements Target {
    *
    * @param isEmpty whether the cluster has no data yet, and so can move to other ports
    */
-  public synchronized boolean retryTakenPort(boolean isEmpty) throws IOException {
-    if (!PORT_TAKEN.matcher(String.valueOf(exitLog())).find() || ++portRetries > PORT_RETRIES) {
+  public synchronized boolean restartIfPortTaken(boolean isEmpty) throws IOException {
+    if (!PORT_TAKEN.matcher(String.valueOf(exitLog())).find() || ++portRetries > MAX_PORT_RETRIES) {
       return false;
     }
     if (isEmpty) {
@@ -165,7 +166,7 @@ public final class LocalServers implements Target {
     checkOpen();
     LocalServers variant =
         new LocalServers(name + "-" + suffix, baseCommand, directory.resolve(suffix));
-    variant.delayPeers(peerDelayNs);
+    variant.setPeerDelay(peerDelayNs);
     variants.add(variant);
     return variant;
   }
@@ -184,7 +185,7 @@ public final class LocalServers implements Target {
         new DatagramSocket(address).close();
         return address;
       } catch (BindException taken) {
-        if (attempt == UDP_ATTEMPTS) {
+        if (attempt == MAX_UDP_ATTEMPTS) {
           throw taken;
         }
       }
@@ -198,7 +199,7 @@ public final class LocalServers implements Target {
     }
   }
 
-  private Member member(
+  private Member newMember(
       String member, int clientPort, int peerPort, int advertisedPort, String cluster) {
     Path data = directory.resolve(member);
     List<String> command = new ArrayList<>(baseCommand);
@@ -312,7 +313,7 @@ public final class LocalServers implements Target {
     @Nullable Process process = processes.get(index);
     if (process != null) {
       process.destroy();
-      process.onExit().completeOnTimeout(process, STOP_SECONDS, TimeUnit.SECONDS).join();
+      process.onExit().completeOnTimeout(process, STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }
     kill(index);
   }

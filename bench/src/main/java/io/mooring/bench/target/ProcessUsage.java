@@ -19,7 +19,7 @@ public record ProcessUsage(double cpuMs, double residentKib, double anonymousKib
   private static final long TICKS_PER_SECOND = 100;
 
   /** Suffix of a JIT compiler thread's name, which Linux truncates to 15 characters. */
-  private static final String COMPILER = "CompilerThre";
+  private static final String COMPILER_THREAD_SUFFIX = "CompilerThre";
 
   /** The initial value for sums of {@code /proc} figures: 0, or NaN without {@code /proc}. */
   static final double ZERO_OR_NAN = ProcFs.AVAILABLE ? 0 : Double.NaN;
@@ -35,7 +35,8 @@ public record ProcessUsage(double cpuMs, double residentKib, double anonymousKib
     try {
       String stat = ProcFs.read(pid + "/stat");
       List<String> status = lines(pid + "/status");
-      return new ProcessUsage(cpuMs(stat), number(status, "VmRSS:"), number(status, "RssAnon:"));
+      return new ProcessUsage(
+          cpuMs(stat), parseField(status, "VmRSS:"), parseField(status, "RssAnon:"));
     } catch (IOException e) {
       return NONE;
     }
@@ -74,8 +75,8 @@ public record ProcessUsage(double cpuMs, double residentKib, double anonymousKib
         String stat = ProcFs.read(thread + "/stat");
         String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
         long ms = cpuMs(stat);
-        long compilerMs = name.endsWith(COMPILER) ? ms : 0;
-        long wakeUps = number(status, "voluntary_ctxt_switches:");
+        long compilerMs = name.endsWith(COMPILER_THREAD_SUFFIX) ? ms : 0;
+        long wakeUps = parseField(status, "voluntary_ctxt_switches:");
         all.put(Long.valueOf(id), new ThreadUsage(pid, name, compilerMs, ms - compilerMs, wakeUps));
       } catch (IOException ended) {
         // The thread has exited, so it counts as zero.
@@ -94,7 +95,7 @@ public record ProcessUsage(double cpuMs, double residentKib, double anonymousKib
     return ProcFs.read(file).lines().toList();
   }
 
-  private static long number(List<String> lines, String name) {
+  private static long parseField(List<String> lines, String name) {
     for (String line : lines) {
       if (line.startsWith(name)) {
         return Long.parseLong(line.substring(name.length()).replace("kB", "").strip());

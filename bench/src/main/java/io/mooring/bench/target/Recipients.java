@@ -25,14 +25,14 @@ public enum Recipients {
   /** The clients are spread evenly across all members. */
   ALL;
 
-  private static final int ELECTION_SECONDS = 10;
+  private static final int ELECTION_WAIT_SECONDS = 10;
   private static final int POLL_MS = 50;
 
   /**
    * Returns the addresses of the members that this choice currently selects. An election can change
    * them.
    */
-  public List<Endpoint> among(List<Endpoint> members, GrpcConnector connector) throws IOException {
+  public List<Endpoint> select(List<Endpoint> members, GrpcConnector connector) throws IOException {
     if (this == ALL) {
       return members;
     }
@@ -48,7 +48,7 @@ public enum Recipients {
    * @throws IOException if none of these members is the leader
    */
   public static int leader(List<Endpoint> members, GrpcConnector connector) throws IOException {
-    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(ELECTION_SECONDS);
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(ELECTION_WAIT_SECONDS);
     do {
       for (int i = 0; i < members.size(); i++) {
         StatusResponse status = status(members.get(i), connector);

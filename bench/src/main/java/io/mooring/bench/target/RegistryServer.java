@@ -27,7 +27,7 @@ public record RegistryServer(String name, int port, Path directory, Process proc
   }
 
   /** Starts the jar of a Spring Boot application that contains a Eureka server. */
-  public static RegistryServer eureka(Path jar) throws IOException {
+  public static RegistryServer startEureka(Path jar) throws IOException {
     String version;
     try (ZipFile zip = new ZipFile(jar.toFile())) {
       version =
@@ -54,8 +54,8 @@ public record RegistryServer(String name, int port, Path directory, Process proc
   }
 
   /** Starts the {@code consul} executable as a single server, which also acts as the agent. */
-  public static RegistryServer consul(Path program) throws IOException {
-    byte[] printed =
+  public static RegistryServer startConsul(Path program) throws IOException {
+    byte[] versionOutput =
         new ProcessBuilder(program.toString(), "version").start().getInputStream().readAllBytes();
     int port = freePort();
     Path directory = Files.createTempDirectory("mooring-bench");
@@ -63,7 +63,7 @@ public record RegistryServer(String name, int port, Path directory, Process proc
         "disable_update_check=true\nlimits{http_max_conns_per_client=1000}\n"
             + "ports{http=%s,dns=-1,serf_wan=-1,serf_lan=%s,server=%s}";
     return start(
-        new String(printed, UTF_8).lines().findFirst().orElse("Consul"),
+        new String(versionOutput, UTF_8).lines().findFirst().orElse("Consul"),
         port,
         directory,
         List.of(

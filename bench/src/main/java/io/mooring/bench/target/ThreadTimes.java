@@ -16,7 +16,7 @@ import java.util.function.ToLongFunction;
 public record ThreadTimes(Map<Long, ThreadUsage> threads) {
 
   /** Name prefixes of the thread pools that grow with the number of cores. */
-  private static final List<String> POOLS =
+  private static final List<String> POOL_NAME_PREFIXES =
       List.of("vert.x-eventloo", "reader-", "cold-reader-", "handshake-", "login-", "GC Thread");
 
   /** Reads each thread's cumulative use since it started. */
@@ -47,7 +47,9 @@ public record ThreadTimes(Map<Long, ThreadUsage> threads) {
   public Optional<ThreadUsage> busiest() {
     return threads.values().stream()
         .filter(
-            thread -> thread.workMs() > 0 && POOLS.stream().noneMatch(thread.name()::startsWith))
+            thread ->
+                thread.workMs() > 0
+                    && POOL_NAME_PREFIXES.stream().noneMatch(thread.name()::startsWith))
         .max(Comparator.comparingLong(ThreadUsage::workMs));
   }
 

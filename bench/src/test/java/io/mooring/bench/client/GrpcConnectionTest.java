@@ -86,12 +86,12 @@ class GrpcConnectionTest {
   private ResponseListener recorder(String call) {
     return new ResponseListener() {
       @Override
-      public void message(ByteBuf message) {
+      public void onMessage(ByteBuf message) {
         seen.add(call + ": " + message.toString(US_ASCII));
       }
 
       @Override
-      public void end(int status, String reason) {
+      public void onEnd(int status, String reason) {
         seen.add(call + " ended");
       }
     };

@@ -83,7 +83,7 @@ class ConsistencyTest {
 
   /** Parses the figure that is printed for a target. */
   private static double printed(Metric metric, String target) {
-    String[] words = metric.text(target).replace(",", "").replace("/s", "").split(" ", -1);
+    String[] words = metric.format(target).replace(",", "").replace("/s", "").split(" ", -1);
     return Double.parseDouble(words[0])
         * (words.length > 1 ? SCALES.getOrDefault(words[1], 1.0) : 1);
   }

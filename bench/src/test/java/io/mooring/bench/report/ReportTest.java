@@ -206,7 +206,7 @@ class ReportTest {
   void aFigureHasTheNoteOfMostRounds() {
     Metric time = Metric.time("Its time", "");
     Stream.of("log", "apply", "apply").forEach(name -> time.add("a", 6.4).note("a", name));
-    assertThat(section(time).snapshot(text -> text).metrics().get(0).text("a"))
+    assertThat(section(time).snapshot(text -> text).metrics().get(0).format("a"))
         .isEqualTo("6.40 µs (apply)");
   }
 
@@ -259,9 +259,9 @@ class ReportTest {
   @Test
   void aMetricNotesItsRatioToABaseline() {
     Metric time = Metric.time("Get", "").add("lmdb", 300).add("etcd", 400);
-    assertThat(time.comparedWith("etcd").text("lmdb")).isEqualTo("300 µs (0.75× etcd)");
-    assertThat(time.comparedWith("etcd").text("etcd")).isEqualTo("400 µs");
-    assertThat(time.comparedWith("absent").text("lmdb")).isEqualTo("300 µs");
+    assertThat(time.comparedWith("etcd").format("lmdb")).isEqualTo("300 µs (0.75× etcd)");
+    assertThat(time.comparedWith("etcd").format("etcd")).isEqualTo("400 µs");
+    assertThat(time.comparedWith("absent").format("lmdb")).isEqualTo("300 µs");
   }
 
   @Test

@@ -24,7 +24,7 @@ final class DataDirOptions {
       description = "Path to the member's data directory")
   private @Nullable String dataDir;
 
-  NodeConfig settings(Invocation invocation) {
+  NodeConfig readConfig(Invocation invocation) {
     Map<String, String> flags = new HashMap<>();
     if (configFile != null) {
       flags.put("config-file", configFile);

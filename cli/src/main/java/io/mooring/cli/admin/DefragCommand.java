@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
 public final class DefragCommand extends ClientCommand {
 
   /** The default timeout per member, which must allow for rewriting its entire store. */
-  private static final Duration TIMEOUT = Duration.ofMinutes(30);
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(30);
 
   @Option(
       names = "--cluster",
@@ -75,7 +75,7 @@ public final class DefragCommand extends ClientCommand {
       // Without this probe, an unresponsive member would use up the whole command timeout.
       var probe = Call.of(Rpc.STATUS, StatusRequest.getDefaultInstance());
       await(cluster.transport().call(probe.at(url).timeout(probeTimeout)));
-      await(cluster.client().cluster().defragment(url, timeout(TIMEOUT)));
+      await(cluster.client().cluster().defragment(url, timeout(DEFAULT_TIMEOUT)));
     } catch (MooringException | IllegalArgumentException e) {
       Exception cause =
           e instanceof MooringException clientError ? cluster.explain(clientError, url) : e;

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
 final class HashCommand extends AdminCommand {
 
   /** The default timeout for the hash request, which makes a member read its entire store. */
-  private static final Duration TIMEOUT = Duration.ofMinutes(30);
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(30);
 
   @Option(
       names = "--rev",
@@ -84,7 +84,7 @@ final class HashCommand extends AdminCommand {
                 + SafeText.of(name)
                 + " has a state hash mismatch with a member listed above it");
       }
-      if (json()) {
+      if (isJsonOutput()) {
         JsonObject object =
             JsonObject.of(
                 "name", name, "revision", revision, "compact_revision", compacted, "hash", hash);
@@ -93,7 +93,7 @@ final class HashCommand extends AdminCommand {
       table.add(
           List.of(name, Long.toString(revision), Long.toString(compacted), Long.toString(hash)));
     }
-    if (!json()) {
+    if (!isJsonOutput()) {
       invocation.out().print(table);
     }
     problems.forEach(problem -> invocation.err().println("mooring: " + problem));
@@ -110,6 +110,8 @@ final class HashCommand extends AdminCommand {
   private HashKVResponse hash(RemoteCluster cluster, String url, long revision) {
     HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
     return await(
-        cluster.transport().call(Call.of(Rpc.HASH_KV, request).at(url).timeout(timeout(TIMEOUT))));
+        cluster
+            .transport()
+            .call(Call.of(Rpc.HASH_KV, request).at(url).timeout(timeout(DEFAULT_TIMEOUT))));
   }
 }

@@ -122,10 +122,10 @@ public final class MemberCommand {
       if (!hasLeader) {
         invocation.err().println("mooring: the member has no leader, so this list may be stale");
       }
-      if (json()) {
+      if (isJsonOutput()) {
         memberList
             .members()
-            .forEach(member -> invocation.out().println(SafeText.json(object(member))));
+            .forEach(member -> invocation.out().println(SafeText.json(toJson(member))));
       } else {
         TextTable table = new TextTable("NAME", "ID", "ROLE", "STATUS", "PEER URLS", "CLIENT URLS");
         memberList.members().forEach(member -> table.add(row(member)));
@@ -144,7 +144,7 @@ public final class MemberCommand {
           String.join(",", member.getClientURLsList()));
     }
 
-    private static JsonObject object(Member member) {
+    private static JsonObject toJson(Member member) {
       return new JsonObject()
           .put("name", member.getName())
           .put("id", MemberList.id(member))

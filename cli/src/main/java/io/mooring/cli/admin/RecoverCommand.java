@@ -44,7 +44,7 @@ public final class RecoverCommand implements Command {
   public int run(Invocation invocation) {
     PrintStream out = invocation.out();
     invocation.host().disableLogging();
-    try (StoppedMember member = StoppedMember.open(location.settings(invocation))) {
+    try (StoppedMember member = StoppedMember.open(location.readConfig(invocation))) {
       Survivor survivor = member.survivor();
       String id = Long.toHexString(survivor.identity().memberId());
       String name = survivor.name().isEmpty() ? id : survivor.name();

@@ -24,7 +24,7 @@ public final class VerifyCommand implements Command {
   @Override
   public int run(Invocation invocation) {
     invocation.host().disableLogging();
-    try (StoppedMember member = StoppedMember.openToVerify(location.settings(invocation))) {
+    try (StoppedMember member = StoppedMember.openToVerify(location.readConfig(invocation))) {
       if (member.clearDisprovedMarker()) {
         invocation.out().println("Cleared the corruption marker.");
       }

@@ -73,11 +73,11 @@ public final class AuthCommand {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
-      boolean on = await(cluster.client().auth().isEnabled());
+      boolean enabled = await(cluster.client().auth().isEnabled());
       print(
           invocation,
-          "authentication is " + (on ? "enabled" : "disabled"),
-          JsonObject.of("enabled", on));
+          "authentication is " + (enabled ? "enabled" : "disabled"),
+          JsonObject.of("enabled", enabled));
       return 0;
     }
   }

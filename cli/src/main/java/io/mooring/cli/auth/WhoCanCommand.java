@@ -44,7 +44,7 @@ final class WhoCanCommand implements Command {
   @Override
   public int run(Invocation invocation) {
     var requested = keys.range();
-    KeyRange range = KeyRange.of(proto(requested.start()), proto(requested.end()));
+    KeyRange range = KeyRange.of(toByteString(requested.start()), toByteString(requested.end()));
     try (RemoteCluster cluster = options.open(invocation)) {
       print(readTable(cluster), range, invocation.out());
       return 0;
@@ -90,7 +90,7 @@ final class WhoCanCommand implements Command {
     return table;
   }
 
-  private static ByteString proto(Bytes bytes) {
+  private static ByteString toByteString(Bytes bytes) {
     return ByteString.copyFrom(bytes.toArray());
   }
 }

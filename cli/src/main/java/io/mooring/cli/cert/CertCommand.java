@@ -36,7 +36,7 @@ public final class CertCommand {
   private static final int MAX_DAYS = 3_650;
 
   /** Creates the CAs and member certificates for 127.0.0.1, and returns the member's directory. */
-  public static Path forLoopback(Path root) {
+  public static Path createForLoopback(Path root) {
     CertDirectory directory = new CertDirectory(root, root.resolve(CertDirectory.AUTHORITY));
     Map<String, List<String>> member = Map.of("loopback", List.of("127.0.0.1"));
     PrintStream silent =
@@ -111,7 +111,7 @@ public final class CertCommand {
     @Override
     void run(CertDirectory directory, Instant now, Duration validity, Invocation invocation)
         throws IOException {
-      new CertIssuer(directory, subjects(members, true), now, validity, invocation.out())
+      new CertIssuer(directory, parseSubjects(members, true), now, validity, invocation.out())
           .issueMemberCertificates();
     }
   }
@@ -137,7 +137,7 @@ public final class CertCommand {
         invocation.noteIgnored(
             "--new-ca", "the CA in " + directory.caDirectory() + " already exists and is used");
       }
-      new CertIssuer(directory, subjects(names, false), now, validity, invocation.out())
+      new CertIssuer(directory, parseSubjects(names, false), now, validity, invocation.out())
           .issueClientCertificates(newCa);
     }
   }
@@ -154,12 +154,12 @@ public final class CertCommand {
     void run(CertDirectory directory, Instant now, Duration validity, Invocation invocation)
         throws IOException {
       new CertRenewal(directory, now, validity)
-          .run(subjects(names, false).keySet(), invocation.out());
+          .run(parseSubjects(names, false).keySet(), invocation.out());
     }
   }
 
   /** Parses the arguments into a map from name to hosts. Only members have hosts. */
-  private static Map<String, List<String>> subjects(List<String> words, boolean member) {
+  private static Map<String, List<String>> parseSubjects(List<String> words, boolean forMembers) {
     Map<String, List<String>> subjects = new LinkedHashMap<>();
     for (String word : words) {
       int equals = word.indexOf('=');
@@ -172,18 +172,21 @@ public final class CertCommand {
             name,
             "must contain only letters, digits and -_.@, and must not be authority or clients");
       }
-      if (member == equals < 0) {
+      if (forMembers == equals < 0) {
         throw UsageException.invalid(
-            "cert", word, member ? "must be NAME=HOST[,HOST...]" : "must be a name without hosts");
+            "cert",
+            word,
+            forMembers ? "must be NAME=HOST[,HOST...]" : "must be a name without hosts");
       }
-      if (subjects.put(name, member ? hosts(word.substring(equals + 1)) : List.of()) != null) {
+      if (subjects.put(name, forMembers ? parseHosts(word.substring(equals + 1)) : List.of())
+          != null) {
         throw UsageException.invalid("cert", name, "is specified more than once");
       }
     }
     return subjects;
   }
 
-  private static List<String> hosts(String text) {
+  private static List<String> parseHosts(String text) {
     List<String> hosts = List.of(text.split(",", -1));
     for (String host : hosts) {
       if (!host.matches("(\\*\\.)?[\\w.-]+|[0-9a-fA-F:.]+")) {

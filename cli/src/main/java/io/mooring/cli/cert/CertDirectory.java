@@ -81,8 +81,8 @@ record CertDirectory(Path root, Path caDirectory) {
                   + " or specify the location with --dir or --ca-dir")
               .formatted(caDirectory.toAbsolutePath()));
     }
-    Instant begin = CertifiedKey.readCertificate(caCertificate(ca)).getNotBefore().toInstant();
-    return new CertificateAuthority(CertifiedKey.read(caCertificate(ca), caKey(ca), begin));
+    Instant notBefore = CertifiedKey.readCertificate(caCertificate(ca)).getNotBefore().toInstant();
+    return new CertificateAuthority(CertifiedKey.read(caCertificate(ca), caKey(ca), notBefore));
   }
 
   /**

@@ -55,8 +55,8 @@ final class CertIssuer {
     List<Path> directories = newDirectories(directory::member);
     directory.checkCreatable(CLIENT_CA);
     directory.checkCreatable(PEER_CA);
-    CertificateAuthority clients = loadOrCreateCa(CLIENT_CA, true);
-    CertificateAuthority peers = loadOrCreateCa(PEER_CA, true);
+    CertificateAuthority clientCa = loadOrCreateCa(CLIENT_CA, true);
+    CertificateAuthority peerCa = loadOrCreateCa(PEER_CA, true);
     for (Map.Entry<String, List<String>> member : subjects.entrySet()) {
       String name = member.getKey();
       List<String> hosts = member.getValue();
@@ -64,14 +64,14 @@ final class CertIssuer {
       Files.createDirectories(target, FileModes.privateDirectory());
       List<String> clientHosts =
           Stream.concat(hosts.stream(), LOCAL_HOSTS.stream()).distinct().toList();
-      clients
+      clientCa
           .issue(name, clientHosts, Use.SERVER, now, validity)
           .write(target.resolve("server.crt"), target.resolve("server.key"));
-      peers
+      peerCa
           .issue(name, hosts, Use.PEER, now, validity)
           .write(target.resolve("peer.crt"), target.resolve("peer.key"));
-      writeAuthority(clients, target, CLIENT_CA);
-      writeAuthority(peers, target, PEER_CA);
+      writeCaCertificate(clientCa, target, CLIENT_CA);
+      writeCaCertificate(peerCa, target, PEER_CA);
     }
     print(directories, "member");
     out.println("Start each member with https URLs and its own certificate directory:");
@@ -93,14 +93,14 @@ final class CertIssuer {
   void issueClientCertificates(boolean newCa) throws IOException {
     List<Path> directories = newDirectories(directory::client);
     directory.checkCreatable(CLIENT_CA);
-    CertificateAuthority clients = loadOrCreateCa(CLIENT_CA, newCa);
+    CertificateAuthority clientCa = loadOrCreateCa(CLIENT_CA, newCa);
     for (String name : subjects.keySet()) {
       Path target = directory.client(name);
       Files.createDirectories(target, FileModes.privateDirectory());
-      clients
+      clientCa
           .issue(name, List.of(), Use.CLIENT, now, validity)
           .write(target.resolve("client.crt"), target.resolve("client.key"));
-      writeAuthority(clients, target, CLIENT_CA);
+      writeCaCertificate(clientCa, target, CLIENT_CA);
     }
     print(directories, "client");
     out.println("Pass the directory to any command, or set ETCDCTL_CERTS_DIR:");
@@ -143,18 +143,18 @@ final class CertIssuer {
       return created;
     }
     CertificateAuthority ca = directory.readCa(name);
-    Instant end = ca.key().certificate().getNotAfter().toInstant();
-    if (now.isAfter(end)) {
+    Instant notAfter = ca.key().certificate().getNotAfter().toInstant();
+    if (now.isAfter(notAfter)) {
       throw new StartupException(
           "cert: %s expired at %s; run \"mooring cert renew\" first"
-              .formatted(directory.caCertificate(name), end));
+              .formatted(directory.caCertificate(name), notAfter));
     }
     return ca;
   }
 
-  private static void writeAuthority(CertificateAuthority authority, Path target, String name)
+  private static void writeCaCertificate(CertificateAuthority authority, Path target, String name)
       throws IOException {
     CertifiedKey.write(
-        target.resolve(name + ".crt"), CertifiedKey.pem(authority.key().certificate()));
+        target.resolve(name + ".crt"), CertifiedKey.toPem(authority.key().certificate()));
   }
 }

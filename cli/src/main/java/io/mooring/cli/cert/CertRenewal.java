@@ -64,8 +64,8 @@ final class CertRenewal {
     }
     for (Map.Entry<Path, String> change : changes.entrySet()) {
       replace(change.getKey(), change.getValue());
-      Instant end = CertifiedKey.readCertificate(change.getKey()).getNotAfter().toInstant();
-      out.println("renewed " + change.getKey() + ", valid until " + end);
+      Instant notAfter = CertifiedKey.readCertificate(change.getKey()).getNotAfter().toInstant();
+      out.println("renewed " + change.getKey() + ", valid until " + notAfter);
     }
     out.println();
     out.println(
@@ -93,14 +93,14 @@ final class CertRenewal {
   }
 
   private void renew(Path file, String caName) throws IOException {
-    CertificateAuthority ca = cas.computeIfAbsent(caName, this::readCa);
+    CertificateAuthority ca = cas.computeIfAbsent(caName, this::readOrRenewCa);
     X509Certificate old = CertifiedKey.readCertificate(file);
     if (!ca.hasSigned(old)) {
       throw new StartupException(
           "cert: %s was not signed by %s; specify its CA with --ca-dir"
               .formatted(file, directory.caCertificate(caName)));
     }
-    changes.put(file, CertifiedKey.pem(ca.renew(old, now, validity)));
+    changes.put(file, CertifiedKey.toPem(ca.renew(old, now, validity)));
     Path copy = file.resolveSibling(caName + ".crt");
     if (Files.exists(copy)) {
       X509Certificate trusted = CertifiedKey.readCertificate(copy);
@@ -108,19 +108,19 @@ final class CertRenewal {
       if (trusted.getPublicKey().equals(current.getPublicKey()) && !trusted.equals(current)) {
         // Replace only this certificate, because the file may also contain other CAs.
         String text = Files.readString(copy);
-        changes.put(copy, text.replace(CertifiedKey.pem(trusted), CertifiedKey.pem(current)));
+        changes.put(copy, text.replace(CertifiedKey.toPem(trusted), CertifiedKey.toPem(current)));
       }
     }
   }
 
-  private CertificateAuthority readCa(String name) {
+  private CertificateAuthority readOrRenewCa(String name) {
     CertificateAuthority ca = directory.readCa(name);
     X509Certificate old = ca.key().certificate();
     if (old.getNotAfter().toInstant().isAfter(now.plus(validity))) {
       return ca;
     }
     X509Certificate renewed = ca.renew(old, now, CertDirectory.CA_VALIDITY);
-    changes.put(directory.caCertificate(name), CertifiedKey.pem(renewed));
+    changes.put(directory.caCertificate(name), CertifiedKey.toPem(renewed));
     return new CertificateAuthority(new CertifiedKey(ca.key().key(), List.of(renewed)));
   }
 

@@ -100,7 +100,7 @@ public final class ClusterCommand {
     }
 
     private static void checkAllStopped(LocalCluster existing) {
-      if (!existing.running().isEmpty()) {
+      if (!existing.runningMembers().isEmpty()) {
         throw new StartupException(
             "cluster: the members are running with different flags; first run: "
                 + existing.clusterCommand("stop"));

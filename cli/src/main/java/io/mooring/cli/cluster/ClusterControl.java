@@ -75,7 +75,7 @@ final class ClusterControl {
         out.println(member.name() + " is already running as process " + running.pid());
       }
     }
-    List<Path> created =
+    List<Path> newPaths =
         Stream.concat(Stream.of(cluster.file()), configs.directories())
             .filter(path -> Files.notExists(path, LinkOption.NOFOLLOW_LINKS))
             .toList();
@@ -87,7 +87,7 @@ final class ClusterControl {
     } catch (StartupException e) {
       stop(started); // a partial cluster would be useless but still occupy the ports
       if (saved == null) {
-        created.forEach(ClusterControl::delete);
+        newPaths.forEach(ClusterControl::delete);
       } else {
         saved.save();
       }
@@ -106,7 +106,7 @@ final class ClusterControl {
   /** Prints the member table, and returns whether all members are running. */
   boolean status() {
     printMembers();
-    return cluster.running().equals(cluster.members());
+    return cluster.runningMembers().equals(cluster.members());
   }
 
   void stop() {
@@ -233,8 +233,8 @@ final class ClusterControl {
       return status != null && status.leaderId() != 0;
     }
     try {
-      int limitMs = (int) STATUS_TIMEOUT.toMillis();
-      HttpURLConnection check = MemberHttp.open(remote, member.clientUrl() + "/readyz", limitMs);
+      int timeoutMs = (int) STATUS_TIMEOUT.toMillis();
+      HttpURLConnection check = MemberHttp.open(remote, member.clientUrl() + "/readyz", timeoutMs);
       return MemberHttp.send(check, null).status() == HttpURLConnection.HTTP_OK;
     } catch (IOException e) {
       return false;

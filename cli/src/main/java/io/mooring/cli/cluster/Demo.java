@@ -40,7 +40,7 @@ final class Demo implements AutoCloseable {
   private final TemporaryDirectory directory;
   private final LocalCluster cluster;
   private final DemoServices services;
-  private final List<RunningMember> nodes = new CopyOnWriteArrayList<>();
+  private final List<RunningMember> members = new CopyOnWriteArrayList<>();
 
   /**
    * The first startup failure. It aborts the startup of the other members, which might otherwise
@@ -102,7 +102,7 @@ final class Demo implements AutoCloseable {
             "--log-level=error",
             "--preset=registry",
             "--auto-compaction-retention=10m",
-            DemoDatabases.FLAG);
+            DemoDatabases.ALLOW_PROBES_FLAG);
     return requested.withFlags(Stream.concat(demoFlags, requested.flags().stream()).toList());
   }
 
@@ -130,10 +130,10 @@ final class Demo implements AutoCloseable {
   public void close() {
     services.close();
     List<CompletableFuture<Void>> closing =
-        nodes.stream()
+        members.stream()
             .map(node -> CompletableFuture.runAsync(node::close, Demo::runOnNewThread))
             .toList();
-    nodes.clear();
+    members.clear();
     closing.forEach(Demo::await);
     delete(directory);
   }
@@ -151,7 +151,7 @@ final class Demo implements AutoCloseable {
     services.start();
     out.printf(
         "Started a %s-member demo cluster (%s) with sample services.%n",
-        nodes.size(), String.join(", ", cluster.engines()));
+        members.size(), String.join(", ", cluster.engines()));
     out.println();
     ConsoleUrl.of(configs.all().get(0)).ifPresent(url -> out.printf("Console: %s%n%n", url));
     configs.dnsAddresses().ifPresent(addresses -> out.printf("DNS: %s%n%n", addresses));
@@ -176,7 +176,7 @@ final class Demo implements AutoCloseable {
 
   private void start(NodeConfig config) {
     try {
-      nodes.add(RunningMember.start(config, Demo::fatal, this::abortOnFailure, () -> {}));
+      members.add(RunningMember.start(config, Demo::onFatalError, this::abortOnFailure, () -> {}));
     } catch (RuntimeException e) {
       Object cause =
           e instanceof StartupException || e instanceof ConfigException ? e.getMessage() : e;
@@ -195,7 +195,7 @@ final class Demo implements AutoCloseable {
     new Thread(task, "demo").start();
   }
 
-  private static void fatal(String where, Throwable cause) {
+  private static void onFatalError(String where, Throwable cause) {
     try {
       LoggerFactory.getLogger(Demo.class)
           .error("stopping member after a fatal error: {}", FatalReason.of(where, cause).text());

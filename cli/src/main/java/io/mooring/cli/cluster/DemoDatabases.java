@@ -22,7 +22,7 @@ import java.util.Map;
 final class DemoDatabases implements AutoCloseable {
 
   /** The server flag that allows the members to probe these sockets. */
-  static final String FLAG = "--health-check-networks=127.0.0.1";
+  static final String ALLOW_PROBES_FLAG = "--health-check-networks=127.0.0.1";
 
   private static final long UP_MS = 90_000;
   private static final long DOWN_MS = 30_000;
@@ -39,7 +39,7 @@ final class DemoDatabases implements AutoCloseable {
     register("primary", listen(0).await());
     NetServer replica = listen(0).await();
     register("replica", replica);
-    failLater(replica, replica.actualPort());
+    scheduleOutage(replica, replica.actualPort());
   }
 
   private Future<NetServer> listen(int port) {
@@ -53,19 +53,19 @@ final class DemoDatabases implements AutoCloseable {
     InstanceName name = new InstanceName(ServiceName.of("orders-db"), id);
     InstanceDraft draft =
         InstanceDraft.of(name, "api", List.of("postgres://" + address), Map.of("role", id))
-            .put(new HealthCheck("tcp", probe, 0, 0, 0, HealthCheck.State.PASSING, ""));
+            .putCheck(new HealthCheck("tcp", probe, 0, 0, 0, HealthCheck.State.PASSING, ""));
     cluster.await(
         cluster.client().put(name.servingKey(), draft.toStored(OverrideValue.NONE).encode()));
   }
 
-  private void failLater(NetServer server, int port) {
+  private void scheduleOutage(NetServer server, int port) {
     var unused =
         vertx
             .timer(UP_MS)
             .compose(due -> server.close())
             .compose(closed -> vertx.timer(DOWN_MS))
             .compose(due -> listen(port))
-            .onSuccess(again -> failLater(again, port));
+            .onSuccess(again -> scheduleOutage(again, port));
   }
 
   @Override

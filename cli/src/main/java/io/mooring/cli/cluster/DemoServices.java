@@ -29,7 +29,7 @@ final class DemoServices implements AutoCloseable {
   private static final List<String> TEAMS =
       List.of("shop", "shop", "orders", "billing", "discovery");
   private static final int INSTANCES = 2 * NAMES.size();
-  private static final long CHANGE_NS = TimeUnit.SECONDS.toNanos(10);
+  private static final long REPLACEMENT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final RemoteCluster cluster;
   private final DemoWorkload workload;
@@ -117,7 +117,7 @@ final class DemoServices implements AutoCloseable {
   }
 
   private void replaceOldestLater(int number) {
-    cluster.transport().schedule(CHANGE_NS, () -> replaceOldest(number));
+    cluster.transport().schedule(REPLACEMENT_INTERVAL_NS, () -> replaceOldest(number));
   }
 
   /** Registers a new instance and, only if that succeeds, deregisters the oldest one. */

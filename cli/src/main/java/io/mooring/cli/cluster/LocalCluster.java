@@ -74,7 +74,7 @@ public record LocalCluster(
       return Optional.of(directory)
           .filter(LocalCluster::exists)
           .map(LocalCluster::load)
-          .filter(cluster -> cluster.portOffset == 0 && !cluster.running().isEmpty())
+          .filter(cluster -> cluster.portOffset == 0 && !cluster.runningMembers().isEmpty())
           .map(LocalCluster::endpoints);
     } catch (StartupException unreadable) {
       return Optional.empty(); // only mooring cluster needs the file, and it reports the error
@@ -82,13 +82,13 @@ public record LocalCluster(
   }
 
   /** Returns the members whose processes are running. */
-  List<LocalMember> running() {
+  List<LocalMember> runningMembers() {
     return members().stream().filter(member -> PidFile.findProcess(member) != null).toList();
   }
 
   /** Returns whether enough members are running to elect a leader. */
   boolean hasQuorum() {
-    return running().size() > engines.size() / 2;
+    return runningMembers().size() > engines.size() / 2;
   }
 
   /** Returns a command line that connects to this cluster. */
@@ -189,8 +189,8 @@ public record LocalCluster(
   }
 
   /** Returns a copy with different flags. */
-  LocalCluster withFlags(List<String> other) {
-    return new LocalCluster(directory, engines, portOffset, other);
+  LocalCluster withFlags(List<String> newFlags) {
+    return new LocalCluster(directory, engines, portOffset, newFlags);
   }
 
   /**
@@ -201,12 +201,14 @@ public record LocalCluster(
    *     change
    */
   LocalCluster withEngine(int number, String engine) {
-    String forAll =
+    String sharedEngine =
         CommandLineParser.parse(flags.toArray(String[]::new)).flags().get("storage-engine");
-    if (forAll != null && !forAll.equals(engine) && !member(number).engine().equals(engine)) {
+    if (sharedEngine != null
+        && !sharedEngine.equals(engine)
+        && !member(number).engine().equals(engine)) {
       throw new StartupException(
           "cluster: all members have the flag --storage-engine %s; to replace the flags, run: %s"
-              .formatted(forAll, clusterCommand("start") + " -- FLAGS"));
+              .formatted(sharedEngine, clusterCommand("start") + " -- FLAGS"));
     }
     List<String> changed = new ArrayList<>(engines);
     changed.set(number - 1, engine);

@@ -29,7 +29,7 @@ final class MemberFlags {
   private static final String LISTENER_PREFIX = "listen-";
 
   /** Matches log outputs that are not regular files, which all members can therefore share. */
-  private static final Pattern STREAM =
+  private static final Pattern SHAREABLE_OUTPUT =
       Pattern.compile("|default|stderr|stdout|systemd/journal|(file:/*)?/dev/[^/]+");
 
   /** Matches a port in a list of addresses, except port 0, for which the OS picks a free port. */
@@ -81,15 +81,15 @@ final class MemberFlags {
 
   /** Prefixes a file name with the member's name, as in {@code logs/infra1-audit.log}. */
   private static String memberFile(String path, LocalMember member) {
-    if (STREAM.matcher(path).matches()) {
+    if (SHAREABLE_OUTPUT.matcher(path).matches()) {
       return path;
     }
     int nameStart = Math.max(path.lastIndexOf('/'), path.lastIndexOf(':')) + 1;
     return path.substring(0, nameStart) + member.name() + "-" + path.substring(nameStart);
   }
 
-  private static String addToPorts(String addresses, int step) {
+  private static String addToPorts(String addresses, int offset) {
     return PORT.matcher(addresses)
-        .replaceAll(port -> Integer.toString(Integer.parseInt(port.group()) + step));
+        .replaceAll(port -> Integer.toString(Integer.parseInt(port.group()) + offset));
   }
 }

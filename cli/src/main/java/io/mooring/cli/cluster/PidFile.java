@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class PidFile {
 
   /** The start time to record if the OS does not report one. */
-  private static final String UNKNOWN = Instant.EPOCH.toString();
+  private static final String UNKNOWN_START_TIME = Instant.EPOCH.toString();
 
   private PidFile() {}
 
@@ -41,10 +41,11 @@ final class PidFile {
   /**
    * Starts a member in a process that outlives this one, with its output redirected to a log file.
    *
-   * @param java the command that launches this program, without program arguments
+   * @param javaCommand the command that launches this program, without program arguments
    */
-  static ProcessHandle startProcess(LocalCluster cluster, LocalMember member, List<String> java) {
-    List<String> command = new ArrayList<>(java);
+  static ProcessHandle startProcess(
+      LocalCluster cluster, LocalMember member, List<String> javaCommand) {
+    List<String> command = new ArrayList<>(javaCommand);
     command.addAll(cluster.arguments(member));
     try {
       ProcessHandle process =
@@ -62,6 +63,6 @@ final class PidFile {
   }
 
   private static String startTime(ProcessHandle process) {
-    return process.info().startInstant().map(Instant::toString).orElse(UNKNOWN);
+    return process.info().startInstant().map(Instant::toString).orElse(UNKNOWN_START_TIME);
   }
 }

@@ -63,11 +63,11 @@ public abstract class ClientCommand implements Command {
 
   /** Prints a result as text or JSON, depending on {@code --write-out}. */
   protected final void print(Invocation invocation, String plainText, JsonObject object) {
-    invocation.out().println(json() ? SafeText.json(object) : plainText);
+    invocation.out().println(isJsonOutput() ? SafeText.json(object) : plainText);
   }
 
   /** Returns whether JSON output was requested. */
-  protected final boolean json() {
+  protected final boolean isJsonOutput() {
     return format.equals("json");
   }
 
@@ -110,7 +110,7 @@ public abstract class ClientCommand implements Command {
         return run(cluster, invocation);
       } catch (MooringException e) {
         if (e.reason() != MooringException.Reason.OUTCOME_UNKNOWN) {
-          throw failure(e, cluster);
+          throw toCommandError(e, cluster);
         }
         invocation.err().println("mooring: " + SafeText.message(String.valueOf(e.getMessage())));
         return OUTCOME_UNKNOWN;
@@ -118,7 +118,7 @@ public abstract class ClientCommand implements Command {
     }
   }
 
-  private StartupException failure(MooringException cause, RemoteCluster cluster) {
+  private StartupException toCommandError(MooringException cause, RemoteCluster cluster) {
     for (EtcdError error : EtcdError.values()) {
       String text = StatusException.is(cause, error) ? explain(error, cluster) : null;
       if (text != null) {

@@ -97,8 +97,8 @@ public final class CommandParser {
     }
     Command leaf = command.getCommand() instanceof Command found ? found : null;
     List<String> commandArguments = leaf == null ? words : leaf.takeServerFlags(words);
-    int operands = commandArguments.indexOf(END_OF_OPTIONS);
-    List<String> options = operands < 0 ? words : words.subList(0, operands);
+    int endOfOptionsIndex = commandArguments.indexOf(END_OF_OPTIONS);
+    List<String> options = endOfOptionsIndex < 0 ? words : words.subList(0, endOfOptionsIndex);
     if (options.contains("--help") || options.contains("-h")) {
       return invocation -> {
         invocation.out().print(help(leaf == null ? command : leaf.helpTopic(command, options)));
@@ -110,7 +110,7 @@ public final class CommandParser {
       throw usageError(command, command.getCommandName() + " requires a subcommand: " + names);
     }
     CommandSpec spec = command.getCommandSpec();
-    List<String> line = new ArrayList<>(List.of(name(spec).split(" ", -1)));
+    List<String> line = new ArrayList<>(List.of(fullName(spec).split(" ", -1)));
     line.addAll(normalizeOptions(spec, commandArguments));
     try {
       spec.root().commandLine().parseArgs(line.toArray(String[]::new));
@@ -191,7 +191,7 @@ public final class CommandParser {
       return describeUnmatched(spec, unmatched.get(0), line);
     }
     if (failure instanceof MissingParameterException e) {
-      return name(spec)
+      return fullName(spec)
           + " requires "
           + e.getMissing().stream().map(CommandParser::label).collect(Collectors.joining(" and "));
     }
@@ -202,7 +202,7 @@ public final class CommandParser {
 
   private static String describeUnmatched(CommandSpec spec, String word, List<String> line) {
     boolean mayBeSecret =
-        Secrets.hasCredentialOption(line) || name(spec).matches("put|user (add|passwd)");
+        Secrets.hasCredentialOption(line) || fullName(spec).matches("put|user (add|passwd)");
     if (!word.startsWith("-")) {
       return ConfigException.unexpectedArgument(word, mayBeSecret);
     }
@@ -227,7 +227,7 @@ public final class CommandParser {
   }
 
   /** Returns a command's full name, such as {@code snapshot save}. */
-  private static String name(CommandSpec spec) {
+  private static String fullName(CommandSpec spec) {
     return spec.qualifiedName().substring(spec.root().name().length() + 1);
   }
 

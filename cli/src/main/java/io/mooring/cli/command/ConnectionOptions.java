@@ -33,7 +33,7 @@ public final class ConnectionOptions extends CredentialOptions {
    * @param timeout the timeout for each call
    */
   public RemoteCluster open(Invocation invocation, Duration timeout) {
-    RemoteCluster cluster = new RemoteCluster(completeValues(invocation), timeout);
+    RemoteCluster cluster = new RemoteCluster(prepareValues(invocation), timeout);
     noteIgnoredTls(invocation, cluster.tls());
     if (hasPasswordFlag() && cluster.authenticateRequest() == null) {
       invocation.noteIgnored("--password", "--user is not set");
@@ -43,12 +43,12 @@ public final class ConnectionOptions extends CredentialOptions {
 
   /** Opens a client for a single endpoint, for calls that must all reach the same member. */
   public RemoteCluster openAt(Invocation invocation, String endpoint) {
-    Map<String, String> values = completeValues(invocation);
+    Map<String, String> values = prepareValues(invocation);
     values.put("endpoints", endpoint);
     return new RemoteCluster(values, JOB_TIMEOUT);
   }
 
-  private Map<String, String> completeValues(Invocation invocation) {
+  private Map<String, String> prepareValues(Invocation invocation) {
     invocation.host().disableLogging();
     Map<String, String> values = valuesWithPassword(invocation);
     values.computeIfAbsent("endpoints", name -> invocation.host().defaultEndpoints().orElse(null));

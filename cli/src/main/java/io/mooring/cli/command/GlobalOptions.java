@@ -16,7 +16,7 @@ public final class GlobalOptions {
   /** The only global option that takes no value. The launcher script special-cases it too. */
   private static final String SKIP_TLS_VERIFY = "insecure-skip-tls-verify";
 
-  private static final Set<String> WITH_VALUE =
+  private static final Set<String> OPTIONS_WITH_VALUE =
       Set.of(
           "endpoints",
           "user",
@@ -42,7 +42,7 @@ public final class GlobalOptions {
     while (at < words.size()) {
       String word = words.get(at);
       String name = optionName(word);
-      if (WITH_VALUE.contains(name)) {
+      if (OPTIONS_WITH_VALUE.contains(name)) {
         at += word.contains("=") ? 1 : 2;
       } else if (name.equals(SKIP_TLS_VERIFY)) {
         at++;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends HTTP requests to a member. All methods block. */
 public final class MemberHttp {
 
-  private static final int MAX_BYTES = 64 << 20;
+  private static final int MAX_RESPONSE_BYTES = 64 << 20;
   private static final int CONNECT_TIMEOUT_MS = 3_000;
 
   /** An HTTP response. {@code body} is empty unless the response body is a JSON object. */
@@ -33,7 +33,7 @@ public final class MemberHttp {
   /** Sends a GET, or a POST if there is a body. */
   public static Response send(HttpURLConnection request, @Nullable JsonObject body)
       throws IOException {
-    return read(write(request, body));
+    return read(writeBody(request, body));
   }
 
   /**
@@ -53,26 +53,26 @@ public final class MemberHttp {
     // The JDK treats 0 as an infinite timeout.
     int timeoutMs = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeout.toMillis()));
     IOException failure = new IOException("this API is not available over a Unix socket");
-    String failed = null;
+    String failedUrl = null;
     for (String url : cluster.httpEndpoints()) {
-      if (failed != null) {
-        onSkip.accept(failed);
+      if (failedUrl != null) {
+        onSkip.accept(failedUrl);
       }
       try {
-        HttpURLConnection response = write(open(cluster, url + path, timeoutMs), body);
+        HttpURLConnection response = writeBody(open(cluster, url + path, timeoutMs), body);
         AuthenticateRequest authRequest = cluster.authenticateRequest();
         if (response.getResponseCode() == HttpURLConnection.HTTP_UNAUTHORIZED
             && authRequest != null) {
           var unused = read(response); // frees the connection for the retry
           response = open(cluster, url + path, timeoutMs);
           response.setRequestProperty("Authorization", authorization(cluster, authRequest));
-          write(response, body).getResponseCode();
+          writeBody(response, body).getResponseCode();
         }
         cluster.preferHttpEndpoint(url);
         return response;
       } catch (IOException e) {
         failure = e;
-        failed = url;
+        failedUrl = url;
       }
     }
     throw failure;
@@ -89,7 +89,7 @@ public final class MemberHttp {
         + Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static HttpURLConnection write(HttpURLConnection request, @Nullable JsonObject body)
+  private static HttpURLConnection writeBody(HttpURLConnection request, @Nullable JsonObject body)
       throws IOException {
     if (body != null) {
       request.setDoOutput(true);
@@ -108,16 +108,18 @@ public final class MemberHttp {
             : request.getErrorStream()) {
       return new Response(
           status,
-          in == null ? new JsonObject() : new JsonObject(Buffer.buffer(in.readNBytes(MAX_BYTES))));
+          in == null
+              ? new JsonObject()
+              : new JsonObject(Buffer.buffer(in.readNBytes(MAX_RESPONSE_BYTES))));
     } catch (DecodeException e) {
       return new Response(status, new JsonObject());
     }
   }
 
   /** Sends a GET and returns the body as text. Throws if the response has an error status. */
-  public static String text(HttpURLConnection request) throws IOException {
+  public static String readText(HttpURLConnection request) throws IOException {
     try (InputStream in = request.getInputStream()) {
-      return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
+      return new String(in.readNBytes(MAX_RESPONSE_BYTES), StandardCharsets.UTF_8);
     }
   }
 
@@ -130,9 +132,9 @@ public final class MemberHttp {
     request.setReadTimeout(timeoutMs);
     ClientTls tls = cluster.tls();
     if (tls != null && request instanceof HttpsURLConnection secure) {
-      secure.setSSLSocketFactory(tls.sockets());
-      if (!tls.verifies()) {
-        secure.setHostnameVerifier((host, session) -> !tls.verifies());
+      secure.setSSLSocketFactory(tls.socketFactory());
+      if (!tls.verifiesServer()) {
+        secure.setHostnameVerifier((host, session) -> !tls.verifiesServer());
       }
     }
     return request;

@@ -41,17 +41,18 @@ public final class NamespaceOption {
       return requested;
     }
     if (get().isDefault()) {
-      KeyRange others = KeyRange.prefix(Namespace.DIRECTORY);
-      if (requested.contains(others.start()) || others.contains(requested.start())) {
+      KeyRange otherNamespaces = KeyRange.prefix(Namespace.DIRECTORY);
+      if (requested.contains(otherNamespaces.start())
+          || otherNamespaces.contains(requested.start())) {
         throw UsageException.invalid(
             "namespace", name, "keys under " + Namespace.DIRECTORY + " belong to other namespaces");
       }
       return requested;
     }
     Bytes root = Bytes.of(get().root());
-    KeyRange whole = KeyRange.prefix(root.concat(SLASH));
+    KeyRange namespaceRange = KeyRange.prefix(root.concat(SLASH));
     if (requested.equals(KeyRange.all())) {
-      return whole;
+      return namespaceRange;
     }
     if (!requested.start().startsWith(SLASH)) {
       throw UsageException.invalid(
@@ -63,6 +64,7 @@ public final class NamespaceOption {
     }
     // A range end without a leading slash sorts after all of the namespace's keys.
     return KeyRange.between(
-        start, requested.end().startsWith(SLASH) ? root.concat(requested.end()) : whole.end());
+        start,
+        requested.end().startsWith(SLASH) ? root.concat(requested.end()) : namespaceRange.end());
   }
 }

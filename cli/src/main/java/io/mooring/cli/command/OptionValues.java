@@ -9,8 +9,8 @@ import java.util.Locale;
 /** Parses option values. An invalid value causes a {@link UsageException} that names the option. */
 public final class OptionValues {
 
-  /** The first low surrogate. {@link #argument} adds it to each non-ASCII byte. */
-  private static final int ESCAPE = 0xdc00;
+  /** The first low surrogate. {@link #encodeArgument} adds it to each non-ASCII byte. */
+  private static final int ESCAPE_BASE = 0xdc00;
 
   private OptionValues() {}
 
@@ -65,8 +65,8 @@ public final class OptionValues {
   }
 
   /**
-   * Encodes an argument as UTF-8, or reverses {@link #argument}. Rejects an argument in which the
-   * JVM replaced undecodable bytes.
+   * Encodes an argument as UTF-8, or reverses {@link #encodeArgument}. Rejects an argument in which
+   * the JVM replaced undecodable bytes.
    */
   public static Bytes bytes(String name, String text) {
     if (text.contains("\ufffd")) {
@@ -75,7 +75,8 @@ public final class OptionValues {
               + " is not valid text in this locale's encoding; put accepts binary values on"
               + " standard input");
     }
-    if (text.chars().allMatch(c -> c < 0x80 || (c >= ESCAPE + 0x80 && c <= ESCAPE + 0xff))) {
+    if (text.chars()
+        .allMatch(c -> c < 0x80 || (c >= ESCAPE_BASE + 0x80 && c <= ESCAPE_BASE + 0xff))) {
       byte[] bytes = new byte[text.length()];
       for (int i = 0; i < bytes.length; i++) {
         bytes[i] = (byte) text.charAt(i);
@@ -89,10 +90,10 @@ public final class OptionValues {
    * Returns an argument that {@link #bytes} converts back to exactly these bytes. Non-ASCII bytes
    * become unpaired surrogates, which never occur in valid text.
    */
-  public static String argument(byte[] bytes) {
+  public static String encodeArgument(byte[] bytes) {
     StringBuilder text = new StringBuilder(bytes.length);
     for (byte value : bytes) {
-      text.append((char) (value >= 0 ? value : ESCAPE + Byte.toUnsignedInt(value)));
+      text.append((char) (value >= 0 ? value : ESCAPE_BASE + Byte.toUnsignedInt(value)));
     }
     return text.toString();
   }

@@ -51,10 +51,10 @@ public final class RangeOptions {
       return;
     }
     String slash = key.endsWith("/") ? "" : "/";
-    KeyRange below = KeyRange.prefix(range().start().concat(Bytes.of(slash)));
+    KeyRange prefixRange = KeyRange.prefix(range().start().concat(Bytes.of(slash)));
     long count;
     try {
-      count = client.execute(read.apply(below).countOnly()).count();
+      count = client.execute(read.apply(prefixRange).countOnly()).count();
     } catch (MooringException e) {
       return; // the hint is optional, and the user may not have permission to read the range
     }

@@ -104,7 +104,7 @@ public class TlsOptions {
       if ("true".equals(flags.get(ClientTls.SKIP_VERIFY))) {
         invocation.noteIgnored(prefix + ClientTls.SKIP_VERIFY, reason);
       }
-    } else if (!tls.verifies() && flags.containsKey("cacert")) {
+    } else if (!tls.verifiesServer() && flags.containsKey("cacert")) {
       // Only the CA is ignored. The option still enables TLS.
       invocation.noteIgnored(
           "the CA in " + prefix + "cacert", ClientTls.SKIP_VERIFY + " accepts any certificate");

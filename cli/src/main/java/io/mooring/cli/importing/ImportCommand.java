@@ -147,13 +147,13 @@ public final class ImportCommand implements Command {
     }
   }
 
-  private Map<String, String> targetOptions(Map<String, String> source) {
+  private Map<String, String> targetOptions(Map<String, String> sourceValues) {
     Map<String, String> options = new HashMap<>();
     BiConsumer<String, @Nullable String> set =
         (name, value) -> options.compute(name, (same, old) -> value == null ? old : value);
     if (user == null) {
-      set.accept("user", source.get("user"));
-      set.accept("password", source.get("password"));
+      set.accept("user", sourceValues.get("user"));
+      set.accept("password", sourceValues.get("password"));
     }
     set.accept("endpoints", endpoints);
     set.accept("user", user);

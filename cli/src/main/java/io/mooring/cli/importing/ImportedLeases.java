@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ImportedLeases {
 
-  private static final long RENEWAL_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(300);
+  private static final long RENEWAL_CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final long ROUND_TIMEOUT_SECONDS = 3;
 
   /**
@@ -44,7 +44,7 @@ final class ImportedLeases {
   /** The next renewal time by lease ID. Renewals run on the threads of the target's client. */
   private final Map<Long, Long> renewAtNs = new ConcurrentHashMap<>();
 
-  private volatile @Nullable Long expired;
+  private volatile @Nullable Long expiredLeaseId;
 
   ImportedLeases(RemoteCluster source, RemoteCluster target) {
     this.source = source;
@@ -59,10 +59,10 @@ final class ImportedLeases {
    */
   void resume() {
     checkNoneExpired();
-    Set<Long> targetIds = ids(target);
+    Set<Long> targetIds = listLeaseIds(target);
     for (long id : renewAtNs.keySet()) {
       if (!targetIds.contains(id)) {
-        throw expired(id);
+        throw leaseExpiredError(id);
       }
     }
     targetIds.forEach(id -> renewAtNs.put(id, System.nanoTime()));
@@ -70,7 +70,7 @@ final class ImportedLeases {
 
   /** Schedules the next renewal round. The rounds stop when the target's client is closed. */
   private void scheduleRenewal() {
-    target.transport().schedule(RENEWAL_CHECK_NS, this::renew);
+    target.transport().schedule(RENEWAL_CHECK_INTERVAL_NS, this::renew);
   }
 
   /** Sends all due renewals on one stream. Failed renewals are retried in the next round. */
@@ -130,7 +130,7 @@ final class ImportedLeases {
       long nextNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(response.getTTL()) / 3;
       renewAtNs.computeIfPresent(id, (same, old) -> nextNs);
     } else if (renewAtNs.remove(id) != null) {
-      expired = id;
+      expiredLeaseId = id;
     }
   }
 
@@ -140,13 +140,13 @@ final class ImportedLeases {
    * @throws StartupException with the ID of the expired lease
    */
   void checkNoneExpired() {
-    Long id = expired;
+    Long id = expiredLeaseId;
     if (id != null) {
-      throw expired(id);
+      throw leaseExpiredError(id);
     }
   }
 
-  private static StartupException expired(long id) {
+  private static StartupException leaseExpiredError(long id) {
     return new StartupException(
         String.format(
             Locale.ROOT,
@@ -173,7 +173,7 @@ final class ImportedLeases {
 
   /** Grants and revokes leases on the target to match the source. */
   void reconcile() {
-    Set<Long> sourceIds = ids(source);
+    Set<Long> sourceIds = listLeaseIds(source);
     sourceIds.forEach(this::ensureGranted);
     for (long id : List.copyOf(renewAtNs.keySet())) {
       // Keep a lease that still has keys, because their deletions may not have been replayed yet.
@@ -184,13 +184,14 @@ final class ImportedLeases {
     }
   }
 
-  private static Set<Long> ids(RemoteCluster cluster) {
+  private static Set<Long> listLeaseIds(RemoteCluster cluster) {
     return Set.copyOf(cluster.await(cluster.client().leases().list()));
   }
 
-  private static LeaseTimeToLiveResponse timeToLive(RemoteCluster cluster, long id, boolean keys) {
+  private static LeaseTimeToLiveResponse timeToLive(
+      RemoteCluster cluster, long id, boolean withKeys) {
     return cluster.call(
         Rpc.LEASE_TIME_TO_LIVE,
-        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build());
+        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(withKeys).build());
   }
 }

@@ -27,7 +27,7 @@ final class RevisionRequest {
    */
   static final int MAX_OPS = 32;
 
-  private static final int NESTED_OPS = 16;
+  private static final int MAX_NESTED_OPS = 16;
 
   private RevisionRequest() {}
 
@@ -49,8 +49,8 @@ final class RevisionRequest {
     }
     while (ops.size() > MAX_OPS) {
       List<RequestOp> groups = new ArrayList<>();
-      for (int i = 0; i < ops.size(); i += NESTED_OPS) {
-        groups.add(nested(ops.subList(i, Math.min(i + NESTED_OPS, ops.size()))));
+      for (int i = 0; i < ops.size(); i += MAX_NESTED_OPS) {
+        groups.add(nested(ops.subList(i, Math.min(i + MAX_NESTED_OPS, ops.size()))));
       }
       ops = groups;
     }
@@ -63,14 +63,14 @@ final class RevisionRequest {
    */
   static boolean looksLikeRangeDelete(List<Event> events) {
     for (int i = 0; i < events.size(); i++) {
-      if (!isDelete(events.get(i)) || (i > 0 && !ascending(events.get(i - 1), events.get(i)))) {
+      if (!isDelete(events.get(i)) || (i > 0 && !isAscending(events.get(i - 1), events.get(i)))) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean ascending(Event first, Event second) {
+  private static boolean isAscending(Event first, Event second) {
     return ByteString.unsignedLexicographicalComparator()
             .compare(first.getKv().getKey(), second.getKv().getKey())
         < 0;

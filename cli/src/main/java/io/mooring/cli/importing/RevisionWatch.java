@@ -82,9 +82,9 @@ final class RevisionWatch implements AutoCloseable {
    * @throws RemoteCluster.UnavailableException if the watch has ended but can be reopened
    * @throws StartupException if the next revision has been compacted, or the user may not read it
    */
-  @Nullable Revision next(long limitMs) {
+  @Nullable Revision next(long timeoutMs) {
     if (unread.isEmpty()) {
-      receive(limitMs);
+      receive(timeoutMs);
     }
     if (unread.isEmpty()) {
       return null;
@@ -97,10 +97,10 @@ final class RevisionWatch implements AutoCloseable {
     return new Revision(number, events);
   }
 
-  private void receive(long limitMs) {
+  private void receive(long timeoutMs) {
     Received next;
     try {
-      next = received.poll(limitMs, TimeUnit.MILLISECONDS);
+      next = received.poll(timeoutMs, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       throw new StartupException("interrupted");
     }

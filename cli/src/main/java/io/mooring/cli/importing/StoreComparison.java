@@ -68,10 +68,10 @@ final class StoreComparison {
     return String.format(Locale.ROOT, "%08x", targetHash.getHash());
   }
 
-  private static HashKVResponse hash(RemoteCluster member, long revision) {
+  private static HashKVResponse hash(RemoteCluster cluster, long revision) {
     HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
     try {
-      return member.call(Rpc.HASH_KV, request, HASH_TIMEOUT);
+      return cluster.call(Rpc.HASH_KV, request, HASH_TIMEOUT);
     } catch (UnavailableException e) {
       throw e;
     } catch (StartupException e) {
@@ -101,7 +101,7 @@ final class StoreComparison {
     }
   }
 
-  private static AuthStatusResponse authStatus(RemoteCluster member) {
-    return member.call(Rpc.AUTH_STATUS, AuthStatusRequest.getDefaultInstance());
+  private static AuthStatusResponse authStatus(RemoteCluster cluster) {
+    return cluster.call(Rpc.AUTH_STATUS, AuthStatusRequest.getDefaultInstance());
   }
 }

@@ -31,7 +31,7 @@ import java.util.function.BooleanSupplier;
 final class StoreReplicator {
 
   private static final long IDLE_POLL_MS = 500;
-  private static final long REPORT_NS = TimeUnit.SECONDS.toNanos(5);
+  private static final long REPORT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final RemoteCluster source;
@@ -42,7 +42,7 @@ final class StoreReplicator {
   private final PrintStream out;
 
   /** The last revision confirmed on the target, or -1 before the first comparison. */
-  private long revision = -1;
+  private long confirmedRevision = -1;
 
   /**
    * The last revision sent. Any revision up to this one may have been applied, even if no response
@@ -76,15 +76,15 @@ final class StoreReplicator {
           "the target (revision %s) is ahead of the source (revision %s). %s of this source"
               .formatted(targetRevision, sourceRevision, ImportCommand.START_OVER));
     }
-    if (revision < 0) {
+    if (confirmedRevision < 0) {
       comparison.check(targetRevision);
       out.printf("in sync at revision %s; replicating new changes to the target%n", targetRevision);
-    } else if (targetRevision < revision || targetRevision > lastSentRevision) {
-      throw unexpectedWriteError(targetRevision, revision);
+    } else if (targetRevision < confirmedRevision || targetRevision > lastSentRevision) {
+      throw unexpectedWriteError(targetRevision, confirmedRevision);
     } else {
       out.printf("reconnected at revision %s%n", targetRevision);
     }
-    revision = targetRevision;
+    confirmedRevision = targetRevision;
     lastSentRevision = targetRevision;
   }
 
@@ -116,14 +116,14 @@ final class StoreReplicator {
    * @throws StartupException if replication cannot continue
    */
   void replicate(BooleanSupplier cutoverRequested) {
-    try (RevisionWatch watch = new RevisionWatch(source, revision + 1)) {
+    try (RevisionWatch watch = new RevisionWatch(source, confirmedRevision + 1)) {
       replicate(watch, cutoverRequested);
     }
   }
 
   private void replicate(RevisionWatch watch, BooleanSupplier cutoverRequested) {
-    long reportNs = System.nanoTime();
-    long reported = revision;
+    long lastReportNs = System.nanoTime();
+    long lastReportedRevision = confirmedRevision;
     while (true) {
       Revision next = watch.next(pipeline.isEmpty() ? IDLE_POLL_MS : 0);
       if (next != null) {
@@ -131,14 +131,14 @@ final class StoreReplicator {
         next.events().forEach(event -> leases.ensureGranted(event.getKv().getLease()));
         apply(next);
       } else if (!pipeline.isEmpty()) {
-        confirm();
-      } else if (cutoverRequested.getAsBoolean() && currentRevision(source) == revision) {
+        confirmOldest();
+      } else if (cutoverRequested.getAsBoolean() && currentRevision(source) == confirmedRevision) {
         leases.reconcile();
-        String hash = comparison.check(revision);
-        if (currentRevision(source) == revision) {
+        String hash = comparison.check(confirmedRevision);
+        if (currentRevision(source) == confirmedRevision) {
           out.printf(
               "in sync at revision %s, HashKV %s: start the clients with the new endpoints%n",
-              revision, hash);
+              confirmedRevision, hash);
           String advice = comparison.compareAuthState();
           if (!advice.isEmpty()) {
             out.println(advice);
@@ -148,22 +148,22 @@ final class StoreReplicator {
         out.println("the source is still receiving writes; stop its clients");
       }
       long nowNs = System.nanoTime();
-      if (nowNs - reportNs >= REPORT_NS) {
+      if (nowNs - lastReportNs >= REPORT_INTERVAL_NS) {
         confirmAll(); // pending writes may attach keys to a lease that looks empty
         leases.checkNoneExpired();
         leases.reconcile();
         // This call also detects a source that has failed without closing the connection.
-        long behind = currentRevision(source) - revision;
-        if (revision != reported) {
+        long behind = currentRevision(source) - confirmedRevision;
+        if (confirmedRevision != lastReportedRevision) {
           out.printf(
               Locale.ROOT,
               "revision %d, %d behind, %.0f revisions per second%n",
-              revision,
+              confirmedRevision,
               behind,
-              (revision - reported) * 1e9 / (nowNs - reportNs));
+              (confirmedRevision - lastReportedRevision) * 1e9 / (nowNs - lastReportNs));
         }
-        reported = revision;
-        reportNs = nowNs;
+        lastReportedRevision = confirmedRevision;
+        lastReportNs = nowNs;
       }
     }
   }
@@ -177,13 +177,13 @@ final class StoreReplicator {
     }
     if (WritePipeline.accepts(next)) {
       while (pipeline.mustWait()) {
-        confirm();
+        confirmOldest();
       }
       lastSentRevision = next.number();
       pipeline.send(next);
     } else {
       confirmAll();
-      Message request = request(next.events());
+      Message request = buildRequest(next.events());
       lastSentRevision = next.number();
       recordApplied(send(request));
     }
@@ -191,20 +191,20 @@ final class StoreReplicator {
 
   private void confirmAll() {
     while (!pipeline.isEmpty()) {
-      confirm();
+      confirmOldest();
     }
   }
 
-  private void confirm() {
-    recordApplied(pipeline.confirm());
+  private void confirmOldest() {
+    recordApplied(pipeline.confirmOldest());
   }
 
   /** Records a revision that the target has applied, and checks that it is the expected one. */
   private void recordApplied(long targetRevision) {
-    if (targetRevision != revision + 1) {
-      throw unexpectedWriteError(targetRevision, revision + 1);
+    if (targetRevision != confirmedRevision + 1) {
+      throw unexpectedWriteError(targetRevision, confirmedRevision + 1);
     }
-    revision = targetRevision;
+    confirmedRevision = targetRevision;
   }
 
   private static StartupException unexpectedWriteError(long targetRevision, long expected) {
@@ -213,7 +213,7 @@ final class StoreReplicator {
             .formatted(targetRevision, expected, ImportCommand.START_OVER));
   }
 
-  private Message request(List<Event> events) {
+  private Message buildRequest(List<Event> events) {
     if (events.size() > RevisionRequest.MAX_OPS && RevisionRequest.looksLikeRangeDelete(events)) {
       ByteString first = events.get(0).getKv().getKey();
       ByteString last = events.get(events.size() - 1).getKv().getKey();

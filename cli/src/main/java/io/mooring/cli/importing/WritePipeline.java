@@ -33,16 +33,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class WritePipeline {
 
-  private static final int MAX_REQUESTS = 128;
+  private static final int MAX_IN_FLIGHT = 128;
 
   /**
    * The size limit for one change. It is far below the server's limit, because the conditions
    * enlarge the request.
    */
-  private static final int MAX_BYTES = 64 << 10;
+  private static final int MAX_CHANGE_BYTES = 64 << 10;
 
   private final RemoteCluster target;
-  private final Deque<Write> writes = new ArrayDeque<>();
+  private final Deque<Write> inFlight = new ArrayDeque<>();
 
   private record Write(Event change, TxnRequest request, CompletableFuture<TxnResponse> response) {}
 
@@ -52,11 +52,11 @@ final class WritePipeline {
 
   static boolean accepts(Revision revision) {
     return revision.events().size() == 1
-        && revision.events().get(0).getSerializedSize() <= MAX_BYTES;
+        && revision.events().get(0).getSerializedSize() <= MAX_CHANGE_BYTES;
   }
 
   boolean isEmpty() {
-    return writes.isEmpty();
+    return inFlight.isEmpty();
   }
 
   /**
@@ -66,8 +66,8 @@ final class WritePipeline {
    * written yet.
    */
   boolean mustWait() {
-    Write last = writes.peekLast();
-    return writes.size() >= MAX_REQUESTS || (last != null && isDelete(last.change));
+    Write last = inFlight.peekLast();
+    return inFlight.size() >= MAX_IN_FLIGHT || (last != null && isDelete(last.change));
   }
 
   private static boolean isDelete(Event change) {
@@ -79,16 +79,16 @@ final class WritePipeline {
    * them.
    */
   void clear() {
-    writes.forEach(write -> target.await(write.response.handle((response, failure) -> true)));
-    writes.clear();
+    inFlight.forEach(write -> target.await(write.response.handle((response, failure) -> true)));
+    inFlight.clear();
   }
 
   /** Sends the next revision. The caller must check {@link #mustWait} first. */
   void send(Revision revision) {
     Event change = revision.events().get(0);
-    Write before = writes.peekLast();
-    TxnRequest request = request(change, before == null ? null : before.change);
-    writes.add(new Write(change, request, target.transport().call(Call.of(Rpc.TXN, request))));
+    Write previous = inFlight.peekLast();
+    TxnRequest request = request(change, previous == null ? null : previous.change);
+    inFlight.add(new Write(change, request, target.transport().call(Call.of(Rpc.TXN, request))));
   }
 
   /**
@@ -97,8 +97,8 @@ final class WritePipeline {
    * @return the revision that the target assigned to the change
    * @throws UnavailableException if it is unknown whether the change was applied
    */
-  long confirm() {
-    Write oldest = writes.element();
+  long confirmOldest() {
+    Write oldest = inFlight.element();
     TxnResponse response = target.await(oldest.response);
     if (!response.getSucceeded()) {
       response = target.call(Rpc.TXN, oldest.request);
@@ -107,22 +107,23 @@ final class WritePipeline {
       throw new UnavailableException(
           "the target has changed: it is at revision " + response.getHeader().getRevision());
     }
-    writes.remove();
+    inFlight.remove();
     return response.getHeader().getRevision();
   }
 
   /**
    * Builds the conditional request for a change.
    *
-   * @param before the previous revision's put if it may still be in flight, or else null
+   * @param previous the previous revision's put if it may still be in flight, or else null
    */
-  static TxnRequest request(Event change, @Nullable Event before) {
+  static TxnRequest request(Event change, @Nullable Event previous) {
     KeyValue changedKv = change.getKv();
     TxnRequest.Builder request = TxnRequest.newBuilder();
-    if (before != null) {
-      KeyValue last = before.getKv();
+    if (previous != null) {
+      KeyValue previousKv = previous.getKv();
       request.addCompare(
-          compareModRevision(last.getKey(), CompareResult.EQUAL, last.getModRevision()));
+          compareModRevision(
+              previousKv.getKey(), CompareResult.EQUAL, previousKv.getModRevision()));
     }
     return request
         .addCompare(

@@ -58,7 +58,7 @@ final class DiagnosticsHttp {
         if (object.getValue("progress") instanceof JsonObject progress) {
           onProgress.accept(progress);
         } else if (object.getValue("error") instanceof JsonObject error) {
-          throw new StartupException(message(error.getString("message")));
+          throw new StartupException(cleanMessage(error.getString("message")));
         } else {
           return object;
         }
@@ -81,10 +81,10 @@ final class DiagnosticsHttp {
     }
     return message.isEmpty() || error.status() == HttpURLConnection.HTTP_NOT_FOUND
         ? UNSUPPORTED
-        : message(message);
+        : cleanMessage(message);
   }
 
-  private static String message(String text) {
+  private static String cleanMessage(String text) {
     return SafeText.message(text.replaceFirst("^(mooring|etcdserver): ", ""));
   }
 }

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class DuCommand extends ClientCommand {
 
-  private static final List<String> COUNTS = List.of("keys", "live_bytes", "history_bytes");
+  private static final List<String> USAGE_FIELDS = List.of("keys", "live_bytes", "history_bytes");
 
   @Parameters(
       arity = "0..1",
@@ -71,18 +71,19 @@ public final class DuCommand extends ClientCommand {
     for (int i = 0; i < children.size(); i++) {
       JsonObject child = children.getJsonObject(i);
       Bytes name = parent.concat(Bytes.of(Base64.getDecoder().decode(child.getString("name"))));
-      COUNTS.forEach(count -> others.put(count, others.getLong(count) - child.getLong(count)));
-      if (json()) {
+      USAGE_FIELDS.forEach(
+          count -> others.put(count, others.getLong(count) - child.getLong(count)));
+      if (isJsonOutput()) {
         String kind = child.getBoolean("is_prefix") ? "prefix" : "key";
         printJson(invocation, SafeText.put(new JsonObject(), kind, name), child);
       } else {
         table.addEscaped(row(SafeText.of(name.toArray()), child));
       }
     }
-    if (json()) {
+    if (isJsonOutput()) {
       printJson(invocation, JsonObject.of("total", true), total);
     } else {
-      if (COUNTS.stream().anyMatch(count -> others.getLong(count) > 0)) {
+      if (USAGE_FIELDS.stream().anyMatch(count -> others.getLong(count) > 0)) {
         table.add(row("(others)", others));
       }
       table.add(row("(total)", total));
@@ -92,7 +93,7 @@ public final class DuCommand extends ClientCommand {
   }
 
   private static void printJson(Invocation invocation, JsonObject object, JsonObject usage) {
-    COUNTS.forEach(count -> object.put(count, usage.getLong(count)));
+    USAGE_FIELDS.forEach(count -> object.put(count, usage.getLong(count)));
     invocation.out().println(SafeText.json(object));
   }
 
@@ -110,23 +111,23 @@ public final class DuCommand extends ClientCommand {
     private static final long INTERVAL_MS = 1_000;
 
     private final Invocation invocation;
-    private long printedMs;
+    private long lastPrintedMs;
 
     /** The length of the line that is currently on the terminal. */
     private int shownLength;
 
     Progress(Invocation invocation) {
       this.invocation = invocation;
-      this.printedMs = invocation.clock().millis();
+      this.lastPrintedMs = invocation.clock().millis();
     }
 
     @Override
     public void accept(JsonObject progress) {
       long nowMs = invocation.clock().millis();
-      if (nowMs - printedMs < INTERVAL_MS) {
+      if (nowMs - lastPrintedMs < INTERVAL_MS) {
         return;
       }
-      printedMs = nowMs;
+      lastPrintedMs = nowMs;
       String line =
           "Scanning %s: %s%% (%s so far)"
               .formatted(

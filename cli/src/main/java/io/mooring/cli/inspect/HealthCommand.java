@@ -104,15 +104,17 @@ public final class HealthCommand implements Command {
       if (endpoints != null) {
         invocation.noteIgnored("--endpoints", "a URL is given");
       }
-      return List.of(url(address));
+      return List.of(parseUrl(address));
     }
     Map<String, String> values = new HashMap<>();
     TlsOptions.put(values, "endpoints", endpoints, invocation.environment());
     if (values.isEmpty()) {
-      return List.of(url((hasTlsFlags() ? "https://" : "http://") + DEFAULT_ADDRESS));
+      return List.of(parseUrl((hasTlsFlags() ? "https://" : "http://") + DEFAULT_ADDRESS));
     }
     values.putAll(options.values(invocation.environment()));
-    return RemoteCluster.endpointsIn(values).stream().map(it -> url(it.toString())).toList();
+    return RemoteCluster.parseEndpoints(values).stream()
+        .map(it -> parseUrl(it.toString()))
+        .toList();
   }
 
   private static boolean check(URL url, @Nullable ClientTls tls, Consumer<String> out) {
@@ -120,8 +122,9 @@ public final class HealthCommand implements Command {
       return requestHealth(url, tls, out);
     } catch (IOException | IllegalArgumentException e) {
       int port = url.getPort() < 0 ? url.getDefaultPort() : url.getPort();
-      boolean reached = e instanceof IOException && !(e instanceof SocketTimeoutException);
-      String cause = reached ? TlsDiagnosis.explain(url.getHost(), port, tls) : null;
+      boolean shouldDiagnoseTls =
+          e instanceof IOException && !(e instanceof SocketTimeoutException);
+      String cause = shouldDiagnoseTls ? TlsDiagnosis.explain(url.getHost(), port, tls) : null;
       throw new StartupException(
           "health: "
               + Secrets.safePrefix(url.toString())
@@ -129,7 +132,7 @@ public final class HealthCommand implements Command {
     }
   }
 
-  private static URL url(String text) {
+  private static URL parseUrl(String text) {
     try {
       if (text.matches("https?://[^/\\s]+(/\\S*)?")) {
         return new URL(text.matches("https?://[^/]+") ? text + DEFAULT_PATH : text);
@@ -154,7 +157,7 @@ public final class HealthCommand implements Command {
       throws IOException {
     HttpURLConnection connection = (HttpURLConnection) url.openConnection();
     if (tls != null) {
-      ((HttpsURLConnection) connection).setSSLSocketFactory(tls.sockets());
+      ((HttpsURLConnection) connection).setSSLSocketFactory(tls.socketFactory());
     }
     connection.setConnectTimeout(TIMEOUT_MS);
     connection.setReadTimeout(TIMEOUT_MS);

@@ -10,7 +10,7 @@ import java.util.OptionalLong;
  *
  * @param clusterId empty if the state comes from the HTTP pages, which don't report it
  * @param version the etcd API version
- * @param index the member's commit index
+ * @param commitIndex the member's commit index
  */
 record MemberState(
     long id,
@@ -19,7 +19,7 @@ record MemberState(
     String role,
     String version,
     long term,
-    long index,
+    long commitIndex,
     long appliedIndex,
     long revision,
     long sizeBytes,

@@ -68,7 +68,7 @@ record PublicPages(RemoteCluster cluster, String url) {
 
   Metrics readMetrics() {
     try {
-      String metrics = MemberHttp.text(open("/metrics"));
+      String metrics = MemberHttp.readText(open("/metrics"));
       return new Metrics(integrity(metrics), history(metrics), quota(metrics));
     } catch (IOException e) {
       return Metrics.UNKNOWN;
@@ -113,9 +113,9 @@ record PublicPages(RemoteCluster cluster, String url) {
    * Reads {@code /version}. The status response contains only the etcd API version, which many
    * releases share.
    */
-  Build build() {
+  Build readBuild() {
     try {
-      JsonObject page = json("/version");
+      JsonObject page = readJson("/version");
       if (page.getValue("mooring") instanceof String release) {
         return new Build(release, text(page, "engine"));
       }
@@ -134,19 +134,19 @@ record PublicPages(RemoteCluster cluster, String url) {
    *
    * @return null if the member has a leader, or the pages cannot be read
    */
-  @Nullable MemberState stateWithoutLeader() {
+  @Nullable MemberState readLeaderlessState() {
     try {
-      if (!(json("/debug/vars").getValue("raft.status") instanceof JsonObject raft)
+      if (!(readJson("/debug/vars").getValue("raft.status") instanceof JsonObject raft)
           || !text(raft, "lead").equals("0")) {
         return null;
       }
-      String metrics = MemberHttp.text(open("/metrics"));
+      String metrics = MemberHttp.readText(open("/metrics"));
       return new MemberState(
           Long.parseUnsignedLong(text(raft, "id"), 16),
           OptionalLong.empty(),
           false,
           MemberFormat.role(gauge(metrics, "etcd_server_is_learner") == 1, false, false),
-          text(json("/version"), "etcdserver"),
+          text(readJson("/version"), "etcdserver"),
           Long.parseLong(text(raft, "term")),
           Long.parseLong(text(raft, "commit")),
           Long.parseLong(text(raft, "applied")),
@@ -158,7 +158,7 @@ record PublicPages(RemoteCluster cluster, String url) {
     }
   }
 
-  private JsonObject json(String path) throws IOException {
+  private JsonObject readJson(String path) throws IOException {
     return MemberHttp.send(open(path), null).body();
   }
 

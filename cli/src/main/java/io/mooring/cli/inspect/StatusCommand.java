@@ -82,65 +82,65 @@ public final class StatusCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    List<MemberReport> responses = new ArrayList<>(queryMembers(cluster, cluster.endpoints()));
+    List<MemberReport> reports = new ArrayList<>(queryMembers(cluster, cluster.endpoints()));
     // Listing the members requires a leader. Without one, show only the given endpoints.
     List<Member> members =
-        responses.stream().anyMatch(MemberReport::hasLeader)
+        reports.stream().anyMatch(MemberReport::hasLeader)
             ? cluster.await(cluster.client().cluster().members())
             : List.of();
-    List<String> others =
+    List<String> otherUrls =
         members.stream()
-            .filter(member -> responses.stream().noneMatch(response -> response.isFrom(member)))
+            .filter(member -> reports.stream().noneMatch(report -> report.isFrom(member)))
             .flatMap(member -> member.clientUrls().stream().limit(1))
             .toList();
-    responses.addAll(queryMembers(cluster, others));
-    responses.sort(Comparator.comparing(response -> name(response, members)));
+    reports.addAll(queryMembers(cluster, otherUrls));
+    reports.sort(Comparator.comparing(report -> name(report, members)));
     Set<String> problems = new LinkedHashSet<>();
     TextTable table =
         new TextTable(
             "NAME", "ENDPOINT", "ID", "ROLE", "VERSION", "TERM", "REVISION", "SIZE", "ENGINE");
-    FailureTolerance tolerance = members.isEmpty() ? null : tolerance(members, responses);
+    FailureTolerance tolerance = members.isEmpty() ? null : tolerance(members, reports);
     // A corrupt member does not serve clients, but it reports its state to the other members.
     Map<String, String> corrupt = new TreeMap<>();
-    responses.forEach(response -> corrupt.putAll(response.integrity().corruptMembers()));
+    reports.forEach(report -> corrupt.putAll(report.integrity().corruptMembers()));
     corrupt.forEach(
         (id, state) ->
             problems.add(
                 "member %s has corrupt data (%s); see its server log".formatted(id, state)));
-    for (MemberReport response : responses) {
-      List<String> errors = errors(response, cluster);
+    for (MemberReport report : reports) {
+      List<String> errors = errors(report, cluster);
       errors.forEach(error -> problems.add(describe(error, members)));
       String corruption =
           members.stream()
-              .filter(response::isFrom)
+              .filter(report::isFrom)
               .findFirst()
               .map(member -> corrupt.get(Long.toHexString(member.id())))
               .orElse("");
       Build build =
-          response.status == null ? Build.UNKNOWN : new PublicPages(cluster, response.url).build();
-      if (json()) {
-        JsonObject object = object(response, members, build).put("errors", errors);
+          report.status == null ? Build.UNKNOWN : new PublicPages(cluster, report.url).readBuild();
+      if (isJsonOutput()) {
+        JsonObject object = toJson(report, members, build).put("errors", errors);
         if (!corruption.isEmpty()) {
           object.put("damage", corruption);
         }
         if (tolerance != null) {
-          object.put("failure_tolerance", tolerance.failures());
+          object.put("failure_tolerance", tolerance.toleratedFailures());
         }
         invocation.out().println(SafeText.json(object));
       } else {
-        table.add(row(response, members, build, corruption));
+        table.add(row(report, members, build, corruption));
       }
     }
-    if (!json() && responses.stream().anyMatch(response -> response.status != null)) {
+    if (!isJsonOutput() && reports.stream().anyMatch(report -> report.status != null)) {
       invocation.out().print(table);
       if (tolerance != null) {
         invocation
             .out()
             .println(
                 "\n"
-                    + quota(responses)
-                    + history(responses)
-                    + verifications(responses, members)
+                    + quotaLine(reports)
+                    + historyLine(reports)
+                    + verificationLine(reports, members)
                     + tolerance.describe());
       }
     }
@@ -164,7 +164,7 @@ public final class StatusCommand extends ClientCommand {
         calls.add(CompletableFuture.failedFuture(unusable));
       }
     }
-    List<MemberReport> responses = new ArrayList<>();
+    List<MemberReport> reports = new ArrayList<>();
     for (int i = 0; i < urls.size(); i++) {
       PublicPages pages = new PublicPages(cluster, urls.get(i));
       MemberState state;
@@ -172,14 +172,14 @@ public final class StatusCommand extends ClientCommand {
       try {
         state = MemberState.of(BlockingClient.await(calls.get(i)));
       } catch (MooringException | IllegalArgumentException e) {
-        state = pages.stateWithoutLeader();
+        state = pages.readLeaderlessState();
         failure = e;
       }
-      responses.add(
+      reports.add(
           new MemberReport(
               urls.get(i), state, failure, state == null ? Metrics.UNKNOWN : pages.readMetrics()));
     }
-    return responses;
+    return reports;
   }
 
   /**
@@ -202,9 +202,9 @@ public final class StatusCommand extends ClientCommand {
   }
 
   /** Returns a line with the quota usage of the fullest member. */
-  private static String quota(List<MemberReport> responses) {
-    return responses.stream()
-        .flatMap(response -> Stream.ofNullable(response.metrics.quota()))
+  private static String quotaLine(List<MemberReport> reports) {
+    return reports.stream()
+        .flatMap(report -> Stream.ofNullable(report.metrics.quota()))
         .max(Comparator.comparingDouble(Quota::usedFraction))
         .map(
             it ->
@@ -220,36 +220,36 @@ public final class StatusCommand extends ClientCommand {
    * Returns a line that shows how much history is retained. It uses the highest compaction revision
    * and the longest age reported for it, because each member knows only a lower bound.
    */
-  private static String history(List<MemberReport> responses) {
-    return responses.stream()
-        .flatMap(response -> Stream.ofNullable(response.metrics.history()))
+  private static String historyLine(List<MemberReport> reports) {
+    return reports.stream()
+        .flatMap(report -> Stream.ofNullable(report.metrics.history()))
         .max(Comparator.comparingLong(History::oldestRevision).thenComparingLong(History::seconds))
         .map(
             it ->
                 "History: from revision "
                     + it.oldestRevision()
                     + ", at least "
-                    + age(it.seconds())
+                    + formatAge(it.seconds())
                     + ".\n")
         .orElse("");
   }
 
-  private static String age(long seconds) {
-    return seconds < 120 ? seconds + " s" : minutes(seconds / 60);
+  private static String formatAge(long seconds) {
+    return seconds < 120 ? seconds + " s" : formatMinutes(seconds / 60);
   }
 
-  private static String minutes(long minutes) {
+  private static String formatMinutes(long minutes) {
     return minutes < 120 ? minutes + " min" : minutes / 60 + " h";
   }
 
   /** Returns a line with the age of each store's last verification, or "" if none is known. */
-  private static String verifications(List<MemberReport> responses, List<Member> members) {
+  private static String verificationLine(List<MemberReport> reports, List<Member> members) {
     StringJoiner line = new StringJoiner(", ", "Stores verified: ", ".\n").setEmptyValue("");
-    for (MemberReport response : responses) {
-      Instant verified = response.integrity().verifiedAt();
+    for (MemberReport report : reports) {
+      Instant verified = report.integrity().verifiedAt();
       if (verified != null) {
         long minutes = Math.max(0, Duration.between(verified, Instant.now()).toMinutes());
-        line.add(SafeText.of(name(response, members)) + " " + minutes(minutes) + " ago");
+        line.add(SafeText.of(name(report, members)) + " " + formatMinutes(minutes) + " ago");
       }
     }
     return line.toString();
@@ -258,38 +258,38 @@ public final class StatusCommand extends ClientCommand {
   /**
    * Computes the failure tolerance. A voting member counts as up if it responds and has a leader.
    */
-  private static FailureTolerance tolerance(List<Member> members, List<MemberReport> responses) {
+  private static FailureTolerance tolerance(List<Member> members, List<MemberReport> reports) {
     List<Member> voters = members.stream().filter(member -> !member.isLearner()).toList();
     long up =
         voters.stream()
-            .filter(voter -> responses.stream().anyMatch(it -> it.hasLeader() && it.isFrom(voter)))
+            .filter(voter -> reports.stream().anyMatch(it -> it.hasLeader() && it.isFrom(voter)))
             .count();
     return new FailureTolerance(voters.size(), (int) up, members.size() - voters.size());
   }
 
-  private static String name(MemberReport response, List<Member> members) {
-    return members.stream().filter(response::isFrom).map(Member::name).findFirst().orElse("");
+  private static String name(MemberReport report, List<Member> members) {
+    return members.stream().filter(report::isFrom).map(Member::name).findFirst().orElse("");
   }
 
-  private static List<String> errors(MemberReport response, RemoteCluster cluster) {
-    MemberState status = response.status;
+  private static List<String> errors(MemberReport report, RemoteCluster cluster) {
+    MemberState status = report.status;
     if (status == null) {
       RuntimeException failure =
-          response.failure instanceof MooringException clientError
-              ? cluster.explain(clientError, response.url)
-              : response.failure;
+          report.failure instanceof MooringException clientError
+              ? cluster.explain(clientError, report.url)
+              : report.failure;
       return List.of(
           Hints.withRemedy(String.valueOf(failure == null ? null : failure.getMessage())));
     }
-    boolean leaderlessWithoutError = !response.hasLeader() && status.errors().isEmpty();
+    boolean leaderlessWithoutError = !report.hasLeader() && status.errors().isEmpty();
     return (leaderlessWithoutError ? Stream.of("no leader") : status.errors().stream())
-        .map(error -> response.url + ": " + error.strip())
+        .map(error -> report.url + ": " + error.strip())
         .toList();
   }
 
   private static List<String> row(
-      MemberReport response, List<Member> members, Build build, String corruption) {
-    MemberState status = response.status;
+      MemberReport report, List<Member> members, Build build, String corruption) {
+    MemberState status = report.status;
     if (status == null) {
       String role =
           switch (corruption) {
@@ -297,11 +297,11 @@ public final class StatusCommand extends ClientCommand {
             case "repairing" -> corruption;
             default -> "corrupt";
           };
-      return List.of(name(response, members), response.url, "", role);
+      return List.of(name(report, members), report.url, "", role);
     }
     return List.of(
-        name(response, members),
-        response.url,
+        name(report, members),
+        report.url,
         Long.toHexString(status.id()),
         status.role(),
         build.release(),
@@ -311,10 +311,10 @@ public final class StatusCommand extends ClientCommand {
         build.engine());
   }
 
-  private static JsonObject object(MemberReport response, List<Member> members, Build build) {
+  private static JsonObject toJson(MemberReport report, List<Member> members, Build build) {
     JsonObject object =
-        new JsonObject().put("name", name(response, members)).put("endpoint", response.url);
-    MemberState status = response.status;
+        new JsonObject().put("name", name(report, members)).put("endpoint", report.url);
+    MemberState status = report.status;
     if (status != null) {
       object.put("id", Long.toHexString(status.id()));
       status.clusterId().ifPresent(id -> object.put("cluster_id", Long.toHexString(id)));
@@ -322,22 +322,22 @@ public final class StatusCommand extends ClientCommand {
           .put("role", status.role())
           .put("version", status.version())
           .put("term", status.term())
-          .put("index", status.index())
+          .put("index", status.commitIndex())
           .put("applied_index", status.appliedIndex())
           .put("revision", status.revision())
           .put("size_bytes", status.sizeBytes());
     }
-    Instant verified = response.integrity().verifiedAt();
+    Instant verified = report.integrity().verifiedAt();
     if (verified != null) {
       object.put("verified", verified.toString());
     }
-    History history = response.metrics.history();
+    History history = report.metrics.history();
     if (history != null) {
       object
           .put("oldest_revision", history.oldestRevision())
           .put("history_seconds", history.seconds());
     }
-    Quota quota = response.metrics.quota();
+    Quota quota = report.metrics.quota();
     if (quota != null) {
       object.put("quota_used_bytes", quota.usedBytes()).put("quota_bytes", quota.limitBytes());
     }

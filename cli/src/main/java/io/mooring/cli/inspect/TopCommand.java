@@ -60,13 +60,13 @@ public final class TopCommand extends ClientCommand {
             "USER", "ADDRESS", "REQUESTS/S", "RECEIVED/S", "SENT/S", "WATCHERS", "REJECTIONS/S");
     JsonArray clients = result.getJsonArray("clients");
     for (int i = 0; i < clients.size(); i++) {
-      if (json()) {
+      if (isJsonOutput()) {
         invocation.out().println(SafeText.json(clients.getJsonObject(i)));
       } else {
         table.add(row(clients.getJsonObject(i)));
       }
     }
-    if (!json()) {
+    if (!isJsonOutput()) {
       invocation.out().print(table);
     }
 

@@ -33,8 +33,8 @@ public final class DelCommand extends ClientCommand {
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     DeleteResult result = cluster.client().blocking().execute(request());
-    if (json()) {
-      invocation.out().println(SafeText.json(object(result)));
+    if (isJsonOutput()) {
+      invocation.out().println(SafeText.json(toJson(result)));
     } else {
       print(result, invocation.out());
     }
@@ -46,7 +46,7 @@ public final class DelCommand extends ClientCommand {
 
   /** Returns this command as a request in a transaction. */
   TxnOperation<DeleteResult> inTransaction(Invocation invocation) {
-    return new TxnOperation<>(request(), this::object, result -> print(result, invocation.out()));
+    return new TxnOperation<>(request(), this::toJson, result -> print(result, invocation.out()));
   }
 
   private Delete request() {
@@ -59,7 +59,7 @@ public final class DelCommand extends ClientCommand {
     return previous ? delete.withPrevious() : delete;
   }
 
-  private JsonObject object(DeleteResult result) {
+  private JsonObject toJson(DeleteResult result) {
     JsonObject object =
         new JsonObject().put("revision", result.revision()).put("deleted", result.deleted());
     if (previous) {

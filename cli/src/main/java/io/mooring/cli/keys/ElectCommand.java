@@ -77,7 +77,7 @@ public final class ElectCommand extends HoldCommand {
     try (Watcher watcher =
         election.observe(
             leader -> {
-              leader.ifPresent(it -> KeyPrinter.print(it, json(), out));
+              leader.ifPresent(it -> KeyPrinter.print(it, isJsonOutput(), out));
               if (out.checkError()) {
                 failed.completeExceptionally(
                     new StartupException("elect: cannot write to standard output"));

@@ -90,7 +90,7 @@ public final class GetCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    checkOutputOptions(json());
+    checkOutputOptions(isJsonOutput());
     KeyRange range = keys.range();
     Get get = request(range);
     boolean single = keys.isSingleKey();
@@ -98,7 +98,7 @@ public final class GetCommand extends ClientCommand {
     BlockingClient client = cluster.client().blocking();
     if (countOnly) {
       long count = client.execute(get.countOnly()).count();
-      invocation.out().println(json() ? new JsonObject().put("count", count) : count);
+      invocation.out().println(isJsonOutput() ? new JsonObject().put("count", count) : count);
       return 0;
     }
     // In ascending key order, the read is paginated, so the range can have any size.
@@ -145,13 +145,14 @@ public final class GetCommand extends ClientCommand {
                 "count",
                 result.count(),
                 "kvs",
-                result.keyValues().stream().map(this::object).toList()),
+                result.keyValues().stream().map(this::toJson).toList()),
         result -> result.keyValues().forEach(printer));
   }
 
   private void checkOutputOptions(boolean json) {
-    boolean values = valueOnly || raw;
-    if (Stream.of(keysOnly, countOnly, values).filter(on -> on).count() > 1 || (values && json)) {
+    boolean valuesOnly = valueOnly || raw;
+    if (Stream.of(keysOnly, countOnly, valuesOnly).filter(on -> on).count() > 1
+        || (valuesOnly && json)) {
       throw UsageException.syntax(
           "--keys-only, --count-only and --print-value-only are mutually exclusive, and"
               + " --print-value-only and --raw do not support JSON output");
@@ -203,7 +204,7 @@ public final class GetCommand extends ClientCommand {
     return order.equalsIgnoreCase("descend");
   }
 
-  private JsonObject object(KeyValue found) {
+  private JsonObject toJson(KeyValue found) {
     JsonObject object = KeyPrinter.json(found);
     if (keysOnly) {
       object.remove("value");
@@ -212,8 +213,8 @@ public final class GetCommand extends ClientCommand {
   }
 
   private void print(KeyValue found, boolean exactBytes, PrintStream out) {
-    if (json()) {
-      out.println(SafeText.json(object(found)));
+    if (isJsonOutput()) {
+      out.println(SafeText.json(toJson(found)));
     } else if (keysOnly) {
       KeyPrinter.printLine(found.key(), out);
     } else if (!valueOnly && !raw) {

@@ -38,7 +38,7 @@ abstract class HoldCommand extends ClientCommand {
   }
 
   /** Reads the holder's key, and fails if it no longer exists. */
-  final GetResult read(RemoteCluster cluster, Hold hold) {
+  final GetResult readHolderKey(RemoteCluster cluster, Hold hold) {
     return await(cluster, hold.execute(Get.key(hold.key())));
   }
 
@@ -50,7 +50,8 @@ abstract class HoldCommand extends ClientCommand {
    */
   final int holdUntilInterrupted(
       RemoteCluster cluster, Hold hold, String lostMessage, Invocation invocation) {
-    KeyPrinter.print(read(cluster, hold).first().orElseThrow(), json(), invocation.out());
+    KeyPrinter.print(
+        readHolderKey(cluster, hold).first().orElseThrow(), isJsonOutput(), invocation.out());
     cluster.await(CompletableFuture.anyOf(hold.ended(), interrupted));
     if (!hold.isHeld()) {
       throw new StartupException(

@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class LeaseCommand {
 
-  private static JsonObject object(Lease lease) {
+  private static JsonObject toJson(Lease lease) {
     return JsonObject.of("id", lease.toString(), "ttl_seconds", lease.ttl().toSeconds());
   }
 
@@ -82,7 +82,7 @@ public final class LeaseCommand {
     protected int run(RemoteCluster cluster, Invocation invocation) {
       Lease lease = await(cluster.client().leases().grant(OptionValues.duration("TTL", ttl)));
       String text = "lease %s granted with TTL(%ss)".formatted(lease, lease.ttl().toSeconds());
-      print(invocation, text, object(lease));
+      print(invocation, text, toJson(lease));
       return 0;
     }
   }
@@ -131,7 +131,7 @@ public final class LeaseCommand {
         text.append('\n').append(SafeText.of(key.toArray()));
         keys.add(SafeText.put(new JsonObject(), "key", key));
       }
-      JsonObject object = object(lease).put("remaining_seconds", remaining);
+      JsonObject object = toJson(lease).put("remaining_seconds", remaining);
       print(invocation, text.toString(), withKeys ? object.put("keys", keys) : object);
     }
   }
@@ -181,7 +181,7 @@ public final class LeaseCommand {
     private long renew(RemoteCluster cluster, Invocation invocation, long id) {
       Lease lease = await(cluster.client().leases().renew(id));
       String text = "lease %s renewed with TTL(%ss)".formatted(lease, lease.ttl().toSeconds());
-      print(invocation, text, object(lease));
+      print(invocation, text, toJson(lease));
       return lease.ttl().toMillis() / RENEWALS_PER_TTL;
     }
   }

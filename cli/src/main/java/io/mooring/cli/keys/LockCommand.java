@@ -58,7 +58,7 @@ public final class LockCommand extends HoldCommand {
     if (command.stream().anyMatch(word -> word.contains("\ufffd"))) {
       throw UsageException.invalid("COMMAND is not valid text in this locale's encoding");
     }
-    if (json() && !command.isEmpty()) {
+    if (isJsonOutput() && !command.isEmpty()) {
       invocation.noteIgnored("--write-out json", "standard output belongs to COMMAND");
     }
     LockSupervisor supervisor = new LockSupervisor(invocation.host().isStdinTerminal());
@@ -74,7 +74,8 @@ public final class LockCommand extends HoldCommand {
     if (command.isEmpty()) {
       return holdUntilInterrupted(cluster, hold, "lock: the lock was lost", invocation);
     }
-    int exitCode = supervisor.supervise(start(hold, read(cluster, hold).revision()), session, hold);
+    int exitCode =
+        supervisor.supervise(start(hold, readHolderKey(cluster, hold).revision()), session, hold);
     hold.close();
     return exitCode;
   }

@@ -26,7 +26,7 @@ final class LockSupervisor {
   /**
    * The interval at which descendants are polled, because only a direct child's exit is reported.
    */
-  private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final boolean onTerminal;
   private final Queue<String> signals = new ConcurrentLinkedQueue<>();
@@ -75,7 +75,7 @@ final class LockSupervisor {
         if (!terminating && (expiring || (signaled && !process.isAlive()))) {
           send(tree, "TERM");
         }
-        long waitNs = signaled ? Math.min(POLL_NS, untilKillNs) : untilKillNs - graceNs;
+        long waitNs = signaled ? Math.min(POLL_INTERVAL_NS, untilKillNs) : untilKillNs - graceNs;
         var unused = wakeUp.tryAcquire(waitNs, TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException e) {

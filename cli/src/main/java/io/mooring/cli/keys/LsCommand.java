@@ -65,7 +65,7 @@ public final class LsCommand extends ClientCommand {
   private Bytes position = ZERO;
 
   private long revision;
-  private long children;
+  private long childCount;
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
@@ -73,40 +73,43 @@ public final class LsCommand extends ClientCommand {
         OptionValues.bytes("PREFIX", prefix.endsWith("/") ? prefix : prefix + "/");
     KeyRange range =
         namespace.range(prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(directoryPrefix));
-    int depth = range.equals(KeyRange.all()) ? 0 : range.start().size();
+    int prefixLength = range.equals(KeyRange.all()) ? 0 : range.start().size();
     BlockingClient client = cluster.client().blocking();
     try {
-      list(client, range, depth, invocation.out());
+      list(client, range, prefixLength, invocation.out());
     } catch (MooringException e) {
-      List<KeyRange> parts =
+      List<KeyRange> readable =
           e.reason() == MooringException.Reason.PERMISSION_DENIED
-              ? readableParts(cluster, range)
+              ? readableRanges(cluster, range)
               : List.of();
-      if (parts.isEmpty()) {
+      if (readable.isEmpty()) {
         throw e;
       }
       invocation.printError("listing only the keys that this user may read");
-      parts.forEach(subrange -> list(client, subrange, depth, invocation.out()));
+      readable.forEach(subrange -> list(client, subrange, prefixLength, invocation.out()));
     }
-    if (children == 0 && !prefix.isEmpty()) {
+    if (childCount == 0 && !prefix.isEmpty()) {
       invocation.printError("no keys under " + SafeText.of(range.start().toArray()));
       return NOT_FOUND;
     }
     return 0;
   }
 
-  /** Prints each child that has a key in the range. {@code depth} is the parent prefix's length. */
-  private void list(BlockingClient client, KeyRange range, int depth, PrintStream out) {
+  /**
+   * Prints each child that has a key in the range. {@code prefixLength} is the parent prefix's
+   * length.
+   */
+  private void list(BlockingClient client, KeyRange range, int prefixLength, PrintStream out) {
     long limit = MIN_PAGE_KEYS;
-    for (KeyRange rest; (rest = overlap(range, KeyRange.from(position))) != null; ) {
+    for (KeyRange rest; (rest = intersection(range, KeyRange.from(position))) != null; ) {
       Get get = consistency.apply(Get.of(rest).keysOnly().limit(limit));
       GetResult page = client.execute(revision == 0 ? get : get.atRevision(revision));
       revision = revision == 0 ? page.revision() : revision;
-      long before = children;
+      long countBeforePage = childCount;
       for (KeyValue found : page.keyValues()) {
         if (found.key().compareTo(position) >= 0) {
-          position = printChild(found.key(), depth, out);
-          children++;
+          position = printChild(found.key(), prefixLength, out);
+          childCount++;
         }
       }
       if (out.checkError()) {
@@ -115,14 +118,14 @@ public final class LsCommand extends ClientCommand {
       if (!page.hasMore()) {
         return;
       }
-      limit = Math.max(MIN_PAGE_KEYS, Math.min(2 * (children - before), MAX_PAGE_KEYS));
+      limit = Math.max(MIN_PAGE_KEYS, Math.min(2 * (childCount - countBeforePage), MAX_PAGE_KEYS));
     }
   }
 
   /** Prints the child that contains a key, and returns the first possible key after that child. */
-  private Bytes printChild(Bytes key, int depth, PrintStream out) {
+  private Bytes printChild(Bytes key, int prefixLength, PrintStream out) {
     byte[] bytes = key.toArray();
-    for (int i = depth; i < bytes.length; i++) {
+    for (int i = prefixLength; i < bytes.length; i++) {
       if (bytes[i] == '/') {
         Bytes child = Bytes.of(Arrays.copyOf(bytes, i + 1));
         print("prefix", child, out);
@@ -134,7 +137,7 @@ public final class LsCommand extends ClientCommand {
   }
 
   private void print(String field, Bytes child, PrintStream out) {
-    if (json()) {
+    if (isJsonOutput()) {
       out.println(SafeText.json(SafeText.put(new JsonObject(), field, child)));
     } else {
       KeyPrinter.printLine(child, out);
@@ -142,7 +145,7 @@ public final class LsCommand extends ClientCommand {
   }
 
   /** Returns the parts of a range that the user's roles may read, ordered by their first key. */
-  private static List<KeyRange> readableParts(RemoteCluster cluster, KeyRange range) {
+  private static List<KeyRange> readableRanges(RemoteCluster cluster, KeyRange range) {
     var authRequest = cluster.authenticateRequest();
     var tls = cluster.tls();
     String user =
@@ -154,13 +157,13 @@ public final class LsCommand extends ClientCommand {
     return await(auth.rolesOf(user)).stream()
         .flatMap(role -> await(auth.permissionsOf(role)).stream())
         .filter(permission -> permission.access() != Permission.Access.WRITE)
-        .flatMap(permission -> Optional.ofNullable(overlap(range, permission.keys())).stream())
+        .flatMap(permission -> Optional.ofNullable(intersection(range, permission.keys())).stream())
         .sorted(Comparator.comparing(KeyRange::start))
         .toList();
   }
 
   /** Returns the keys that are in both ranges, or null if there are none. */
-  private static @Nullable KeyRange overlap(KeyRange a, KeyRange b) {
+  private static @Nullable KeyRange intersection(KeyRange a, KeyRange b) {
     Bytes start = a.start().compareTo(b.start()) > 0 ? a.start() : b.start();
     if (!a.contains(start) || !b.contains(start)) {
       return null;

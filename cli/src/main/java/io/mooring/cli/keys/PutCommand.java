@@ -82,7 +82,8 @@ public final class PutCommand extends ClientCommand {
   protected int run(RemoteCluster cluster, Invocation invocation) {
     checkLeaseOptions();
     Bytes storedKey = namespace.key(key);
-    Bytes content = value == null ? read(invocation) : OptionValues.bytes("VALUE", value);
+    Bytes content =
+        value == null ? readValueFromStdin(invocation) : OptionValues.bytes("VALUE", value);
     if (strict) {
       checkDocument(storedKey.toString(), content, invocation);
     }
@@ -93,8 +94,8 @@ public final class PutCommand extends ClientCommand {
                 .await(cluster.client().leases().grant(OptionValues.duration("ttl", ttl)))
                 .id();
     PutResult result = cluster.client().blocking().execute(request(storedKey, content, leaseId));
-    if (json()) {
-      invocation.out().println(SafeText.json(object(result, leaseId)));
+    if (isJsonOutput()) {
+      invocation.out().println(SafeText.json(toJson(result, leaseId)));
     } else {
       print(result, leaseId, invocation.out());
     }
@@ -111,7 +112,7 @@ public final class PutCommand extends ClientCommand {
     long leaseId = leaseIdOption();
     return new TxnOperation<>(
         request(namespace.key(key), OptionValues.bytes("VALUE", value), leaseId),
-        result -> object(result, leaseId),
+        result -> toJson(result, leaseId),
         result -> print(result, leaseId, invocation.out()));
   }
 
@@ -181,7 +182,7 @@ public final class PutCommand extends ClientCommand {
     }
   }
 
-  private Bytes read(Invocation invocation) {
+  private Bytes readValueFromStdin(Invocation invocation) {
     if (invocation.host().isStdinTerminal()) {
       suggestTwoArguments(invocation.err());
       invocation.err().println("Enter the value, then press Ctrl-D");
@@ -203,7 +204,7 @@ public final class PutCommand extends ClientCommand {
     return lease == null ? 0 : OptionValues.leaseId(lease);
   }
 
-  private static JsonObject object(PutResult result, long leaseId) {
+  private static JsonObject toJson(PutResult result, long leaseId) {
     JsonObject object = new JsonObject().put("revision", result.revision());
     if (leaseId != 0) {
       object.put("lease", Long.toHexString(leaseId));

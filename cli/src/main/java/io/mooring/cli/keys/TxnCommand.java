@@ -58,7 +58,7 @@ public final class TxnCommand extends ClientCommand {
   /** Keeps endless input from filling the heap. Servers accept far less by default. */
   private static final int MAX_INPUT_MIB = 16;
 
-  private static final Map<String, Class<?>> REQUESTS =
+  private static final Map<String, Class<?>> REQUEST_COMMANDS =
       Map.of("get", GetCommand.class, "put", PutCommand.class, "del", DelCommand.class);
 
   /** The options of {@code get}, {@code put} and {@code del} that are allowed in a transaction. */
@@ -89,12 +89,13 @@ public final class TxnCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    Function<TxnLine, TxnOperation<?>> request = line -> request(line.arguments(), invocation);
-    List<Compare> comparisons = section("compares:", TxnLine::comparison, invocation);
+    Function<TxnLine, TxnOperation<?>> requestParser =
+        line -> parseRequest(line.parseArguments(), invocation);
+    List<Compare> comparisons = readSection("compares:", TxnLine::parseComparison, invocation);
     List<TxnOperation<?>> success =
-        section("success requests (get, put, del):", request, invocation);
+        readSection("success requests (get, put, del):", requestParser, invocation);
     List<TxnOperation<?>> failure =
-        section("failure requests (get, put, del):", request, invocation);
+        readSection("failure requests (get, put, del):", requestParser, invocation);
     Txn txn =
         Txn.when(comparisons.toArray(Compare[]::new)).then(ops(success)).otherwise(ops(failure));
     TxnResult result = cluster.client().blocking().execute(txn);
@@ -106,10 +107,11 @@ public final class TxnCommand extends ClientCommand {
     return operations.stream().map(TxnOperation::op).toArray(Op<?>[]::new);
   }
 
-  private <T> List<T> section(String prompt, Function<TxnLine, T> parser, Invocation invocation) {
+  private <T> List<T> readSection(
+      String prompt, Function<TxnLine, T> parser, Invocation invocation) {
     if (interactive || invocation.host().isStdinTerminal()) {
       // Prompt on standard output only with -i, as etcdctl does, and never if the output is JSON.
-      (interactive && !json() ? invocation.out() : invocation.err()).println(prompt);
+      (interactive && !isJsonOutput() ? invocation.out() : invocation.err()).println(prompt);
     }
     List<T> items = new ArrayList<>();
     try {
@@ -145,8 +147,8 @@ public final class TxnCommand extends ClientCommand {
     return new TxnLine(line.toByteArray());
   }
 
-  private TxnOperation<?> request(List<String> words, Invocation invocation) {
-    Class<?> type = REQUESTS.get(words.get(0));
+  private TxnOperation<?> parseRequest(List<String> words, Invocation invocation) {
+    Class<?> type = REQUEST_COMMANDS.get(words.get(0));
     if (type == null) {
       throw UsageException.invalid("expected a get, put or del request");
     }
@@ -161,7 +163,7 @@ public final class TxnCommand extends ClientCommand {
       }
     }
     if (command instanceof GetCommand get) {
-      return get.inTransaction(invocation, json());
+      return get.inTransaction(invocation, isJsonOutput());
     }
     return command instanceof PutCommand put
         ? put.inTransaction(invocation)
@@ -169,7 +171,7 @@ public final class TxnCommand extends ClientCommand {
   }
 
   private void print(TxnResult result, List<TxnOperation<?>> executed, PrintStream out) {
-    if (json()) {
+    if (isJsonOutput()) {
       JsonObject object =
           new JsonObject()
               .put("succeeded", result.succeeded())

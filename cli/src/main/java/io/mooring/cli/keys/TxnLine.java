@@ -33,8 +33,9 @@ final class TxnLine {
       Pattern.compile(
           "[abfnrtv\\\\\"]|[0-3][0-7]{2}|x\\p{XDigit}{2}|u\\p{XDigit}{4}|U00\\p{XDigit}{6}");
 
-  private static final String COMPARISON = "expected a comparison such as mod(\"key\") > \"0\"";
-  private static final String UNCLOSED = "a closing quote is missing";
+  private static final String EXPECTED_COMPARISON =
+      "expected a comparison such as mod(\"key\") > \"0\"";
+  private static final String UNCLOSED_QUOTE = "a closing quote is missing";
   private static final String BAD_ESCAPE = "invalid escape sequence; write a backslash as \\\\";
 
   /** One character per byte, because keys and values need not be text. */
@@ -50,28 +51,28 @@ final class TxnLine {
     return line.isEmpty();
   }
 
-  /** Splits the line into arguments, which are encoded with {@link OptionValues#argument}. */
-  List<String> arguments() {
+  /** Splits the line into arguments, which are encoded with {@link OptionValues#encodeArgument}. */
+  List<String> parseArguments() {
     List<String> arguments = new ArrayList<>();
     while (position < line.length()) {
       byte[] word =
           switch (line.charAt(position)) {
-            case '"' -> doubleQuoted();
-            case '\'' -> expect(SINGLE_QUOTED, UNCLOSED).group(1).getBytes(ISO_8859_1);
+            case '"' -> readDoubleQuoted();
+            case '\'' -> expect(SINGLE_QUOTED, UNCLOSED_QUOTE).group(1).getBytes(ISO_8859_1);
             default -> expect(WORD, "expected an argument").group().getBytes(ISO_8859_1);
           };
-      arguments.add(OptionValues.argument(word));
+      arguments.add(OptionValues.encodeArgument(word));
       expect(SPACE, "expected a space");
     }
     return arguments;
   }
 
   /** Parses {@code TARGET("KEY") OPERATOR "OPERAND"}. */
-  Compare comparison() {
-    String target = expect(TARGET, COMPARISON).group(1);
-    Bytes key = literal();
-    String operator = expect(OPERATOR, COMPARISON + ", with =, !=, < or >").group(1);
-    Bytes operand = literal();
+  Compare parseComparison() {
+    String target = expect(TARGET, EXPECTED_COMPARISON).group(1);
+    Bytes key = readLiteral();
+    String operator = expect(OPERATOR, EXPECTED_COMPARISON + ", with =, !=, < or >").group(1);
+    Bytes operand = readLiteral();
     expect(END, "unexpected text after the comparison");
     if (key.size() == 0) {
       throw UsageException.invalid("the key is empty");
@@ -79,13 +80,14 @@ final class TxnLine {
     KeyRange keys = KeyRange.key(key);
     return switch (target) {
       case "val", "value" -> compare(Compare.value(keys), operator, operand);
-      case "ver", "version" -> compare(Compare.version(keys), operator, number(operand));
-      case "c", "create" -> compare(Compare.createRevision(keys), operator, number(operand));
-      case "m", "mod" -> compare(Compare.modRevision(keys), operator, number(operand));
+      case "ver", "version" -> compare(Compare.version(keys), operator, parseNumber(operand));
+      case "c", "create" -> compare(Compare.createRevision(keys), operator, parseNumber(operand));
+      case "m", "mod" -> compare(Compare.modRevision(keys), operator, parseNumber(operand));
       case "lease" ->
           compare(Compare.lease(keys), operator, OptionValues.leaseId(operand.toString()));
       default ->
-          throw UsageException.invalid(COMPARISON + ", of value, version, create, mod or lease");
+          throw UsageException.invalid(
+              EXPECTED_COMPARISON + ", of value, version, create, mod or lease");
     };
   }
 
@@ -107,7 +109,7 @@ final class TxnLine {
     };
   }
 
-  private static long number(Bytes operand) {
+  private static long parseNumber(Bytes operand) {
     try {
       return Long.parseLong(operand.toString());
     } catch (NumberFormatException e) {
@@ -115,16 +117,16 @@ final class TxnLine {
     }
   }
 
-  private Bytes literal() {
+  private Bytes readLiteral() {
     return Bytes.of(
         line.startsWith("\"", position)
-            ? doubleQuoted()
-            : expect(BACKQUOTED, COMPARISON + ", with both strings in double quotes")
+            ? readDoubleQuoted()
+            : expect(BACKQUOTED, EXPECTED_COMPARISON + ", with both strings in double quotes")
                 .group(1)
                 .getBytes(ISO_8859_1));
   }
 
-  private byte[] doubleQuoted() {
+  private byte[] readDoubleQuoted() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     position++;
     while (position < line.length()) {
@@ -137,7 +139,7 @@ final class TxnLine {
         bytes.write(c);
       }
     }
-    throw UsageException.invalid(UNCLOSED);
+    throw UsageException.invalid(UNCLOSED_QUOTE);
   }
 
   private static void unescape(String escape, ByteArrayOutputStream bytes) {

@@ -85,9 +85,9 @@ public final class WatchCommand extends ClientCommand {
     private final PrintStream out;
     private long remainingEvents;
 
-    Printer(PrintStream out, long events) {
+    Printer(PrintStream out, long eventLimit) {
       this.out = out;
-      this.remainingEvents = events;
+      this.remainingEvents = eventLimit;
     }
 
     @Override
@@ -112,7 +112,7 @@ public final class WatchCommand extends ClientCommand {
     }
 
     private void print(WatchEvent event) {
-      if (json()) {
+      if (isJsonOutput()) {
         JsonObject object = new JsonObject().put("type", event.type().name());
         if (event.type() == WatchEvent.Type.PUT) {
           object.mergeIn(KeyPrinter.json(event.keyValue()));

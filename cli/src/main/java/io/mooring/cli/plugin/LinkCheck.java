@@ -36,7 +36,7 @@ final class LinkCheck {
 
   private static final int MAGIC = 0xCAFEBABE;
   private static final int MAJOR_VERSION_OFFSET = 6;
-  private static final int MAJOR_VERSION_ABOVE_RELEASE = 44;
+  private static final int MAJOR_VERSION_MINUS_RELEASE = 44;
 
   // Tags in the constant pool of a class file (JVMS 4.4).
   private static final int CLASS = 7;
@@ -44,10 +44,10 @@ final class LinkCheck {
   private static final int METHOD = 10;
   private static final int INTERFACE_METHOD = 11;
 
-  private final ClassLoader plugins;
+  private final ClassLoader pluginLoader;
 
-  LinkCheck(ClassLoader plugins) {
-    this.plugins = plugins;
+  LinkCheck(ClassLoader pluginLoader) {
+    this.pluginLoader = pluginLoader;
   }
 
   /**
@@ -65,7 +65,7 @@ final class LinkCheck {
     if (!new String(file, StandardCharsets.ISO_8859_1).contains(SPI_PREFIX)) {
       return;
     }
-    int release = header.getChar(MAJOR_VERSION_OFFSET) - MAJOR_VERSION_ABOVE_RELEASE;
+    int release = header.getChar(MAJOR_VERSION_OFFSET) - MAJOR_VERSION_MINUS_RELEASE;
     if (release > Runtime.version().feature()) {
       throw new Mismatch(
           "was built for Java %s, but is running on Java %s"
@@ -89,7 +89,7 @@ final class LinkCheck {
         case CLASS -> {
           String name = reader.readUTF8(at, buffer);
           if (SPI.matcher(name).matches()) {
-            spiClass(name);
+            loadSpiClass(name);
           }
         }
         case FIELD, METHOD, INTERFACE_METHOD -> {
@@ -105,7 +105,7 @@ final class LinkCheck {
   }
 
   private static void checkMember(String owner, String name, String descriptor) {
-    if (SPI.matcher(owner).matches() && !hasMember(spiClass(owner), name + descriptor)) {
+    if (SPI.matcher(owner).matches() && !hasMember(loadSpiClass(owner), name + descriptor)) {
       String member = name.equals("<init>") ? "a constructor of " : name + " of ";
       throw spiMismatch(
           "it uses "
@@ -115,7 +115,7 @@ final class LinkCheck {
     }
   }
 
-  private static Class<?> spiClass(String name) {
+  private static Class<?> loadSpiClass(String name) {
     try {
       return Class.forName(toClassName(name), false, LinkCheck.class.getClassLoader());
     } catch (ClassNotFoundException e) {
@@ -150,7 +150,7 @@ final class LinkCheck {
     }
     Class<?> type;
     try {
-      type = Class.forName(toClassName(reader.getClassName()), false, plugins);
+      type = Class.forName(toClassName(reader.getClassName()), false, pluginLoader);
     } catch (ClassNotFoundException e) {
       return; // not on a path that class loaders search, such as under META-INF
     }

@@ -32,7 +32,7 @@ import java.util.zip.ZipFile;
  */
 final class PluginJar {
 
-  static final String SERVICES = "META-INF/services/" + EngineProvider.class.getName();
+  static final String SERVICE_FILE = "META-INF/services/" + EngineProvider.class.getName();
 
   /**
    * Valid engine names. They appear in the FORMAT file, in comma-separated lists, and before the
@@ -51,7 +51,7 @@ final class PluginJar {
   static PluginJar read(Path path) {
     PluginJar jar = new PluginJar(path);
     jar.forEachFile(
-        SERVICES::equals,
+        SERVICE_FILE::equals,
         bytes ->
             new String(bytes, StandardCharsets.UTF_8)
                 .lines()
@@ -75,7 +75,7 @@ final class PluginJar {
   }
 
   /** Checks this jar's classes and instantiates its providers. A library has none. */
-  List<EngineProvider> providers(ClassLoader loader) {
+  List<EngineProvider> loadProviders(ClassLoader loader) {
     if (!declaresEngines()) {
       return List.of();
     }
@@ -101,7 +101,7 @@ final class PluginJar {
     try {
       type = Class.forName(name, false, loader);
     } catch (ClassNotFoundException e) {
-      throw loadError("is missing the class " + name + ", which is listed in " + SERVICES);
+      throw loadError("is missing the class " + name + ", which is listed in " + SERVICE_FILE);
     }
     String origin = Engines.origin(type);
     if (!origin.equals(path.toString())) {

@@ -24,8 +24,8 @@ import java.util.Set;
  */
 final class PluginPath {
 
-  static final String CLASSPATH = "MOORING_CLASSPATH";
-  static final String DIRECTORY = "MOORING_PLUGIN_DIR";
+  static final String CLASSPATH_VARIABLE = "MOORING_CLASSPATH";
+  static final String DIRECTORY_VARIABLE = "MOORING_PLUGIN_DIR";
 
   private final Set<Path> found = new LinkedHashSet<>();
 
@@ -39,16 +39,17 @@ final class PluginPath {
    */
   static List<Path> of(Map<String, String> environment, Path defaultDirectory) {
     PluginPath path = new PluginPath();
-    for (String entry : environment.getOrDefault(CLASSPATH, "").split(File.pathSeparator, -1)) {
+    for (String entry :
+        environment.getOrDefault(CLASSPATH_VARIABLE, "").split(File.pathSeparator, -1)) {
       if (entry.equals("*") || entry.endsWith(File.separator + "*")) {
-        path.add(CLASSPATH, entry.substring(0, entry.length() - 1), true);
+        path.add(CLASSPATH_VARIABLE, entry.substring(0, entry.length() - 1), true);
       } else if (!entry.isEmpty()) {
-        path.add(CLASSPATH, entry, false);
+        path.add(CLASSPATH_VARIABLE, entry, false);
       }
     }
-    String directory = environment.getOrDefault(DIRECTORY, "");
+    String directory = environment.getOrDefault(DIRECTORY_VARIABLE, "");
     if (!directory.isEmpty()) {
-      path.add(DIRECTORY, directory, true);
+      path.add(DIRECTORY_VARIABLE, directory, true);
     } else if (Files.exists(defaultDirectory)) {
       path.add("plug-in directory", defaultDirectory.toString(), true);
     }

@@ -33,7 +33,9 @@ public final class Plugins {
    */
   public static synchronized Engines engines() {
     if (engines == null) {
-      engines = Engines.plugIn(load(PluginPath.of(System.getenv(), PluginPath.defaultDirectory())));
+      engines =
+          Engines.registerPlugins(
+              load(PluginPath.of(System.getenv(), PluginPath.defaultDirectory())));
     }
     return engines;
   }
@@ -50,14 +52,14 @@ public final class Plugins {
       throw jars.get(0)
           .loadError(
               "declares no engine in "
-                  + PluginJar.SERVICES
+                  + PluginJar.SERVICE_FILE
                   + ", and neither does any other plug-in");
     }
     URL[] urls = jars.stream().map(PluginJar::url).toArray(URL[]::new);
     ClassLoader loader = new URLClassLoader("plug-ins", urls, Plugins.class.getClassLoader());
     List<EngineProvider> providers = new ArrayList<>();
     for (PluginJar jar : jars) {
-      providers.addAll(jar.providers(loader));
+      providers.addAll(jar.loadProviders(loader));
     }
     return providers;
   }

@@ -53,7 +53,7 @@ final class HeapGrowthLimiter {
    * The minimum growth that justifies a collection. The growth must also be at least half of the
    * live data.
    */
-  private static final long GROWTH_BYTES = 64 << 20;
+  private static final long MIN_GROWTH_BYTES = 64 << 20;
 
   /**
    * A GC pause this long is close to the default election timeout. After one, the next collection
@@ -65,11 +65,11 @@ final class HeapGrowthLimiter {
    * How long to defer collections after a large delete, which keeps one row per key reachable until
    * the store has merged them all.
    */
-  private static final long AFTER_DELETE_NS = TimeUnit.MINUTES.toNanos(1);
+  private static final long DELAY_AFTER_DELETE_NS = TimeUnit.MINUTES.toNanos(1);
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final int FIRST_JAVA_RELEASE = 25;
+  private static final int FIRST_AFFECTED_JAVA_RELEASE = 25;
 
   private final Budget budget;
   private final LongSupplier usedBytes;
@@ -102,7 +102,7 @@ final class HeapGrowthLimiter {
 
   /** Monitors this process's heap until it exits, if the JVM's garbage collector needs limiting. */
   static void install(boolean storeOnHeap, BooleanSupplier deleting, FatalHandler fatal) {
-    if (Runtime.version().feature() >= FIRST_JAVA_RELEASE) {
+    if (Runtime.version().feature() >= FIRST_AFFECTED_JAVA_RELEASE) {
       // Look up the memory pool on the new thread, because loading the management classes would
       // delay
       // startup.
@@ -116,26 +116,27 @@ final class HeapGrowthLimiter {
       if (pool.getName().equals("PS Old Gen")) {
         Budget budget = Budget.USUAL;
         if (storeOnHeap
-            && isUnset("MaxHeapSize", "MaxRAMPercentage", "MinHeapFreeRatio", "MaxHeapFreeRatio")) {
+            && areAllUnset(
+                "MaxHeapSize", "MaxRAMPercentage", "MinHeapFreeRatio", "MaxHeapFreeRatio")) {
           budget = Budget.STORE_ON_HEAP;
           // Any ratio other than 100 also keeps the young generation under half the old one's size.
-          options().setVMOption("MaxHeapFreeRatio", "50");
+          hotSpot().setVMOption("MaxHeapFreeRatio", "50");
         }
-        HeapGrowthLimiter growth =
+        HeapGrowthLimiter limiter =
             new HeapGrowthLimiter(
                 budget, () -> pool.getUsage().getUsed(), deleting, System::gc, loop::nowNs);
-        Periodic.of(loop, CHECK_INTERVAL_NS, growth::check).start();
+        Periodic.of(loop, CHECK_INTERVAL_NS, limiter::check).start();
       }
     }
   }
 
-  private static boolean isUnset(String... names) {
+  private static boolean areAllUnset(String... names) {
     return Stream.of(names)
-        .map(name -> options().getVMOption(name).getOrigin())
+        .map(name -> hotSpot().getVMOption(name).getOrigin())
         .allMatch(origin -> origin == Origin.DEFAULT || origin == Origin.ERGONOMIC);
   }
 
-  private static HotSpotDiagnosticMXBean options() {
+  private static HotSpotDiagnosticMXBean hotSpot() {
     return ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
   }
 
@@ -143,18 +144,18 @@ final class HeapGrowthLimiter {
   void check() {
     long used = usedBytes.getAsLong();
     liveBytes = Math.min(liveBytes, used); // the JVM may have run a collection of its own
-    long beganNs = clockNs.getAsLong();
-    if (deleting.getAsBoolean() && notBeforeNs - beganNs < AFTER_DELETE_NS) {
-      notBeforeNs = beganNs + AFTER_DELETE_NS;
+    long startNs = clockNs.getAsLong();
+    if (deleting.getAsBoolean() && notBeforeNs - startNs < DELAY_AFTER_DELETE_NS) {
+      notBeforeNs = startNs + DELAY_AFTER_DELETE_NS;
     }
     boolean exceedsBudget = liveBytes > budget.maxLiveBytes || used > budget.maxUsedBytes;
-    boolean grown = used - liveBytes >= Math.max(GROWTH_BYTES, liveBytes / 2);
-    if (exceedsBudget || !grown || beganNs - notBeforeNs < 0) {
+    boolean grown = used - liveBytes >= Math.max(MIN_GROWTH_BYTES, liveBytes / 2);
+    if (exceedsBudget || !grown || startNs - notBeforeNs < 0) {
       return;
     }
     collect.run();
     liveBytes = usedBytes.getAsLong();
-    long pauseNs = clockNs.getAsLong() - beganNs;
-    notBeforeNs = beganNs + pauseNs * (pauseNs < LONG_PAUSE_NS ? budget : Budget.USUAL).timeDivisor;
+    long pauseNs = clockNs.getAsLong() - startNs;
+    notBeforeNs = startNs + pauseNs * (pauseNs < LONG_PAUSE_NS ? budget : Budget.USUAL).timeDivisor;
   }
 }

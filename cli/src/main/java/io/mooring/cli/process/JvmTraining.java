@@ -68,7 +68,7 @@ public final class JvmTraining {
    */
   public static void run(
       Path directory, int loadSeconds, Consumer<String> commands, PrintStream terminal) {
-    CompletableFuture<Void> limit =
+    CompletableFuture<Void> watchdog =
         CompletableFuture.runAsync(
             () -> Runtime.getRuntime().halt(1),
             CompletableFuture.delayedExecutor(TIMEOUT_MS, TimeUnit.MILLISECONDS));
@@ -101,7 +101,7 @@ public final class JvmTraining {
       RequestWarmUp.run("lmdb", TlsProvider.AUTO, RequestWarmUp.Length.TRAINING, () -> true);
     }
     BlockingFutures.await(vertx.close(), "closing");
-    limit.cancel(false);
+    watchdog.cancel(false);
   }
 
   private static RunningMember start(NodeConfig config) {
@@ -133,7 +133,8 @@ public final class JvmTraining {
     List<String> peers =
         urls.subList(0, MEMBERS).stream().map(url -> url.replace("http:", "https:")).toList();
     List<String> tls =
-        new ProductionSettings(CertCommand.forLoopback(directory.resolve("certs"))).peerFlags();
+        new ProductionSettings(CertCommand.createForLoopback(directory.resolve("certs")))
+            .peerFlags();
     List<String> eureka = urls.subList(MEMBERS, 2 * MEMBERS);
     List<String> consul = urls.subList(2 * MEMBERS, 3 * MEMBERS);
     String cluster =

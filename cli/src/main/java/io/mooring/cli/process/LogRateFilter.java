@@ -18,10 +18,10 @@ import org.slf4j.LoggerFactory;
  * megabytes per day with this filter, instead of gigabytes per hour.
  *
  * <p>Lines are counted per origin: the logger, level and message template. An origin may log
- * {@value #LINES} lines per one-minute window. Additional lines are dropped, and their number is
- * logged at the start of the next window. After each window in which an origin exceeds the limit,
- * its window length doubles, up to an hour. After a window within the limit, the length resets to
- * one minute.
+ * {@value #MAX_LINES_PER_WINDOW} lines per one-minute window. Additional lines are dropped, and
+ * their number is logged at the start of the next window. After each window in which an origin
+ * exceeds the limit, its window length doubles, up to an hour. After a window within the limit, the
+ * length resets to one minute.
  *
  * <p>Startup lines are exempt, as are lines about the process itself, such as why it exits.
  * Thread-safe.
@@ -30,7 +30,7 @@ final class LogRateFilter extends AbstractFilter {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogRateFilter.class);
 
-  static final int LINES = 20;
+  static final int MAX_LINES_PER_WINDOW = 20;
   static final long WINDOW_NS = TimeUnit.MINUTES.toNanos(1);
   static final long MAX_WINDOW_NS = TimeUnit.HOURS.toNanos(1);
 
@@ -88,7 +88,7 @@ final class LogRateFilter extends AbstractFilter {
     if (window.lines() == 1 && window.droppedBefore() > 0) {
       LOG.warn("suppressed {} log messages similar to the next one", window.droppedBefore());
     }
-    return window.lines() <= LINES ? onMatch : onMismatch;
+    return window.lines() <= MAX_LINES_PER_WINDOW ? onMatch : onMismatch;
   }
 
   /**
@@ -110,7 +110,7 @@ final class LogRateFilter extends AbstractFilter {
       if (nowNs - startNs < lengthNs) {
         return new Window(startNs, lengthNs, lines + 1, droppedBefore);
       }
-      long dropped = Math.max(0, lines - LINES);
+      long dropped = Math.max(0, lines - MAX_LINES_PER_WINDOW);
       long nextNs = dropped > 0 ? Math.min(2 * lengthNs, MAX_WINDOW_NS) : WINDOW_NS;
       return new Window(nowNs, nextNs, 1, dropped);
     }

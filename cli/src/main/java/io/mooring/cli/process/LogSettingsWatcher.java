@@ -44,7 +44,7 @@ public final class LogSettingsWatcher {
     this.current = current;
     this.settings = settings;
     this.onChange = onChange;
-    this.lastModified = modified();
+    this.lastModified = readModifiedTime();
   }
 
   /** Starts polling the file until the process exits. */
@@ -57,7 +57,7 @@ public final class LogSettingsWatcher {
 
   /** Checks the file once for changes. */
   void check() {
-    FileTime modifiedTime = modified();
+    FileTime modifiedTime = readModifiedTime();
     if (modifiedTime == null || modifiedTime.equals(lastModified)) {
       return;
     }
@@ -78,7 +78,7 @@ public final class LogSettingsWatcher {
    * Returns the modification time, or null if the file is missing, for example while an editor
    * replaces it.
    */
-  private @Nullable FileTime modified() {
+  private @Nullable FileTime readModifiedTime() {
     try {
       return Files.getLastModifiedTime(file);
     } catch (IOException e) {

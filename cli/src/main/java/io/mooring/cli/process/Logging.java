@@ -87,7 +87,7 @@ public final class Logging {
           "io.netty.util.concurrent.DefaultPromise.rejectedExecution",
           Level.OFF);
 
-  private static final Filter WITHOUT_WARM_UP =
+  private static final Filter DROP_WARM_UP_LINES =
       new AbstractFilter() {
         @Override
         public Result filter(LogEvent event) {
@@ -192,7 +192,7 @@ public final class Logging {
       Appender appender =
           new QueuedAppender(appender(config, "output" + number++, output, logs, isTerminal));
       config.addAppender(appender);
-      config.getRootLogger().addAppender(appender, null, WITHOUT_WARM_UP);
+      config.getRootLogger().addAppender(appender, null, DROP_WARM_UP_LINES);
     }
     LIBRARY_LEVELS.forEach(
         (logger, level) ->
@@ -238,7 +238,7 @@ public final class Logging {
           .setConfiguration(config)
           .build();
     }
-    return rotating(config, Path.of(output).toAbsolutePath(), rotation)
+    return rotatingAppender(config, Path.of(output).toAbsolutePath(), rotation)
         .setName(name)
         .setLayout(layout)
         .setConfiguration(config)
@@ -249,7 +249,7 @@ public final class Logging {
    * Builds a rotating appender that names old files as etcd does: etcd.log becomes {@code
    * etcd-2026-01-31T10-20-30.000.log}.
    */
-  private static RollingFileAppender.Builder<?> rotating(
+  private static RollingFileAppender.Builder<?> rotatingAppender(
       Configuration config, Path file, LogRotation rotation) {
     String fileName = file.getFileName().toString();
     int dot = fileName.lastIndexOf('.');
@@ -264,30 +264,30 @@ public final class Logging {
         .setPolicy(SizeBasedTriggeringPolicy.createPolicy(rotation.maxMegabytes() + " MB"))
         .setStrategy(
             DefaultRolloverStrategy.newBuilder()
-                .setCustomActions(deletion(config, directory, stem, rotation))
+                .setCustomActions(deletionActions(config, directory, stem, rotation))
                 .setConfig(config)
                 .build());
   }
 
   /** Returns the action that deletes old log files, or an empty array if all are kept. */
-  private static Action[] deletion(
+  private static Action[] deletionActions(
       Configuration config, Path directory, String stem, LogRotation rotation) {
-    List<PathCondition> reasons = new ArrayList<>();
+    List<PathCondition> conditions = new ArrayList<>();
     if (rotation.maxAgeDays() > 0) {
-      reasons.add(
+      conditions.add(
           IfLastModified.newBuilder().setAge(Duration.ofDays(rotation.maxAgeDays())).build());
     }
     if (rotation.maxBackups() > 0) {
-      reasons.add(IfAccumulatedFileCount.createFileCountCondition(rotation.maxBackups()));
+      conditions.add(IfAccumulatedFileCount.createFileCountCondition(rotation.maxBackups()));
     }
-    if (reasons.isEmpty()) {
+    if (conditions.isEmpty()) {
       return new Action[0];
     }
     PathCondition[] obsolete = {
       IfFileName.createNameCondition(
           null,
           Pattern.quote(stem) + "-\\d{4}-.*",
-          IfAny.createOrCondition(reasons.toArray(PathCondition[]::new)))
+          IfAny.createOrCondition(conditions.toArray(PathCondition[]::new)))
     };
     return new Action[] {
       DeleteAction.createDeleteAction(

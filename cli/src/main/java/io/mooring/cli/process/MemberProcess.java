@@ -36,10 +36,10 @@ public final class MemberProcess {
   static final String LOGGER = "mooring";
 
   /** The system property that the launcher sets if standard error is a terminal. */
-  private static final String TERMINAL = "mooring.terminal";
+  private static final String TERMINAL_PROPERTY = "mooring.terminal";
 
   /** The system property that the launcher sets if a {@link RequestWarmUp} is worthwhile. */
-  private static final String WARM_UP = "mooring.warmUp";
+  private static final String WARM_UP_PROPERTY = "mooring.warmUp";
 
   private final PrintStream terminal;
   private final LoggerContext logContext;
@@ -47,8 +47,8 @@ public final class MemberProcess {
   private final SystemdNotifier systemd = new SystemdNotifier(System.getenv("NOTIFY_SOCKET"));
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final AtomicBoolean failed = new AtomicBoolean();
-  private final CountDownLatch started = new CountDownLatch(1);
-  private volatile @Nullable RunningMember node;
+  private final CountDownLatch startupFinished = new CountDownLatch(1);
+  private volatile @Nullable RunningMember member;
 
   private MemberProcess(PrintStream terminal, LoggerContext logContext) {
     this.terminal = terminal;
@@ -73,29 +73,29 @@ public final class MemberProcess {
 
   private void start(NodeConfig config, List<String> notes) {
     try {
-      node =
+      member =
           RunningMember.start(
               config,
-              this::fatal,
+              this::onFatalError,
               abort -> {
                 printBanner(config, notes);
                 Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(abort), "shutdown"));
               },
               this::onRemoved,
-              hooks(config));
+              warmUpHooks(config));
     } catch (RuntimeException e) {
       if (stopping.get()) {
         log.info("{}", e.getMessage());
         return; // the shutdown hook is running, so the process is about to exit
       }
       if (!(e instanceof StartupException)) {
-        fatal("start", e);
+        onFatalError("start", e);
       }
       logContext.close(); // flushes queued log messages
 
       throw e;
     } finally {
-      started.countDown();
+      startupFinished.countDown();
     }
     String ready = "ready to serve client requests (" + StartupClock.elapsedMs() + " ms)";
     log.info("{}", ready);
@@ -106,16 +106,16 @@ public final class MemberProcess {
     }
     HeapGrowthLimiter.install(
         MemberFolder.engine(config).equals("memory"),
-        Check.present(node, "member is missing after startup")::isLargeDeleteRunning,
-        this::fatal);
+        Check.present(member, "member is missing after startup")::isLargeDeleteRunning,
+        this::onFatalError);
   }
 
   /**
    * Returns the hooks that run the warm-up. A restarting member warms up only while other members
    * can serve its clients and its store leaves enough free heap.
    */
-  private Hooks hooks(NodeConfig config) {
-    if (!Boolean.getBoolean(WARM_UP)) {
+  private Hooks warmUpHooks(NodeConfig config) {
+    if (!Boolean.getBoolean(WARM_UP_PROPERTY)) {
       return Hooks.NONE;
     }
     boolean isNew = MemberFolder.format(config.dataDir()) == null;
@@ -144,7 +144,7 @@ public final class MemberProcess {
   private void printBanner(NodeConfig config, List<String> notes) {
     String program = "Mooring %s (etcd API %s)".formatted(Version.MOORING, Version.ETCD);
     Map<String, String> entries = bannerEntries(config);
-    if (Boolean.getBoolean(TERMINAL)) {
+    if (Boolean.getBoolean(TERMINAL_PROPERTY)) {
       terminal.println(program);
       entries.forEach((name, value) -> terminal.printf("  %-15s %s%n", name, value));
     } else {
@@ -172,16 +172,16 @@ public final class MemberProcess {
     }
     log.info("stopping");
     systemd.send(SystemdNotifier.STOPPING);
-    if (started.getCount() > 0) {
+    if (startupFinished.getCount() > 0) {
       abort.run();
     }
-    awaitStart();
-    RunningMember serving = node;
+    awaitStartup();
+    RunningMember serving = member;
     if (serving != null) {
       try {
         serving.close();
       } catch (RuntimeException e) {
-        fatal("stop", e);
+        onFatalError("stop", e);
       }
     }
     log.info("stopped");
@@ -189,9 +189,9 @@ public final class MemberProcess {
   }
 
   /** Waits until startup has either succeeded, or failed and released its resources. */
-  private void awaitStart() {
+  private void awaitStartup() {
     try {
-      started.await();
+      startupFinished.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -207,7 +207,7 @@ public final class MemberProcess {
    * Halts the process after a bug, a storage failure or corruption. This also applies during
    * shutdown, which would otherwise wait forever for the failed component.
    */
-  private void fatal(String where, Throwable cause) {
+  private void onFatalError(String where, Throwable cause) {
     if (failed.compareAndSet(false, true)) {
       // Java 25's debug agent crashes when an interrupted thread halts the JVM.
       Thread.interrupted();

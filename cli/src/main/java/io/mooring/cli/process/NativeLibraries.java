@@ -38,10 +38,10 @@ public final class NativeLibraries implements AutoCloseable {
   /**
    * Creates the directory. Must be called before any class from these libraries is loaded.
    *
-   * @param data the data directory, which need not exist yet
+   * @param dataDir the data directory, which need not exist yet
    */
-  public static NativeLibraries createExtractDirectory(Path data) {
-    TemporaryDirectory directory = executableDirectory(data);
+  public static NativeLibraries createExtractDirectory(Path dataDir) {
+    TemporaryDirectory directory = createExecutableDirectory(dataDir);
     NativeLibraries libraries = new NativeLibraries(directory);
     // Without a directory, the member uses JDK sockets, and a native engine reports an error.
     if (directory != null) {
@@ -56,13 +56,13 @@ public final class NativeLibraries implements AutoCloseable {
     return libraries;
   }
 
-  private static @Nullable TemporaryDirectory executableDirectory(Path data) {
+  private static @Nullable TemporaryDirectory createExecutableDirectory(Path dataDir) {
     TemporaryDirectory temporary =
         tryCreateIn(Path.of(System.getProperty("java.io.tmpdir")), PREFIX);
     if (temporary != null) {
       return temporary;
     }
-    for (Path parent : fallbacks(data)) {
+    for (Path parent : fallbacks(dataDir)) {
       TemporaryDirectory hidden = tryCreateIn(parent, "." + PREFIX);
       if (hidden != null) {
         return hidden;
@@ -71,9 +71,9 @@ public final class NativeLibraries implements AutoCloseable {
     return null;
   }
 
-  private static List<Path> fallbacks(Path data) {
+  private static List<Path> fallbacks(Path dataDir) {
     List<Path> parents = new ArrayList<>();
-    Path existing = data.toAbsolutePath();
+    Path existing = dataDir.toAbsolutePath();
     while (existing != null && !Files.isDirectory(existing)) {
       existing = existing.getParent();
     }

@@ -39,7 +39,7 @@ final class QueuedAppender extends AbstractAppender {
    * Limits each wait for the output, so that the process can start and exit even if the output
    * hangs.
    */
-  private static final long WAIT_SECONDS = 5;
+  private static final long MAX_WAIT_SECONDS = 5;
 
   private final Appender output;
   private volatile @Nullable Thread startupThread = Thread.currentThread();
@@ -90,7 +90,7 @@ final class QueuedAppender extends AbstractAppender {
 
   private void await(Future<?> written) {
     try {
-      written.get(WAIT_SECONDS, TimeUnit.SECONDS);
+      written.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException | ExecutionException brokenOutput) {
       startupThread = null;
     } catch (InterruptedException e) {
@@ -121,7 +121,7 @@ final class QueuedAppender extends AbstractAppender {
   public boolean stop(long timeout, TimeUnit unit) {
     writer.shutdown();
     try {
-      if (writer.awaitTermination(WAIT_SECONDS, TimeUnit.SECONDS)) {
+      if (writer.awaitTermination(MAX_WAIT_SECONDS, TimeUnit.SECONDS)) {
         output.stop();
       }
     } catch (InterruptedException e) {

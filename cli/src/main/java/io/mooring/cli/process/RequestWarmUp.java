@@ -29,10 +29,10 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
 
   private static final Logger LOG = LoggerFactory.getLogger(RequestWarmUp.class);
 
-  private static final String MEMBER = "temporary";
+  private static final String MEMBER_NAME = "temporary";
 
   /** The name prefix of the temporary member's threads. */
-  static final String THREAD_PREFIX = "mooring-" + MEMBER + "-";
+  static final String THREAD_PREFIX = "mooring-" + MEMBER_NAME + "-";
 
   /** The size of a warm-up. The time limit cuts the warm-up short on a slow machine. */
   enum Length {
@@ -84,7 +84,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
         new Limits(length.requests, length.clientStartups, length.maxSeconds, shouldContinue);
     try (TemporaryDirectory directory = TemporaryDirectory.create("mooring-warm-up-")) {
       Path certificates =
-          tls == null ? null : CertCommand.forLoopback(directory.path().resolve("certs"));
+          tls == null ? null : CertCommand.createForLoopback(directory.path().resolve("certs"));
       EmbeddedMember member =
           new EmbeddedMember(
               EmbeddedMember.settings(flags(engine, tls, certificates)),
@@ -115,7 +115,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   private static Map<String, String> flags(
       String engine, @Nullable TlsProvider tls, @Nullable Path certificates) {
     Map<String, String> flags = new HashMap<>();
-    flags.put("name", MEMBER);
+    flags.put("name", MEMBER_NAME);
     flags.put("storage-engine", DISK_ENGINES.contains(engine) ? engine : "memory");
     flags.put("auto-compaction-retention", "500ms");
     if (tls != null && certificates != null) {
@@ -129,12 +129,12 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   }
 
   @Override
-  public void failed(EmbeddedMember.Fault fault) {
+  public void onFatalError(EmbeddedMember.Fault fault) {
     // The requests then fail, which ends the warm-up.
   }
 
   @Override
-  public void removed() {
+  public void onRemoved() {
     // There are no other members that could remove this one.
   }
 }

@@ -46,8 +46,8 @@ public final class StartupClock {
       long startMs = Long.parseLong(fields[START_TIME_FIELD]) * TICK_MS;
       String uptime = ProcFs.read("uptime");
       long nowMs = (long) (Double.parseDouble(uptime.substring(0, uptime.indexOf(' '))) * 1_000);
-      long before = nowMs - startMs;
-      return before >= 0 && before <= MAX_BEFORE_LOAD_MS ? before : 0;
+      long ageMs = nowMs - startMs;
+      return ageMs >= 0 && ageMs <= MAX_BEFORE_LOAD_MS ? ageMs : 0;
     } catch (IOException | RuntimeException e) {
       return 0;
     }

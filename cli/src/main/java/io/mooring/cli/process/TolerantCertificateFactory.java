@@ -88,7 +88,7 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
    * Creates the fallback parser on demand, because loading Bouncy Castle's provider takes half a
    * second.
    */
-  private static CertificateFactorySpi tolerant() {
+  private static CertificateFactorySpi newTolerantFactory() {
     return new org.bouncycastle.jcajce.provider.asymmetric.x509.CertificateFactory();
   }
 
@@ -129,7 +129,7 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
   private static @Nullable X509Certificate parseTolerantly(byte[] der) {
     try {
       if (Arrays.equals(ASN1Primitive.fromByteArray(der).getEncoded(ASN1Encoding.DER), der)
-          && tolerant().engineGenerateCertificate(new ByteArrayInputStream(der))
+          && newTolerantFactory().engineGenerateCertificate(new ByteArrayInputStream(der))
               instanceof X509Certificate parsed
           && parsed.getSerialNumber().signum() >= 0
           && parsed.getPublicKey() != null) {

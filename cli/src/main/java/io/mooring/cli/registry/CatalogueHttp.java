@@ -42,7 +42,7 @@ final class CatalogueHttp {
    * @return an empty {@code Optional} if the prefixes cannot be determined, such as over a Unix
    *     socket or when the only credential is a client certificate
    */
-  static Optional<List<String>> prefixes(RemoteCluster cluster) {
+  static Optional<List<String>> fetchPrefixes(RemoteCluster cluster) {
     try {
       Response response = requestPrefixes(cluster);
       if (response.body().getValue("prefixes") instanceof JsonArray entries) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** The instances that have recently left the catalog, newest first, and why. */
 final class DepartureList {
 
-  private static final Duration RECENT = Duration.ofHours(1);
+  private static final Duration MAX_NOTE_AGE = Duration.ofHours(1);
   private static final int MAX_NOTES = 3;
 
   private final JsonObject response;
@@ -111,7 +111,7 @@ final class DepartureList {
   void printNotes(Invocation invocation, List<InstanceRow> listed) {
     Set<String> seen = new HashSet<>();
     listed.forEach(instance -> seen.add(instance.id()));
-    Instant since = Instant.now().minus(RECENT);
+    Instant since = Instant.now().minus(MAX_NOTE_AGE);
     int count = 0;
     for (JsonObject row : rows) {
       if (time(row).isAfter(since) && seen.add(row.getString("id")) && ++count <= MAX_NOTES) {

@@ -43,7 +43,7 @@ public final class DeregisterCommand extends ClientCommand {
       invocation.err().println("mooring: no such instance: " + SafeText.of(name + " " + id));
       return NOT_FOUND;
     }
-    invocation.out().println(json() ? SafeText.json(response) : "OK");
+    invocation.out().println(isJsonOutput() ? SafeText.json(response) : "OK");
     return 0;
   }
 }

@@ -30,12 +30,12 @@ record HttpOverrideClient(RemoteCluster cluster, InstanceName name, Duration tim
 
   @Override
   public List<String> instanceIds() {
-    return texts(list("instances", Map.of("service", service())), "id");
+    return fieldValues(list("instances", Map.of("service", service())), "id");
   }
 
   @Override
   public List<String> serviceNames() {
-    return texts(list("services", Map.of()), "name");
+    return fieldValues(list("services", Map.of()), "name");
   }
 
   @Override
@@ -49,7 +49,7 @@ record HttpOverrideClient(RemoteCluster cluster, InstanceName name, Duration tim
   }
 
   @Override
-  public JsonObject weight(int weight) {
+  public JsonObject setWeight(int weight) {
     return post("weight", weight == 0 ? new JsonObject() : JsonObject.of("weight", weight));
   }
 
@@ -69,7 +69,7 @@ record HttpOverrideClient(RemoteCluster cluster, InstanceName name, Duration tim
     return CatalogueHttp.post(cluster, route, arguments, timeout);
   }
 
-  private static List<String> texts(List<JsonObject> objects, String field) {
+  private static List<String> fieldValues(List<JsonObject> objects, String field) {
     return objects.stream().map(object -> object.getString(field)).toList();
   }
 }

@@ -72,7 +72,7 @@ record KvOverrideClient(RemoteCluster cluster, InstanceName name, String user, I
   @Override
   public JsonObject drain(String reason, String by) {
     String time = now.truncatedTo(ChronoUnit.SECONDS).toString();
-    edit(old -> OverrideValue.drained(old, user, reason, time));
+    edit(old -> OverrideValue.withDrain(old, user, reason, time));
     return responseWithEffect();
   }
 
@@ -84,14 +84,14 @@ record KvOverrideClient(RemoteCluster cluster, InstanceName name, String user, I
               + " override or Consul maintenance mode requires --user, and only the application"
               + " can clear its own drain");
     }
-    edit(OverrideValue::undrained);
+    edit(OverrideValue::withoutDrain);
     CatalogueView view = readService();
     return CatalogueJson.overrideResponse(view, name, instancesIn(view).isEmpty());
   }
 
   @Override
-  public JsonObject weight(int weight) {
-    edit(old -> OverrideValue.weighted(old, weight));
+  public JsonObject setWeight(int weight) {
+    edit(old -> OverrideValue.withWeight(old, weight));
     return responseWithEffect();
   }
 

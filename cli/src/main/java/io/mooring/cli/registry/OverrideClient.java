@@ -54,5 +54,5 @@ interface OverrideClient {
   JsonObject undrain();
 
   /** Overrides the weight. 0 restores the registered weight. */
-  JsonObject weight(int weight);
+  JsonObject setWeight(int weight);
 }

@@ -57,11 +57,11 @@ public abstract class OverrideCommand extends ClientCommand {
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       String by = invocation.environment().getOrDefault("USER", "");
-      return change(cluster, invocation, "drain", overrides -> overrides.drain(reason, by));
+      return applyChange(cluster, invocation, "drain", overrides -> overrides.drain(reason, by));
     }
 
     @Override
-    String outcome(RemoteCluster cluster, OverrideClient overrides) {
+    String describeOutcome(RemoteCluster cluster, OverrideClient overrides) {
       return "is DRAINED";
     }
   }
@@ -82,7 +82,7 @@ public abstract class OverrideCommand extends ClientCommand {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
-      return change(cluster, invocation, "undrain", OverrideClient::undrain);
+      return applyChange(cluster, invocation, "undrain", OverrideClient::undrain);
     }
 
     /**
@@ -90,7 +90,7 @@ public abstract class OverrideCommand extends ClientCommand {
      * changes.
      */
     @Override
-    String outcome(RemoteCluster cluster, OverrideClient overrides) {
+    String describeOutcome(RemoteCluster cluster, OverrideClient overrides) {
       for (int attempt = 0; attempt < SETTLE_ATTEMPTS; attempt++) {
         String status = overrides.status();
         if (status == null) {
@@ -132,11 +132,12 @@ public abstract class OverrideCommand extends ClientCommand {
           weight.equals("reset")
               ? 0
               : (int) OptionValues.number("weight", weight, 1, Integer.MAX_VALUE);
-      return change(cluster, invocation, "weight", overrides -> overrides.weight(newWeight));
+      return applyChange(
+          cluster, invocation, "weight", overrides -> overrides.setWeight(newWeight));
     }
 
     @Override
-    String outcome(RemoteCluster cluster, OverrideClient overrides) {
+    String describeOutcome(RemoteCluster cluster, OverrideClient overrides) {
       return weight.equals("reset") ? "reset to its registered weight" : "now has weight " + weight;
     }
   }
@@ -144,10 +145,10 @@ public abstract class OverrideCommand extends ClientCommand {
   /**
    * Describes the instance's state after the change. The text is printed after the instance's name.
    */
-  abstract String outcome(RemoteCluster cluster, OverrideClient overrides);
+  abstract String describeOutcome(RemoteCluster cluster, OverrideClient overrides);
 
   /** Applies a change to the instance and prints the resulting state. */
-  final int change(
+  final int applyChange(
       RemoteCluster cluster,
       Invocation invocation,
       String command,
@@ -167,8 +168,9 @@ public abstract class OverrideCommand extends ClientCommand {
       return NOT_FOUND;
     }
     JsonObject response = change.apply(overrides);
-    String line = SafeText.of(service) + " " + SafeText.of(id) + " " + outcome(cluster, overrides);
-    invocation.out().println(json() ? SafeText.json(response) : line);
+    String line =
+        SafeText.of(service) + " " + SafeText.of(id) + " " + describeOutcome(cluster, overrides);
+    invocation.out().println(isJsonOutput() ? SafeText.json(response) : line);
     if (response.getValue("warning") instanceof String warning) {
       invocation.err().println("mooring: " + SafeText.message(warning));
     }

@@ -123,7 +123,7 @@ public final class RegisterCommand extends ClientCommand {
       return 1;
     }
     String line = name + " " + instance.getString("id") + " is " + instance.getString("status");
-    invocation.out().println(json() ? SafeText.json(instance) : SafeText.of(line));
+    invocation.out().println(isJsonOutput() ? SafeText.json(instance) : SafeText.of(line));
     return 0;
   }
 
@@ -136,16 +136,16 @@ public final class RegisterCommand extends ClientCommand {
     JsonArray checks = new JsonArray();
     for (String url : urls) {
       checks.add(
-          check()
+          newCheck()
               .put("id", urls.size() == 1 ? null : url)
               .put("url", url)
               .put("interval", millis("interval", interval))
               .put("timeout", millis("timeout", timeout)));
     }
-    return ttl == null ? checks : checks.add(check().put("ttl", millis("ttl", ttl)));
+    return ttl == null ? checks : checks.add(newCheck().put("ttl", millis("ttl", ttl)));
   }
 
-  private JsonObject check() {
+  private JsonObject newCheck() {
     return new JsonObject().put("removeAfter", millis("remove-after", removeAfter));
   }
 

@@ -48,13 +48,13 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
    */
   static RemoteCatalogue read(
       RemoteCluster cluster,
-      List<Source> all,
+      List<Source> allSources,
       Namespace namespace,
       @Nullable String service,
       Consistency consistency) {
-    CatalogueIndex index = new CatalogueIndex(all, Long.MAX_VALUE);
+    CatalogueIndex index = new CatalogueIndex(allSources, Long.MAX_VALUE);
     List<Source> sources =
-        all.stream()
+        allSources.stream()
             .filter(it -> it.isFollowedIn(namespace.keys()) && !it.equals(Source.ALIVE))
             .toList();
     List<String> denied = new ArrayList<>();

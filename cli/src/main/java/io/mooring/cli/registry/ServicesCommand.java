@@ -82,14 +82,14 @@ public final class ServicesCommand extends ClientCommand {
         invocation.noteIgnored("--catalogue-prefixes", "the member's own catalog is listed");
       }
       DepartureList.read(cluster, namespace.get(), name, cluster.transport().timeout())
-          .print(invocation, json());
+          .print(invocation, isJsonOutput());
       return 0;
     }
     Optional<List<String>> extraPrefixes =
         prefixes == null
-            ? CatalogueHttp.prefixes(cluster)
+            ? CatalogueHttp.fetchPrefixes(cluster)
             : Optional.of(Stream.of(prefixes.split(",", -1)).filter(it -> !it.isEmpty()).toList());
-    List<Source> sources = sources(extraPrefixes.orElse(List.of()));
+    List<Source> sources = parseSources(extraPrefixes.orElse(List.of()));
     if (prefixes != null) {
       noteIgnoredPrefixes(sources, invocation);
     }
@@ -100,7 +100,7 @@ public final class ServicesCommand extends ClientCommand {
       if (e.reason() != MooringException.Reason.UNAVAILABLE) {
         throw e;
       }
-      print(lastKnown(cluster, sources, invocation).orElseThrow(() -> e), invocation);
+      print(readLastKnown(cluster, sources, invocation).orElseThrow(() -> e), invocation);
       invocation.printError(
           "this is a member's last known list, which may be out of date: " + e.getMessage());
       return 1;
@@ -115,7 +115,7 @@ public final class ServicesCommand extends ClientCommand {
     print(rows, invocation);
     // Fetch the notes only if the catalog API has just responded, so that they cannot add a
     // timeout.
-    if (name != null && !json() && prefixes == null && extraPrefixes.isPresent()) {
+    if (name != null && !isJsonOutput() && prefixes == null && extraPrefixes.isPresent()) {
       noteDepartures(cluster, name, rows, invocation);
     }
     return rows.isEmpty() && name != null ? NOT_FOUND : 0;
@@ -142,7 +142,7 @@ public final class ServicesCommand extends ClientCommand {
   /**
    * Returns a member's last known instances without requiring a quorum, or empty if none responds.
    */
-  private Optional<List<InstanceRow>> lastKnown(
+  private Optional<List<InstanceRow>> readLastKnown(
       RemoteCluster cluster, List<Source> sources, Invocation invocation) {
     try {
       if (cluster.authenticateRequest() == null) {
@@ -170,7 +170,7 @@ public final class ServicesCommand extends ClientCommand {
       String none =
           name == null ? "no services are registered" : "no such service: " + SafeText.of(name);
       invocation.err().println("mooring: " + none);
-    } else if (json()) {
+    } else if (isJsonOutput()) {
       sorted.forEach(row -> invocation.out().println(SafeText.json(row.json())));
     } else {
       TextTable table =
@@ -180,14 +180,14 @@ public final class ServicesCommand extends ClientCommand {
     }
   }
 
-  private static List<Source> sources(List<String> entries) {
+  private static List<Source> parseSources(List<String> entries) {
     return CatalogueSettings.sources(
         entries,
         rule -> UsageException.invalid("catalogue-prefixes", String.join(",", entries), rule));
   }
 
   private void noteIgnoredPrefixes(List<Source> sources, Invocation invocation) {
-    List<Source> defaults = sources(List.of());
+    List<Source> defaults = parseSources(List.of());
     for (Source source : sources) {
       if (!defaults.contains(source) && !source.isFollowedIn(namespace.get().keys())) {
         invocation.noteIgnored(

@@ -54,7 +54,7 @@ public final class HistoryCommand extends ClientCommand {
     Bytes key = namespace.key(name);
     KeyChanges changes = new KeyChanges(cluster, key, invocation.err());
     Get count = Get.of(KeyRange.key(key)).countOnly();
-    Change change = changes.lastUpTo(cluster.client().blocking().execute(count).revision());
+    Change change = changes.lastChangeUpTo(cluster.client().blocking().execute(count).revision());
     if (change == null) {
       invocation.err().println("mooring: " + changes.notFoundMessage());
       return NOT_FOUND;
@@ -78,7 +78,7 @@ public final class HistoryCommand extends ClientCommand {
       show(invocation, key, change, before);
       change =
           before == null
-              ? changes.lastUpTo(change.revision() - 1)
+              ? changes.lastChangeUpTo(change.revision() - 1)
               : new Change(before.modRevision(), before);
       if (change == null && changes.isCompacted()) {
         invocation.err().println(COMPACTED);

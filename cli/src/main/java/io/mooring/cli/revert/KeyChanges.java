@@ -86,7 +86,7 @@ final class KeyChanges {
    * @param revision must not exceed the revision of any earlier call
    * @throws MooringException {@code COMPACTED} if the revision has been compacted
    */
-  @Nullable Change lastUpTo(long revision) {
+  @Nullable Change lastChangeUpTo(long revision) {
     KeyValue found = readAt(revision);
     if (found != null) {
       return new Change(found.modRevision(), found);
@@ -118,17 +118,17 @@ final class KeyChanges {
     long deadlineNs = System.nanoTime() + cluster.transport().timeout().toNanos();
     while (true) {
       Replay replay = new Replay(upTo);
-      long compacted = replay.run(oldestRevision, deadlineNs);
-      if (compacted == 0) {
+      long compactRevision = replay.run(oldestRevision, deadlineNs);
+      if (compactRevision == 0) {
         return replay.revisions;
       }
-      oldestRevision = Math.max(compacted, oldestRevision + 1);
+      oldestRevision = Math.max(compactRevision, oldestRevision + 1);
     }
   }
 
   private boolean supportsOrderedProgress() {
     try {
-      return Internals.ordersProgress(
+      return Internals.sendsProgressInOrder(
           BlockingClient.await(cluster.client().cluster().status()).version());
     } catch (MooringException e) {
       if (e.reason() != MooringException.Reason.PERMISSION_DENIED) {

@@ -91,13 +91,13 @@ final class ProtectedKeys {
     }
     String text = key.toString();
     NamespaceKeys namespace = NamespaceKeys.ofKey(text);
-    String values = namespace.root() + CONSUL_VALUES;
-    if (text.startsWith(values)) {
-      Records locks = records(CONSUL_METAS + values, ProtectedKeys::isLock);
+    String valuePrefix = namespace.root() + CONSUL_VALUES;
+    if (text.startsWith(valuePrefix)) {
+      Records locks = records(CONSUL_METAS + valuePrefix, ProtectedKeys::isLock);
       if (!locks.readable) {
         return difference.with(Action.SKIP_UNCHECKED);
       }
-      if (locks.names.contains(text.substring(values.length()))) {
+      if (locks.names.contains(text.substring(valuePrefix.length()))) {
         return difference.with(Action.SKIP_LOCKED);
       }
     } else if (text.startsWith(namespace.serving())) {

@@ -108,7 +108,7 @@ public final class RevertCommand extends ClientCommand {
     BlockingClient store = cluster.client().blocking();
     long revision = store.execute(Get.of(range).countOnly()).revision();
     KeyChanges changes = new KeyChanges(cluster, range.start(), invocation.err());
-    KeyChanges.Change last = changes.lastUpTo(revision);
+    KeyChanges.Change last = changes.lastChangeUpTo(revision);
     if (last == null) {
       invocation.err().println("mooring: " + changes.notFoundMessage());
       return NOT_FOUND;
@@ -149,7 +149,9 @@ public final class RevertCommand extends ClientCommand {
     } else if (apply) {
       write(store, changes, revision, invocation);
     } else {
-      invocation.err().println("mooring: dry run; add --apply to change " + count(changes.size()));
+      invocation
+          .err()
+          .println("mooring: dry run; add --apply to change " + formatKeyCount(changes.size()));
     }
     return conflicts == 0 ? 0 : 1;
   }
@@ -206,24 +208,24 @@ public final class RevertCommand extends ClientCommand {
               : "";
       err.printf(
           "mooring: stopped after %s of %s; it is safe to run the command again%s%n",
-          written, count(changes.size()), retryOptions);
+          written, formatKeyCount(changes.size()), retryOptions);
       throw e;
     }
     err.printf(
         "mooring: reverted %s of %s; the previous state is at revision %s%n",
-        written, count(changes.size()), revision);
+        written, formatKeyCount(changes.size()), revision);
     if (conflicts > 0) {
       err.printf(
           "mooring: another client modified %s concurrently; run again without --apply to"
               + " review%n",
-          count(conflicts));
+          formatKeyCount(conflicts));
     }
   }
 
   private static void noteUntouched(List<KeyDifference> differences, PrintStream err) {
     for (Action action : Action.values()) {
       long number = differences.stream().filter(it -> it.action() == action).count();
-      String keys = count(number);
+      String keys = formatKeyCount(number);
       String note =
           switch (action) {
             case RESTORE, CHANGE, DELETE -> null;
@@ -240,7 +242,7 @@ public final class RevertCommand extends ClientCommand {
     }
   }
 
-  private static String count(long keys) {
+  private static String formatKeyCount(long keys) {
     return keys == 1 ? "1 key" : keys + " keys";
   }
 

@@ -30,9 +30,9 @@ final class RevertWriter {
   private static final long MAX_REQUEST_BYTES = 64 << 20;
 
   /** Fits within the default transaction limits. */
-  private static final int BATCH_KEYS = 128;
+  private static final int MAX_BATCH_KEYS = 128;
 
-  private static final long BATCH_BYTES = 1 << 20;
+  private static final long MAX_BATCH_BYTES = 1 << 20;
 
   private final BlockingClient store;
   private final Consumer<KeyDifference> onWritten;
@@ -55,7 +55,7 @@ final class RevertWriter {
     if (changes.isEmpty()) {
       return;
     }
-    if (changes.stream().mapToLong(RevertWriter::bytes).sum() <= MAX_REQUEST_BYTES) {
+    if (changes.stream().mapToLong(RevertWriter::estimateBytes).sum() <= MAX_REQUEST_BYTES) {
       try {
         commit(changes);
         return;
@@ -72,11 +72,11 @@ final class RevertWriter {
   }
 
   private static int endOfBatch(List<KeyDifference> changes, int from) {
-    long bytes = bytes(changes.get(from));
+    long bytes = estimateBytes(changes.get(from));
     int to = from + 1;
-    while (to < changes.size() && to - from < BATCH_KEYS) {
-      bytes += bytes(changes.get(to));
-      if (bytes > BATCH_BYTES) {
+    while (to < changes.size() && to - from < MAX_BATCH_KEYS) {
+      bytes += estimateBytes(changes.get(to));
+      if (bytes > MAX_BATCH_BYTES) {
         break;
       }
       to++;
@@ -148,7 +148,7 @@ final class RevertWriter {
    * Estimates a change's size in a request. The key appears three times: in the comparison, the
    * write, and the read that identifies conflicts.
    */
-  private static long bytes(KeyDifference change) {
+  private static long estimateBytes(KeyDifference change) {
     Bytes value = change.earlier();
     return 3L * change.key().size() + (value == null ? 0 : value.size());
   }

@@ -63,10 +63,10 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
   List<Path> exceedingRetention(Retention retention) throws IOException {
     List<Path> surplus = new ArrayList<>();
     Set<String> days = new HashSet<>(Set.of(dayOf(TIME.format(time))));
-    long newer = 1;
-    for (Backup backup : older()) {
-      boolean daily = days.add(dayOf(backup.time)) && days.size() <= retention.days;
-      if (newer++ >= retention.newest && !daily) {
+    long newerCount = 1;
+    for (Backup backup : olderBackups()) {
+      boolean keepAsDaily = days.add(dayOf(backup.time)) && days.size() <= retention.days;
+      if (newerCount++ >= retention.newest && !keepAsDaily) {
         surplus.add(0, backup.file);
       }
     }
@@ -81,7 +81,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
    * @return an empty list if deleting all candidates would not free enough space
    */
   List<Path> selectToFreeSpace(long missingBytes, Retention retention) throws IOException {
-    List<Path> newestFirst = older().stream().map(Backup::file).toList();
+    List<Path> newestFirst = olderBackups().stream().map(Backup::file).toList();
     if (newestFirst.isEmpty()) {
       return List.of();
     }
@@ -115,7 +115,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
   }
 
   /** Returns the backups that may be deleted in favor of the new one, newest first. */
-  private List<Backup> older() throws IOException {
+  private List<Backup> olderBackups() throws IOException {
     return list().stream()
         .filter(it -> it.revision <= revision && !it.file.equals(newFile()))
         .sorted(Comparator.comparingLong(Backup::revision).thenComparing(Backup::time).reversed())

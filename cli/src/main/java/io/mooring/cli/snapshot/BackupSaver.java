@@ -33,7 +33,7 @@ final class BackupSaver implements SnapshotDownload.Progress {
    */
   private static final int MESSAGES_PER_TIMEOUT = 12;
 
-  private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long PROGRESS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
   private static final int MIB = 1 << 20;
 
   /** Waits for download activity. Tests substitute an implementation that skips the wait. */
@@ -56,7 +56,7 @@ final class BackupSaver implements SnapshotDownload.Progress {
   private final Semaphore activity = new Semaphore(0);
 
   private volatile boolean receiving;
-  private long shownNs = System.nanoTime();
+  private long lastProgressNs = System.nanoTime();
 
   private BackupSaver(
       Path file,
@@ -100,14 +100,14 @@ final class BackupSaver implements SnapshotDownload.Progress {
     // The first message has no timeout, because the member may take many minutes to read a large
     // store. Instead, status calls check that the member is reachable, now and during the wait.
     connection.await(connection.client().cluster().status());
-    BackupSaver save = new BackupSaver(file, connection, err, idleTimeout, wait, makeRoom);
-    Thread interrupted = new Thread(save::removePartialFile, "remove-part");
-    Runtime.getRuntime().addShutdownHook(interrupted);
+    BackupSaver saver = new BackupSaver(file, connection, err, idleTimeout, wait, makeRoom);
+    Thread cleanupHook = new Thread(saver::removePartialFile, "remove-part");
+    Runtime.getRuntime().addShutdownHook(cleanupHook);
     try {
-      out.printf(Locale.ROOT, "saved %s: %.1f MiB%n", file, save.awaitDownload() / (double) MIB);
+      out.printf(Locale.ROOT, "saved %s: %.1f MiB%n", file, saver.awaitDownload() / (double) MIB);
     } finally {
-      save.removePartialFile();
-      removeHook(interrupted);
+      saver.removePartialFile();
+      removeHook(cleanupHook);
     }
   }
 
@@ -148,8 +148,8 @@ final class BackupSaver implements SnapshotDownload.Progress {
   public void onWritten(long fileBytes, long remainingBytes) {
     receiving = true;
     activity.release();
-    if (System.nanoTime() - shownNs >= PROGRESS_NS) {
-      shownNs = System.nanoTime();
+    if (System.nanoTime() - lastProgressNs >= PROGRESS_INTERVAL_NS) {
+      lastProgressNs = System.nanoTime();
       err.printf("%s of %s MiB%n", fileBytes / MIB, (fileBytes + remainingBytes) / MIB);
     }
   }
@@ -159,8 +159,10 @@ final class BackupSaver implements SnapshotDownload.Progress {
     // look like a stalled download.
     boolean preparing = !receiving;
     long sliceNs = idleTimeout.toNanos() / MESSAGES_PER_TIMEOUT;
-    for (int waited = 1; !wait.tryAcquire(activity, sliceNs) && !download.isWriting(); waited++) {
-      if (waited % MESSAGES_PER_TIMEOUT == 0 && !(preparing && responds())) {
+    for (int slicesWaited = 1;
+        !wait.tryAcquire(activity, sliceNs) && !download.isWriting();
+        slicesWaited++) {
+      if (slicesWaited % MESSAGES_PER_TIMEOUT == 0 && !(preparing && isMemberResponsive())) {
         throw new StartupException(
             "snapshot save: received no data from the member for "
                 + idleTimeout.toSeconds()
@@ -173,7 +175,7 @@ final class BackupSaver implements SnapshotDownload.Progress {
   }
 
   /** Returns whether the member responds to a status call, even if only with an error. */
-  private boolean responds() {
+  private boolean isMemberResponsive() {
     try {
       BlockingClient.await(
           connection

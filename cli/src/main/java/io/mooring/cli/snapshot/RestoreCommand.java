@@ -40,7 +40,7 @@ import picocli.CommandLine.Parameters;
     })
 final class RestoreCommand implements Command {
 
-  private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long PROGRESS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   @Parameters(paramLabel = "FILE", description = "Mooring or etcd backup file")
   private Path file = Path.of("");
@@ -131,7 +131,7 @@ final class RestoreCommand implements Command {
     PrintStream out = invocation.out();
     PrintStream err = invocation.err();
     checkIsBackup();
-    RevisionOptions revisions = revisions();
+    RevisionOptions revisions = parseRevisionOptions();
     if (mapSize != null) {
       err.println(
           "mooring: initial-memory-map-size is accepted but has no effect:"
@@ -141,7 +141,7 @@ final class RestoreCommand implements Command {
     invocation.warnAboutUnknownSettings(config);
     noteOptionsOfOtherEngines(config, invocation);
     long startedNs = System.nanoTime();
-    byte[] digest = digest();
+    byte[] digest = digestAndVerify();
     BackupRestore restore = new BackupRestore(config, revisions, progress(err));
     if (restore.joinsLater()) {
       out.printf(
@@ -213,7 +213,7 @@ final class RestoreCommand implements Command {
             .formatted(Hints.quote(config.dataDir().toString()), Hints.quote(config.name()));
   }
 
-  private RevisionOptions revisions() {
+  private RevisionOptions parseRevisionOptions() {
     if (!bump.matches("[0-9]{1,18}")) {
       throw UsageException.invalid("bump-revision", bump, "must be a number from 0");
     }
@@ -264,7 +264,7 @@ final class RestoreCommand implements Command {
     return new StartupException("snapshot restore: " + file + ": " + fault.getMessage());
   }
 
-  private byte[] digest() {
+  private byte[] digestAndVerify() {
     try {
       byte[] digest = BackupFile.digest(file);
       if (!skipHashCheck) {
@@ -281,7 +281,7 @@ final class RestoreCommand implements Command {
     long[] printedNs = {System.nanoTime()};
     return changes -> {
       long nowNs = System.nanoTime();
-      if (nowNs - printedNs[0] > PROGRESS_NS) {
+      if (nowNs - printedNs[0] > PROGRESS_INTERVAL_NS) {
         printedNs[0] = nowNs;
         err.printf(Locale.ROOT, "restoring: %,d changes loaded%n", changes);
       }

@@ -70,7 +70,7 @@ class WritePipelineTest {
     long confirmed = 1;
     for (long revision = 2; revision < 1_000; revision++) {
       while (pipeline.mustWait()) {
-        assertThat(pipeline.confirm()).isEqualTo(++confirmed);
+        assertThat(pipeline.confirmOldest()).isEqualTo(++confirmed);
       }
       // Each seventh change deletes the key of the one before.
       boolean delete = revision % 7 == 0;
@@ -79,7 +79,7 @@ class WritePipelineTest {
       pipeline.send(new Revision(revision, List.of(change)));
     }
     while (!pipeline.isEmpty()) {
-      assertThat(pipeline.confirm()).isEqualTo(++confirmed);
+      assertThat(pipeline.confirmOldest()).isEqualTo(++confirmed);
     }
     assertThat(confirmed).isEqualTo(999).isEqualTo(StoreReplicator.currentRevision(target));
   }

@@ -81,7 +81,7 @@ public final class PluginBuild {
   public Map<String, byte[]> engine(String className) throws IOException {
     Map<String, byte[]> files = library(className);
     String declaration = "# a comment\nacme." + className + " \r\n";
-    files.put(PluginJar.SERVICES, declaration.getBytes(StandardCharsets.UTF_8));
+    files.put(PluginJar.SERVICE_FILE, declaration.getBytes(StandardCharsets.UTF_8));
     return files;
   }
 

@@ -163,10 +163,10 @@ class PluginsTest {
   void aNameThatIsTakenIsRefused() throws IOException {
     Path good = jar("good.jar", current.engine("Good"));
     Path twin = jar("twin.jar", current.engine("Twin"));
-    assertThatThrownBy(() -> Engines.plugIn(Plugins.load(List.of(good, twin))))
+    assertThatThrownBy(() -> Engines.registerPlugins(Plugins.load(List.of(good, twin))))
         .hasMessage("%s: the engine name good is already used by %s", twin, good);
     Path lmdb = jar("lmdb.jar", current.engine("Lmdb"));
-    assertThatThrownBy(() -> Engines.plugIn(Plugins.load(List.of(lmdb))))
+    assertThatThrownBy(() -> Engines.registerPlugins(Plugins.load(List.of(lmdb))))
         .hasMessageStartingWith(lmdb + ": the engine name lmdb is already used by ");
     assertThat(Engines.find().names()).doesNotContain("good");
   }
@@ -179,9 +179,12 @@ class PluginsTest {
     jar("plugins/README", Map.of());
     Path byWildcard = jar("lib/b.jar", Map.of());
     String entries = String.join(File.pathSeparator, "", single.toString(), temp + "/lib/*", "");
-    assertThat(PluginPath.of(Map.of(PluginPath.CLASSPATH, entries), temp.resolve("plugins")))
+    assertThat(
+            PluginPath.of(Map.of(PluginPath.CLASSPATH_VARIABLE, entries), temp.resolve("plugins")))
         .containsExactly(single, byWildcard, inDirectory);
-    assertThat(PluginPath.of(Map.of(PluginPath.DIRECTORY, temp + "/lib"), temp.resolve("plugins")))
+    assertThat(
+            PluginPath.of(
+                Map.of(PluginPath.DIRECTORY_VARIABLE, temp + "/lib"), temp.resolve("plugins")))
         .containsExactly(byWildcard);
   }
 
@@ -189,7 +192,7 @@ class PluginsTest {
   void onlyTheDefaultDirectoryMayBeAbsent() {
     Path absent = temp.resolve("absent");
     assertThat(PluginPath.of(Map.of(), absent)).isEmpty();
-    for (String variable : List.of(PluginPath.CLASSPATH, PluginPath.DIRECTORY)) {
+    for (String variable : List.of(PluginPath.CLASSPATH_VARIABLE, PluginPath.DIRECTORY_VARIABLE)) {
       assertThatThrownBy(() -> PluginPath.of(Map.of(variable, absent.toString()), temp))
           .hasMessage("%s: %s: no such file or directory", variable, absent);
     }

@@ -41,7 +41,8 @@ class LogRateFilterTest {
 
   @Test
   void onlyTheOriginWithTooManyLinesIsLimited() {
-    assertThat(writtenOf(1_000, "stream {} was reset")).isEqualTo(LogRateFilter.LINES);
+    assertThat(writtenOf(1_000, "stream {} was reset"))
+        .isEqualTo(LogRateFilter.MAX_LINES_PER_WINDOW);
     assertThat(written("library", "another {}", 1)).isTrue();
     assertThat(written("other", "stream {} was reset", 1)).isTrue();
   }
@@ -51,14 +52,14 @@ class LogRateFilterTest {
     filter = new LogRateFilter(() -> nowNs);
     assertThat(writtenOf(1_000, "added member {}")).isEqualTo(1_000);
     filter.onStartupComplete();
-    assertThat(writtenOf(1_000, "added member {}")).isEqualTo(LogRateFilter.LINES);
+    assertThat(writtenOf(1_000, "added member {}")).isEqualTo(LogRateFilter.MAX_LINES_PER_WINDOW);
   }
 
   @Test
   void aStartWithoutEndCannotFillTheDisk() {
     filter = new LogRateFilter(() -> nowNs);
     assertThat(writtenOf(2 * LogRateFilter.MAX_STARTUP_LINES, "refused {}"))
-        .isEqualTo(LogRateFilter.MAX_STARTUP_LINES + LogRateFilter.LINES);
+        .isEqualTo(LogRateFilter.MAX_STARTUP_LINES + LogRateFilter.MAX_LINES_PER_WINDOW);
   }
 
   @Test
@@ -74,10 +75,12 @@ class LogRateFilterTest {
     int written = 0;
     long day = 24 * 60;
     for (int minute = 0; minute < day; minute++) {
-      written += writtenOf(Volume.of(2 * LogRateFilter.LINES, 1_000), "stream {} was reset");
+      written +=
+          writtenOf(
+              Volume.of(2 * LogRateFilter.MAX_LINES_PER_WINDOW, 1_000), "stream {} was reset");
       nowNs += LogRateFilter.WINDOW_NS;
     }
-    assertThat(written).isLessThan(30 * LogRateFilter.LINES);
+    assertThat(written).isLessThan(30 * LogRateFilter.MAX_LINES_PER_WINDOW);
   }
 
   @Test
@@ -91,7 +94,8 @@ class LogRateFilterTest {
     writtenOf(1_000, "stream {} was reset");
     nowNs += LogRateFilter.WINDOW_NS;
     // After a quiet window the length is a minute again, so a new window has begun.
-    assertThat(writtenOf(1_000, "stream {} was reset")).isEqualTo(LogRateFilter.LINES);
+    assertThat(writtenOf(1_000, "stream {} was reset"))
+        .isEqualTo(LogRateFilter.MAX_LINES_PER_WINDOW);
   }
 
   /** A library may log data of clients; memory and log must stay bounded then, too. */

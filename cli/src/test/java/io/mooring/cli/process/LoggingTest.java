@@ -43,7 +43,7 @@ class LoggingTest {
             json ? Format.JSON : Format.CONSOLE,
             List.of("stderr"),
             false,
-            new Logs.Slow(1, 1),
+            new Logs.SlowThresholds(1, 1),
             null);
     Log4jLogEvent event =
         Log4jLogEvent.newBuilder()
@@ -103,7 +103,7 @@ class LoggingTest {
   void onlyATerminalGetsTextUnlessTheFlagDecides(
       Format format, boolean terminal, boolean pipe, boolean file, @TempDir Path directory) {
     List<String> outputs = List.of("stderr", "stdout", directory.resolve("log").toString());
-    Logs logs = new Logs("INFO", format, outputs, false, new Logs.Slow(1, 1), null);
+    Logs logs = new Logs("INFO", format, outputs, false, new Logs.SlowThresholds(1, 1), null);
     try (LoggerContext context = new LoggerContext("formats")) {
       context.start(Logging.configuration(logs, descriptor -> descriptor == 2));
       assertThat(List.of("output0", "output1", "output2"))
@@ -126,7 +126,7 @@ class LoggingTest {
               Format.JSON,
               List.of("stderr", output.toString()),
               false,
-              new Logs.Slow(1, 1),
+              new Logs.SlowThresholds(1, 1),
               null);
       assertThatThrownBy(() -> Logging.install(logs))
           .isInstanceOf(StartupException.class)
@@ -140,7 +140,12 @@ class LoggingTest {
     Path file = Files.writeString(directory.resolve("member.log"), "earlier\n");
     Logs logs =
         new Logs(
-            "INFO", Format.CONSOLE, List.of(file.toString()), false, new Logs.Slow(1, 1), null);
+            "INFO",
+            Format.CONSOLE,
+            List.of(file.toString()),
+            false,
+            new Logs.SlowThresholds(1, 1),
+            null);
     try (LoggerContext context = new LoggerContext("file")) {
       context.start(Logging.configuration(logs, descriptor -> false));
       context.getLogger("io.mooring.Test").debug("hidden");
@@ -186,7 +191,7 @@ class LoggingTest {
             Format.JSON,
             List.of(file.toString()),
             false,
-            new Logs.Slow(1, 1),
+            new Logs.SlowThresholds(1, 1),
             new LogRotation(1, 7, 2, false, true));
     try (LoggerContext context = new LoggerContext("rotation")) {
       context.start(Logging.configuration(logs, descriptor -> false));

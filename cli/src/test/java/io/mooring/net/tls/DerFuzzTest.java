@@ -166,7 +166,7 @@ class DerFuzzTest {
   private static @Nullable String violation(byte[] ofCa, byte[] ofLeaf) {
     NameConstraints constraints = readExtensions(ofCa).constraints;
     AlternativeNames names = readExtensions(ofLeaf).names;
-    return constraints == null ? null : constraints.violation(names);
+    return constraints == null ? null : constraints.findViolation(names);
   }
 
   private static CertificateExtensions readExtensions(byte[] list) {

@@ -146,7 +146,7 @@ enum JdkDifference {
         || !certificate.getIssuerX500Principal().equals(ca.getSubjectX500Principal())) {
       return false;
     }
-    Der id = wanted.optional(Der.PRIMITIVE);
+    Der id = wanted.nextOptional(Der.PRIMITIVE);
     return id == null
         || wanted.hasNext() // with a name or a serial number
         || !Arrays.equals(
@@ -274,7 +274,7 @@ enum JdkDifference {
     while (lists != null && lists.hasNext()) {
       Der list = lists.next();
       if (list.tag() == tag) {
-        return list.all(Der.SEQUENCE);
+        return list.readAll(Der.SEQUENCE);
       }
     }
     return List.of();

@@ -12,7 +12,7 @@ final class Authenticator {
   private final Transport transport;
   private final ClientSettings settings;
   private @Nullable String token;
-  private boolean loggingIn;
+  private boolean authenticating;
 
   Authenticator(Transport transport, ClientSettings settings) {
     this.transport = transport;
@@ -28,8 +28,8 @@ final class Authenticator {
     return token;
   }
 
-  boolean isLoggingIn() {
-    return loggingIn;
+  boolean isAuthenticating() {
+    return authenticating;
   }
 
   /**
@@ -47,11 +47,11 @@ final class Authenticator {
    * Sends an authentication request unless one is in progress. Its result resumes or fails the
    * waiting calls.
    */
-  void logIn() {
-    if (loggingIn || settings.user == null) {
+  void authenticate() {
+    if (authenticating || settings.user == null) {
       return;
     }
-    loggingIn = true;
+    authenticating = true;
     AuthenticateRequest request =
         AuthenticateRequest.newBuilder()
             .setName(settings.user)
@@ -62,7 +62,7 @@ final class Authenticator {
             .callInternal(Call.of(Rpc.AUTHENTICATE, request))
             .whenComplete(
                 (response, error) -> {
-                  loggingIn = false;
+                  authenticating = false;
                   if (error == null || StatusException.is(error, EtcdError.AUTH_NOT_ENABLED)) {
                     token = error == null ? response.getToken() : "";
                   } else if (error instanceof MooringException failure

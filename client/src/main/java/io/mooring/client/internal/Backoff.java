@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 /** Exponential backoff with jitter, so that clients that failed together do not retry together. */
 public final class Backoff {
 
-  private static final long FIRST_NS = TimeUnit.MILLISECONDS.toNanos(25);
-  private static final long MAX_NS = TimeUnit.SECONDS.toNanos(2);
+  private static final long INITIAL_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(25);
+  private static final long MAX_DELAY_NS = TimeUnit.SECONDS.toNanos(2);
 
   private Backoff() {}
 
@@ -16,7 +16,8 @@ public final class Backoff {
    * 25 ms and doubles up to 2 s.
    */
   public static long delayNs(int failures) {
-    long ceiling = Math.min(MAX_NS, FIRST_NS << Math.min(Math.max(failures - 1, 0), 16));
+    long ceiling =
+        Math.min(MAX_DELAY_NS, INITIAL_DELAY_NS << Math.min(Math.max(failures - 1, 0), 16));
     return ThreadLocalRandom.current().nextLong(ceiling / 2, ceiling + 1);
   }
 }

@@ -40,7 +40,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   @Nullable Endpoint respondedBy;
 
   /** When the successful attempt started, in {@link System#nanoTime} terms. */
-  long respondedAttemptNs;
+  long successfulAttemptStartNs;
 
   private final Rpc<Q, R> method;
   private final Q request;
@@ -48,7 +48,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   private final List<Attempt> attempts = new ArrayList<>(1);
   private final long createdNs = System.nanoTime();
   private long responseTimeoutNs;
-  private long overdueNs;
+  private long overdueAtNs;
   private boolean overdue;
   private boolean resendToSameMember;
   private boolean failIfUnresponsive;
@@ -162,10 +162,10 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     }
     Attempt attempt = new Attempt(connection, token);
     if (responseTimeoutNs == 0) {
-      responseTimeoutNs = transport().settings.failoverNs;
+      responseTimeoutNs = transport().settings.failoverTimeoutNs;
     }
     overdue = false;
-    overdueNs = attempt.startedNs + responseTimeoutNs;
+    overdueAtNs = attempt.startedNs + responseTimeoutNs;
     attempts.add(attempt);
     transport().wakeAt(dueNs());
     attempt.exchange = connection.start(method, request, token, attempt);
@@ -194,7 +194,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   @Override
   long dueNs() {
     boolean mayBecomeOverdue = !attempts.isEmpty() && target == null && rpc.kind != Rpc.Kind.SLOW;
-    return mayBecomeOverdue && overdueNs - deadlineNs < 0 ? overdueNs : deadlineNs;
+    return mayBecomeOverdue && overdueAtNs - deadlineNs < 0 ? overdueAtNs : deadlineNs;
   }
 
   @Override
@@ -202,7 +202,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     Attempt newest = attempts.get(attempts.size() - 1);
     overdue = true;
     responseTimeoutNs *= 2;
-    overdueNs = nowNs + responseTimeoutNs;
+    overdueAtNs = nowNs + responseTimeoutNs;
     Connection current = transport().connectionManager.connection();
     if (newest.connection != current || resendToSameMember) {
       resend();
@@ -250,7 +250,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
       return;
     }
     respondedBy = attempt.connection.endpoint;
-    respondedAttemptNs = attempt.startedNs;
+    successfulAttemptStartNs = attempt.startedNs;
     if (rpc.needsLeader()) {
       transport().connectionManager.onServed(attempt.connection, System.nanoTime());
     }
@@ -285,7 +285,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     if (completesOnLoop) {
       complete(completion);
     } else {
-      transport().callBack(() -> complete(completion));
+      transport().runCallback(() -> complete(completion));
     }
   }
 
@@ -317,7 +317,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     public Exchange.AbortPolicy abortPolicy() {
       return (rpc.kind == Rpc.Kind.WRITE && !failIfUnresponsive) || rpc.kind == Rpc.Kind.SLOW
           ? Exchange.AbortPolicy.WHEN_CLOSED
-          : Exchange.AbortPolicy.WHEN_SILENT;
+          : Exchange.AbortPolicy.WHEN_UNRESPONSIVE;
     }
 
     @Override

@@ -30,8 +30,8 @@ final class CallbackPool implements Executor {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition backlog = lock.newCondition();
   private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
-  private final List<Worker> active = new ArrayList<>();
-  private final ArrayDeque<Worker> idle = new ArrayDeque<>();
+  private final List<Worker> activeWorkers = new ArrayList<>();
+  private final ArrayDeque<Worker> idleWorkers = new ArrayDeque<>();
   private long tasksAdded;
   private long tasksTaken;
   private long tick;
@@ -48,11 +48,11 @@ final class CallbackPool implements Executor {
     try {
       queue.addAll(tasks);
       tasksAdded += tasks.size();
-      boolean firstHasWorker = active.size() < MAX_WORKERS && allAreBlocked();
-      if (firstHasWorker) {
+      boolean needsWorker = activeWorkers.size() < MAX_WORKERS && allAreBlocked();
+      if (needsWorker) {
         activate();
       }
-      if (!firstHasWorker || tasks.size() > 1) {
+      if (!needsWorker || tasks.size() > 1) {
         if (!supervisorRunning) {
           start(this::supervise, "mooring-client-supervisor");
           supervisorRunning = true;
@@ -69,7 +69,7 @@ final class CallbackPool implements Executor {
     lock.lock();
     try {
       closed = true;
-      idle.forEach(worker -> worker.wake.signal());
+      idleWorkers.forEach(worker -> worker.wake.signal());
       backlog.signal();
     } finally {
       lock.unlock();
@@ -86,8 +86,8 @@ final class CallbackPool implements Executor {
   }
 
   private boolean allAreBlocked() {
-    for (int i = active.size() - 1; i >= 0; i--) {
-      if (!active.get(i).isBlocked()) {
+    for (int i = activeWorkers.size() - 1; i >= 0; i--) {
+      if (!activeWorkers.get(i).isBlocked()) {
         return false;
       }
     }
@@ -95,7 +95,7 @@ final class CallbackPool implements Executor {
   }
 
   private void activate() {
-    Worker worker = idle.pollLast();
+    Worker worker = idleWorkers.pollLast();
     if (worker == null) {
       worker = new Worker();
       worker.thread = start(worker, "mooring-client-callback");
@@ -103,7 +103,7 @@ final class CallbackPool implements Executor {
     worker.isActive = true;
     worker.taskStartTick = tick;
     worker.wake.signal();
-    active.add(worker);
+    activeWorkers.add(worker);
   }
 
   private static Thread start(Runnable body, String name) {
@@ -147,10 +147,10 @@ final class CallbackPool implements Executor {
    * callbacks.
    */
   private void addWorkers() {
-    int blocked = (int) active.stream().filter(Worker::isBlocked).count();
-    if (active.size() - blocked < CORES) {
+    int blocked = (int) activeWorkers.stream().filter(Worker::isBlocked).count();
+    if (activeWorkers.size() - blocked < CORES) {
       int workersToAdd = Math.min(Math.max(1, blocked), queue.size());
-      for (int i = 0; i < workersToAdd && active.size() < MAX_WORKERS; i++) {
+      for (int i = 0; i < workersToAdd && activeWorkers.size() < MAX_WORKERS; i++) {
         activate();
       }
     }
@@ -192,15 +192,15 @@ final class CallbackPool implements Executor {
       try {
         inTask = false;
         while (queue.isEmpty()) {
-          active.remove(this);
+          activeWorkers.remove(this);
           isActive = false;
-          idle.addLast(this);
+          idleWorkers.addLast(this);
           long remainingNs = KEEP_ALIVE_NS;
           while (!isActive && !closed && remainingNs > 0) {
             remainingNs = await(wake, remainingNs);
           }
           if (!isActive) {
-            idle.remove(this);
+            idleWorkers.remove(this);
             return null;
           }
         }

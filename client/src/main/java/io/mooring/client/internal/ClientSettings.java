@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSettings implements Cloneable {
 
   /** The cap on durations, low enough that {@link System#nanoTime} differences cannot overflow. */
-  private static final Duration FOREVER = Duration.ofDays(3650);
+  private static final Duration MAX_DURATION = Duration.ofDays(3650);
 
   /** Resolves host names. May block. */
   public interface Resolver {
@@ -27,7 +27,7 @@ public final class ClientSettings implements Cloneable {
   public List<String> endpoints = List.of();
   public boolean discoverMembers = true;
   public long timeoutNs = TimeUnit.SECONDS.toNanos(10);
-  public long failoverNs = TimeUnit.SECONDS.toNanos(2);
+  public long failoverTimeoutNs = TimeUnit.SECONDS.toNanos(2);
   public @Nullable String user;
   public String password = "";
   public @Nullable TlsSource tls;
@@ -55,20 +55,20 @@ public final class ClientSettings implements Cloneable {
   /** Whether endpoints are tried in random order, which spreads clients across the members. */
   public boolean shuffleEndpoints = true;
 
-  public long memberSyncNs = TimeUnit.SECONDS.toNanos(30);
-  public long watchProgressNs = TimeUnit.SECONDS.toNanos(5);
+  public long memberSyncIntervalNs = TimeUnit.SECONDS.toNanos(30);
+  public long watchProgressIntervalNs = TimeUnit.SECONDS.toNanos(5);
 
   /**
    * How often the client checks whether a burst of exactly-once writes is over; see {@link
    * SlotPool}.
    */
-  public long slotReviewNs = TimeUnit.SECONDS.toNanos(10);
+  public long slotReviewIntervalNs = TimeUnit.SECONDS.toNanos(10);
 
   /** The size limit for the events queued for one watch's listener. */
-  public long watchBufferBytes = 4 << 20;
+  public long maxWatchBufferBytes = 4 << 20;
 
   /** The size limit for the events queued for all listeners together. */
-  public long allWatchBuffersBytes = 32 << 20;
+  public long maxTotalWatchBufferBytes = 32 << 20;
 
   /** Returns the prefix of the marker keys for exactly-once writes. */
   ByteString slotPrefix() {
@@ -88,7 +88,7 @@ public final class ClientSettings implements Cloneable {
     if (duration.isNegative() || duration.isZero()) {
       throw new IllegalArgumentException(name + " must be positive, but was " + duration);
     }
-    return (duration.compareTo(FOREVER) > 0 ? FOREVER : duration).toNanos();
+    return (duration.compareTo(MAX_DURATION) > 0 ? MAX_DURATION : duration).toNanos();
   }
 
   /** Checks that a duration is positive, and rounds it up to whole seconds. */

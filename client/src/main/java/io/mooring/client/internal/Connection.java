@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Connection {
 
-  private static final int TICKS_PER_FAILOVER = 4;
+  private static final int TICKS_PER_FAILOVER_TIMEOUT = 4;
   private static final int TICKS_TO_PROBE_BUSY = 2;
   private static final int TICKS_TO_PROBE_IDLE = 10;
 
@@ -75,17 +75,17 @@ final class Connection {
   private int idleTicks;
 
   /** The ticks since the unanswered probe was sent, or -1 if no probe is pending. */
-  private int probeTicks = -1;
+  private int ticksSinceProbe = -1;
 
   Connection(
       ClientLoop loop, ClientSettings settings, Endpoint endpoint, HttpClientConnection http) {
     this.loop = loop;
     this.endpoint = endpoint;
     this.http = http;
-    tickNs = settings.failoverNs / TICKS_PER_FAILOVER;
+    tickNs = settings.failoverTimeoutNs / TICKS_PER_FAILOVER_TIMEOUT;
     lastServedNs = System.nanoTime();
-    grpc = VertxInternals.grpc(loop.vertx, http, settings.maxResponseBytes);
-    unlimitedGrpc = VertxInternals.grpc(loop.vertx, http, Integer.MAX_VALUE);
+    grpc = VertxInternals.newGrpcClient(loop.vertx, http, settings.maxResponseBytes);
+    unlimitedGrpc = VertxInternals.newGrpcClient(loop.vertx, http, Integer.MAX_VALUE);
     cancelTick = loop.schedule(tickNs, this::tick);
     http.setWindowSize(WINDOW_BYTES);
     http.exceptionHandler(error -> lastError = error);
@@ -94,7 +94,7 @@ final class Connection {
         http,
         () -> {
           idleTicks = 0;
-          probeTicks = -1;
+          ticksSinceProbe = -1;
         },
         () -> loop.execute(() -> abort(closeCause())));
   }
@@ -208,17 +208,17 @@ final class Connection {
   private void tick() {
     cancelTick = loop.schedule(tickNs, this::tick);
     idleTicks++;
-    if (probeTicks >= 0) {
-      if (++probeTicks >= TICKS_PER_FAILOVER) {
+    if (ticksSinceProbe >= 0) {
+      if (++ticksSinceProbe >= TICKS_PER_FAILOVER_TIMEOUT) {
         Throwable cause = new TimeoutException("the member stopped responding");
         retire(cause);
-        abortEach(cause, Exchange.AbortPolicy.WHEN_SILENT);
+        abortEach(cause, Exchange.AbortPolicy.WHEN_UNRESPONSIVE);
       }
     } else if (idleTicks >= TICKS_TO_PROBE_BUSY
         && !exchanges.isEmpty()
         && (idleTicks >= TICKS_TO_PROBE_IDLE || exchanges.stream().anyMatch(Exchange::isUnary))) {
-      probeTicks = 0;
-      start(Rpc.HEALTH, HealthCheckRequest.getDefaultInstance(), "", Exchange.ignoring());
+      ticksSinceProbe = 0;
+      start(Rpc.HEALTH, HealthCheckRequest.getDefaultInstance(), "", Exchange.noOpObserver());
     }
   }
 }

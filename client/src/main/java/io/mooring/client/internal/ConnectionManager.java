@@ -40,7 +40,7 @@ final class ConnectionManager {
   private static final long MAX_RECONNECT_JITTER_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** How long an outage must last before the cluster counts as gone, in failover timeouts. */
-  private static final int FAILOVERS_TO_GIVE_UP = 15;
+  private static final int FAILOVER_TIMEOUTS_TO_GIVE_UP = 15;
 
   /**
    * An endpoint counts as gone after this many connections to it have reached a different cluster.
@@ -125,7 +125,7 @@ final class ConnectionManager {
     this.settings = settings;
     this.dialer = dialer;
     this.listener = listener;
-    this.outages = new OutageLog(2 * settings.failoverNs);
+    this.outages = new OutageLog(2 * settings.failoverTimeoutNs);
     add(configured, true);
   }
 
@@ -197,7 +197,7 @@ final class ConnectionManager {
   }
 
   /** Describes why the client could not connect to each member. */
-  String whyUnreachable() {
+  String describeConnectFailures() {
     return members.stream()
         .filter(member -> member.lastFailure != null || member.dialing)
         .map(member -> Objects.toString(member.lastFailure, member.endpoint + ": no response"))
@@ -268,7 +268,7 @@ final class ConnectionManager {
     if (ticks == 0) {
       dialNext();
     } else {
-      long tickNs = settings.failoverNs / 4 / TICKS_TO_NEXT_DIAL;
+      long tickNs = settings.failoverTimeoutNs / 4 / TICKS_TO_NEXT_DIAL;
       cancelTimer = loop.schedule(tickNs, () -> dialNextAfter(ticks - 1));
     }
   }
@@ -288,10 +288,10 @@ final class ConnectionManager {
               member.dialing = false;
               member.givenUp =
                   failingOver
-                      && (outageNs / FAILOVERS_TO_GIVE_UP >= settings.failoverNs
+                      && (outageNs / FAILOVER_TIMEOUTS_TO_GIVE_UP >= settings.failoverTimeoutNs
                           || (done.failed() && !member.configured));
               if (done.succeeded()) {
-                use(member, done.result());
+                switchTo(member, done.result());
               } else {
                 onFailed(member, done.cause());
                 if (wantsConnection()) {
@@ -321,17 +321,17 @@ final class ConnectionManager {
    */
   private void recordOutageFailure() {
     if (!settings.failFast) {
-      outages.onFailure(System.nanoTime(), this::whyNotServed);
+      outages.onFailure(System.nanoTime(), this::describeOutage);
     }
   }
 
-  private String whyNotServed() {
+  private String describeOutage() {
     return connectedMember == null
-        ? whyUnreachable()
+        ? describeConnectFailures()
         : connectedMember.endpoint + " is unresponsive or has no leader";
   }
 
-  private void use(Member member, Connection opened) {
+  private void switchTo(Member member, Connection opened) {
     if (closed || (connection != null && !suspected)) {
       opened.retire(new IOException("connected to another member first"));
       return;
@@ -425,7 +425,7 @@ final class ConnectionManager {
   /** Replaces the discovered members with those in a member list. */
   void update(MemberListResponse list, Endpoint source) {
     clusterId = list.getHeader().getClusterId();
-    List<Endpoint> advertised = advertised(list, source);
+    List<Endpoint> advertised = advertisedEndpoints(list, source);
     members.removeIf(member -> !member.configured && !advertised.contains(member.endpoint));
     add(advertised, false);
     if (connection != null && !members.contains(connectedMember)) {
@@ -439,7 +439,7 @@ final class ConnectionManager {
   /**
    * Returns the voting members' URLs that are usable by a client connected through {@code source}.
    */
-  static List<Endpoint> advertised(MemberListResponse list, Endpoint source) {
+  static List<Endpoint> advertisedEndpoints(MemberListResponse list, Endpoint source) {
     List<Endpoint> usable = new ArrayList<>();
     boolean sameMachine = false;
     for (io.mooring.api.etcdserverpb.Member member : list.getMembersList()) {
@@ -457,7 +457,7 @@ final class ConnectionManager {
                 && endpoint.isLocal()
                 && endpoint.port() == source.port()
                 && Objects.equals(endpoint.socketPath(), source.socketPath());
-        InetAddress literal = endpoint.literal();
+        InetAddress literal = endpoint.ipLiteral();
         if (!member.getIsLearner()
             && endpoint.secure() == source.secure()
             && (literal == null || !literal.isAnyLocalAddress())) {

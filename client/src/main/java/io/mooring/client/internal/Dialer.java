@@ -87,9 +87,9 @@ final class Dialer {
    */
   private Future<List<SocketAddress>> prepare(Endpoint endpoint) {
     boolean readsFiles = endpoint.secure() && tls != null && tls.hasFiles();
-    if (!readsFiles && (endpoint.socketPath() != null || endpoint.literal() != null)) {
+    if (!readsFiles && (endpoint.socketPath() != null || endpoint.ipLiteral() != null)) {
       try {
-        return Future.succeededFuture(addresses(endpoint));
+        return Future.succeededFuture(resolveAddresses(endpoint));
       } catch (UnknownHostException e) {
         return Future.failedFuture(e);
       }
@@ -107,7 +107,7 @@ final class Dialer {
             if (endpoint.secure() && tls != null) {
               tls.reload();
             }
-            List<SocketAddress> addresses = addresses(endpoint);
+            List<SocketAddress> addresses = resolveAddresses(endpoint);
             loop.execute(() -> lookup.complete(addresses));
           } catch (UnknownHostException | RuntimeException e) {
             loop.execute(() -> lookup.fail(e));
@@ -117,11 +117,11 @@ final class Dialer {
     return lookup.future();
   }
 
-  private List<SocketAddress> addresses(Endpoint endpoint) throws UnknownHostException {
+  private List<SocketAddress> resolveAddresses(Endpoint endpoint) throws UnknownHostException {
     if (endpoint.socketPath() != null) {
       return List.of(SocketAddress.domainSocketAddress(endpoint.socketPath()));
     }
-    InetAddress literal = endpoint.literal();
+    InetAddress literal = endpoint.ipLiteral();
     return (literal == null ? settings.resolver.addresses(endpoint.host()) : List.of(literal))
         .stream()
             .map(ip -> SocketAddress.inetSocketAddress(new InetSocketAddress(ip, endpoint.port())))
@@ -186,14 +186,14 @@ final class Dialer {
     Promise<T> timed = Promise.promise();
     Runnable cancel =
         loop.schedule(
-            STEP_TIMEOUT_MULTIPLIER * settings.failoverNs,
+            STEP_TIMEOUT_MULTIPLIER * settings.failoverTimeoutNs,
             () -> timed.tryFail(new TimeoutException(timeoutMessage)));
     step.onComplete(done -> cancel.run()).onSuccess(timed::tryComplete).onFailure(timed::tryFail);
     return timed.future();
   }
 
   private HttpClientAgent newAgent(boolean secure) {
-    long failoverMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(settings.failoverNs));
+    long failoverMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(settings.failoverTimeoutNs));
     HttpClientOptions options =
         new HttpClientOptions()
             .setProtocolVersion(HttpVersion.HTTP_2)

@@ -51,7 +51,7 @@ public record Endpoint(boolean secure, String host, int port, @Nullable String s
   }
 
   /** Returns the host's address if it is an IP literal, or null if it is a name. */
-  @Nullable InetAddress literal() {
+  @Nullable InetAddress ipLiteral() {
     // An address with a zone ID refers to an interface, which only the JDK can look up.
     return host.contains("%") ? null : NetUtil.createInetAddressFromIpAddressString(host);
   }
@@ -61,7 +61,7 @@ public record Endpoint(boolean secure, String host, int port, @Nullable String s
    * on each machine.
    */
   boolean isLocal() {
-    InetAddress literal = literal();
+    InetAddress literal = ipLiteral();
     return literal == null ? host.equals("localhost") : literal.isLoopbackAddress();
   }
 

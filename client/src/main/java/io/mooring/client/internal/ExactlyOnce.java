@@ -111,7 +111,7 @@ public final class ExactlyOnce {
     for (RequestOp op : success) {
       txn.addSuccess(op);
     }
-    return Call.of(Rpc.GUARDED_TXN, txn.build()).resendAfter(transport.settings.failoverNs);
+    return Call.of(Rpc.GUARDED_TXN, txn.build()).resendAfter(transport.settings.failoverTimeoutNs);
   }
 
   private final class Write<T> {
@@ -142,11 +142,11 @@ public final class ExactlyOnce {
         return;
       }
       if (remainingNs <= 0) {
-        fail(transport.unreachable("the write timed out: "));
+        fail(transport.unreachableError("the write timed out: "));
         return;
       }
       CompletableFuture<Slot> slotFuture = slots.take();
-      Runnable cancel = slotFuture.isDone() ? () -> {} : limitWait(remainingNs);
+      Runnable cancel = slotFuture.isDone() ? () -> {} : startSlotTimeout(remainingNs);
       var unused =
           slotFuture.whenComplete(
               (slot, error) -> {
@@ -169,10 +169,10 @@ public final class ExactlyOnce {
      * Stops waiting for a slot at the deadline or on cancellation. Returns an action that cancels
      * the timer.
      */
-    private Runnable limitWait(long remainingNs) {
+    private Runnable startSlotTimeout(long remainingNs) {
       var unused = caller.whenComplete((value, error) -> result.cancel(false));
       return transport.loop.schedule(
-          remainingNs, () -> fail(transport.unreachable("timed out waiting for a session: ")));
+          remainingNs, () -> fail(transport.unreachableError("timed out waiting for a session: ")));
     }
 
     private void send(Slot slot) {
@@ -251,7 +251,7 @@ public final class ExactlyOnce {
       String value = found.getValue().toStringUtf8();
       if (value.equals(number + THEN) || value.equals(number + ELSE)) {
         slot.release(found.getModRevision());
-        recover(value.endsWith(THEN), found.getModRevision());
+        recoverResponse(value.endsWith(THEN), found.getModRevision());
       } else if (rejection != null && value.equals(number + ABANDONED)) {
         slot.release(found.getModRevision());
         mayBeApplied = false;
@@ -272,13 +272,13 @@ public final class ExactlyOnce {
       }
     }
 
-    private void recover(boolean succeeded, long revision) {
+    private void recoverResponse(boolean succeeded, long revision) {
       if (result.isDone()) {
         return;
       }
       var unused =
           new ResponseReconstructor(transport, revision, deadlineNs)
-              .response(op, succeeded)
+              .reconstruct(op, succeeded)
               .whenComplete(
                   (response, error) -> {
                     if (error == null) {

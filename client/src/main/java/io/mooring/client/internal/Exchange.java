@@ -25,7 +25,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     /** For watches, which resume on the next connection. */
     WHEN_RETIRED,
     /** For calls that are safe to retry, and for other streams, which have no deadline. */
-    WHEN_SILENT,
+    WHEN_UNRESPONSIVE,
     /** For writes, where a late response is better than an unknown outcome. */
     WHEN_CLOSED
   }
@@ -42,7 +42,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     void onEnd(@Nullable Throwable failure, boolean sent);
 
     default AbortPolicy abortPolicy() {
-      return AbortPolicy.WHEN_SILENT;
+      return AbortPolicy.WHEN_UNRESPONSIVE;
     }
   }
 
@@ -65,7 +65,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     this.observer = observer;
   }
 
-  static <R> Observer<R> ignoring() {
+  static <R> Observer<R> noOpObserver() {
     return new Observer<>() {
       @Override
       public void onMessage(R message) {}

@@ -133,7 +133,7 @@ public final class InstanceRecord {
    * @throws IllegalArgumentException if the value is not a JSON object
    */
   public static InstanceRecord parse(String value, boolean serving) {
-    return of(JsonFields.object(value), serving);
+    return of(JsonFields.parseObject(value), serving);
   }
 
   /**

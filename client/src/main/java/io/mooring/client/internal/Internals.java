@@ -34,7 +34,7 @@ public final class Internals {
    * Returns whether a server of this version sends a progress notification only after all earlier
    * watch events.
    */
-  public static boolean ordersProgress(String version) {
+  public static boolean sendsProgressInOrder(String version) {
     return WatchStream.sendsProgressInOrder(version);
   }
 

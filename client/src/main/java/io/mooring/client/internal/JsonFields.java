@@ -54,9 +54,9 @@ public final class JsonFields {
    *
    * @throws IllegalArgumentException if it is not a JSON object
    */
-  public static JsonObject object(String value) {
+  public static JsonObject parseObject(String value) {
     try {
-      return JsonText.object(value);
+      return JsonText.parseObject(value);
     } catch (DecodeException e) {
       // Not chained: the parser's message quotes the value, which may contain a secret.
       throw new IllegalArgumentException("the value is not a JSON object");

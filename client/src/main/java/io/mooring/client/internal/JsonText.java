@@ -30,17 +30,17 @@ public final class JsonText {
   private JsonText() {}
 
   /** Parses any JSON value from UTF-8, with or without a byte order mark. */
-  public static @Nullable Object value(byte[] utf8) {
+  public static @Nullable Object parseValue(byte[] utf8) {
     try {
       String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
-      return value(text.startsWith("\uFEFF") ? text.substring(1) : text);
+      return parseValue(text.startsWith("\uFEFF") ? text.substring(1) : text);
     } catch (CharacterCodingException e) {
       throw new DecodeException("the text is not UTF-8", e);
     }
   }
 
   /** Parses any JSON value. */
-  public static @Nullable Object value(String text) {
+  public static @Nullable Object parseValue(String text) {
     try {
       return JacksonCodec.fromParser(FACTORY.createParser(text), Object.class);
     } catch (IOException e) {
@@ -49,8 +49,8 @@ public final class JsonText {
   }
 
   /** Parses a JSON object. */
-  public static JsonObject object(String text) {
-    if (value(text) instanceof JsonObject object) {
+  public static JsonObject parseObject(String text) {
+    if (parseValue(text) instanceof JsonObject object) {
       return object;
     }
     throw new DecodeException("the text is not a JSON object");

@@ -41,9 +41,9 @@ public final class LeaseKeeper {
   public LeaseKeeper(Transport transport) {
     this.transport = transport;
     // A restore brings back keys that a session deleted, and drops keys that it put.
-    transport.restoreDetector.onReplaced(
+    transport.restoreDetector.addReplacementListener(
         () -> List.copyOf(sessionLeases).forEach(SessionLease::markLostNow));
-    transport.onClose(
+    transport.addCloseHook(
         () -> {
           List.copyOf(sessionLeases).forEach(SessionLease::closeNow);
           return CompletableFuture.allOf(
@@ -68,7 +68,7 @@ public final class LeaseKeeper {
                       Rpc.LEASE_GRANT.as(Rpc.Kind.READ),
                       request,
                       it -> new Granted(id, it.getTTL()))
-                  .resendAfter(transport.settings.failoverNs)
+                  .resendAfter(transport.settings.failoverTimeoutNs)
                   .onBehalfOf(caller);
           return transport
               .callInternal(call)
@@ -109,7 +109,7 @@ public final class LeaseKeeper {
         transport
             .callInternal(
                 Call.withoutResult(Rpc.LEASE_REVOKE, request)
-                    .resendAfter(transport.settings.failoverNs)
+                    .resendAfter(transport.settings.failoverTimeoutNs)
                     .onBehalfOf(caller))
             .exceptionallyCompose(
                 error ->

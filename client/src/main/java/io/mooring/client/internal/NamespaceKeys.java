@@ -34,7 +34,7 @@ public record NamespaceKeys(String name) {
 
   /** Throws {@link IllegalArgumentException} for a malformed name. */
   public NamespaceKeys {
-    if (!isName(name)) {
+    if (!isValidName(name)) {
       throw new IllegalArgumentException(
           "a namespace must be 1 to 63 lowercase letters, digits or hyphens, and must not start or"
               + " end with a hyphen");
@@ -42,7 +42,7 @@ public record NamespaceKeys(String name) {
   }
 
   /** Returns whether {@code text} is a valid namespace name. */
-  public static boolean isName(String text) {
+  public static boolean isValidName(String text) {
     return NAME.matcher(text).matches();
   }
 
@@ -50,7 +50,7 @@ public record NamespaceKeys(String name) {
   public static NamespaceKeys ofKey(String key) {
     int end = key.startsWith(DIRECTORY) ? key.indexOf('/', DIRECTORY.length()) : -1;
     String name = end < 0 ? "" : key.substring(DIRECTORY.length(), end);
-    return isName(name) ? new NamespaceKeys(name) : DEFAULT;
+    return isValidName(name) ? new NamespaceKeys(name) : DEFAULT;
   }
 
   public boolean isDefault() {

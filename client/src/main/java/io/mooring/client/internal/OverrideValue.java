@@ -1,6 +1,6 @@
 package io.mooring.client.internal;
 
-import static io.mooring.client.internal.JsonFields.object;
+import static io.mooring.client.internal.JsonFields.parseObject;
 
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
@@ -34,7 +34,7 @@ public record OverrideValue(boolean drain, int weight, String by, String reason,
    * @throws IllegalArgumentException if the value is malformed
    */
   public static OverrideValue parse(String value) {
-    JsonObject json = object(value);
+    JsonObject json = parseObject(value);
     Object drain = json.getValue(DRAIN);
     if (drain != null && !(drain instanceof Boolean)) {
       throw new IllegalArgumentException("\"drain\" must be true or false");
@@ -77,7 +77,7 @@ public record OverrideValue(boolean drain, int weight, String by, String reason,
    * weight and any fields written by other tools are kept. A malformed value has no effect, so it
    * is replaced.
    */
-  public static String drained(String value, String by, String reason, String time) {
+  public static String withDrain(String value, String by, String reason, String time) {
     return keptFields(value)
         .put(DRAIN, true)
         .put("by", by)
@@ -86,8 +86,8 @@ public record OverrideValue(boolean drain, int weight, String by, String reason,
         .encode();
   }
 
-  /** Like {@link #drained}, but sets the weight. A weight of 0 removes it. */
-  public static String weighted(String value, int weight) {
+  /** Like {@link #withDrain}, but sets the weight. A weight of 0 removes it. */
+  public static String withWeight(String value, int weight) {
     JsonObject json = keptFields(value).put(WEIGHT, weight);
     if (weight == 0) {
       json.remove(WEIGHT);
@@ -106,17 +106,17 @@ public record OverrideValue(boolean drain, int weight, String by, String reason,
   }
 
   /**
-   * Returns the fields that an edit keeps. The {@link #orphaned} timestamp is dropped, so editing
-   * an override whose instance is gone restarts its expiry period.
+   * Returns the fields that an edit keeps. The {@link #withOrphanMark} timestamp is dropped, so
+   * editing an override whose instance is gone restarts its expiry period.
    */
   private static JsonObject keptFields(String value) {
-    JsonObject json = isWellFormed(value) ? object(value) : new JsonObject();
+    JsonObject json = isWellFormed(value) ? parseObject(value) : new JsonObject();
     json.remove(ORPHANED_SINCE);
     return json;
   }
 
-  /** Reverses {@link #drained}. A value without a drain is returned unchanged. */
-  public static String undrained(String value) {
+  /** Reverses {@link #withDrain}. A value without a drain is returned unchanged. */
+  public static String withoutDrain(String value) {
     if (!parseOrNone(value).drain()) {
       return value;
     }
@@ -126,22 +126,24 @@ public record OverrideValue(boolean drain, int weight, String by, String reason,
   }
 
   /** Marks a well-formed value with the time at which its instance was first seen to be gone. */
-  public static String orphaned(String value, Instant since) {
+  public static String withOrphanMark(String value, Instant since) {
     return keptFields(value).put(ORPHANED_SINCE, since.toString()).encode();
   }
 
-  /** Reverses {@link #orphaned}. A value without the mark is returned unchanged. */
+  /** Reverses {@link #withOrphanMark}. A value without the mark is returned unchanged. */
   public static String withoutOrphanMark(String value) {
     return orphanedSince(value) == null ? value : keptFields(value).encode();
   }
 
-  /** Returns the time set by {@link #orphaned}, or null if the value has none or is malformed. */
+  /**
+   * Returns the time set by {@link #withOrphanMark}, or null if the value has none or is malformed.
+   */
   public static @Nullable Instant orphanedSince(String value) {
     if (!value.contains(ORPHANED_SINCE) || !isWellFormed(value)) {
       return null;
     }
     try {
-      return Instant.parse(text(object(value), ORPHANED_SINCE));
+      return Instant.parse(text(parseObject(value), ORPHANED_SINCE));
     } catch (DateTimeParseException e) {
       return null;
     }

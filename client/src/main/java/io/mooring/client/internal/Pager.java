@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Pager {
 
-  private static final int PAGE_BYTES = 2 << 20;
+  private static final int TARGET_PAGE_BYTES = 2 << 20;
   private static final int FIRST_PAGE_KEYS = 128;
   private static final int MAX_PAGE_KEYS = 10_000;
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
@@ -110,7 +110,7 @@ public final class Pager {
       // Later pages are linearizable, because a lagging member may not have the revision until it
       // catches up.
       rest.setKey(page.getKvs(keys - 1).getKey().concat(ZERO)).setSerializable(false);
-      long pageBytes = Math.min(PAGE_BYTES, transport.settings.maxResponseBytes / 2);
+      long pageBytes = Math.min(TARGET_PAGE_BYTES, transport.settings.maxResponseBytes / 2);
       pageKeys = Math.max(1, Math.min(MAX_PAGE_KEYS, keys * pageBytes / page.getSerializedSize()));
     }
     request = rest.build();

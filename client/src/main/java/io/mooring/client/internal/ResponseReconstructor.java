@@ -67,7 +67,7 @@ final class ResponseReconstructor {
    * Reconstructs the response. If the write is a transaction, {@code succeeded} says which branch
    * ran.
    */
-  CompletableFuture<ResponseOp> response(RequestOp op, boolean succeeded) {
+  CompletableFuture<ResponseOp> reconstruct(RequestOp op, boolean succeeded) {
     return plan(op, succeeded)
         .thenCompose(
             root -> {
@@ -92,11 +92,11 @@ final class ResponseReconstructor {
         .thenApply(
             found ->
                 found.getKvsCount() == 0
-                    ? !comparesValue && holds(compare, KeyValue.getDefaultInstance())
-                    : found.getKvsList().stream().allMatch(kv -> holds(compare, kv)));
+                    ? !comparesValue && matches(compare, KeyValue.getDefaultInstance())
+                    : found.getKvsList().stream().allMatch(kv -> matches(compare, kv)));
   }
 
-  private static boolean holds(Compare compare, KeyValue kv) {
+  private static boolean matches(Compare compare, KeyValue kv) {
     int order =
         switch (compare.getTarget()) {
           case VERSION -> Long.compare(kv.getVersion(), compare.getVersion());

@@ -49,7 +49,7 @@ final class RestoreDetector {
   }
 
   /** Adds a listener. Must be called before the client's first call. */
-  void onReplaced(Runnable listener) {
+  void addReplacementListener(Runnable listener) {
     listeners.add(listener);
   }
 

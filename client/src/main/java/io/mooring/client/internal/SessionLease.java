@@ -40,7 +40,7 @@ public final class SessionLease {
   private final Transport transport;
   private final long id;
   private final long ttlSeconds;
-  private final long periodNs;
+  private final long renewalPeriodNs;
   private final long responseTimeoutNs;
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
   private final CompletableFuture<State> ended = new CompletableFuture<>();
@@ -52,11 +52,11 @@ public final class SessionLease {
   private State state = State.ACTIVE;
 
   /** When the last acknowledged renewal was sent. */
-  private long renewedNs;
+  private long lastRenewalSentNs;
 
   private Runnable cancelTimer = () -> {};
   private @Nullable Call<?, ?, ?> renewal;
-  private long retryNs;
+  private long nextRetryNs;
   private int failures;
   private boolean finished;
   private volatile boolean revokesWhenLost = true;
@@ -66,10 +66,10 @@ public final class SessionLease {
     this.transport = keeper.transport;
     this.id = id;
     this.ttlSeconds = ttlSeconds;
-    renewedNs = sentNs;
-    retryNs = sentNs;
-    periodNs = renewalPeriodNs(ttlSeconds);
-    responseTimeoutNs = Math.min(transport.settings.failoverNs, periodNs / 2);
+    lastRenewalSentNs = sentNs;
+    nextRetryNs = sentNs;
+    renewalPeriodNs = renewalPeriodNs(ttlSeconds);
+    responseTimeoutNs = Math.min(transport.settings.failoverTimeoutNs, renewalPeriodNs / 2);
   }
 
   static long renewalPeriodNs(long ttlSeconds) {
@@ -91,7 +91,7 @@ public final class SessionLease {
       long nowNs = System.nanoTime();
       if (nowNs - lossDeadlineNs() >= 0) {
         transitionTo(State.LOST);
-      } else if (nowNs - overdueNs() >= 0) {
+      } else if (nowNs - overdueAtNs() >= 0) {
         transitionTo(State.SUSPENDED);
       }
       return state;
@@ -104,18 +104,18 @@ public final class SessionLease {
   long remainingNs() {
     lock.lock();
     try {
-      return renewedNs + 3 * periodNs - System.nanoTime();
+      return lastRenewalSentNs + 3 * renewalPeriodNs - System.nanoTime();
     } finally {
       lock.unlock();
     }
   }
 
-  private long overdueNs() {
-    return renewedNs + periodNs + responseTimeoutNs;
+  private long overdueAtNs() {
+    return lastRenewalSentNs + renewalPeriodNs + responseTimeoutNs;
   }
 
   private long lossDeadlineNs() {
-    return renewedNs + 3 * periodNs - 3 * periodNs / MARGIN_DIVISOR;
+    return lastRenewalSentNs + 3 * renewalPeriodNs - 3 * renewalPeriodNs / MARGIN_DIVISOR;
   }
 
   private void transitionTo(State to) {
@@ -172,7 +172,7 @@ public final class SessionLease {
    * If the lease is lost, lets it expire instead of revoking it. This is for an owner that moves
    * its keys to a new lease.
    */
-  public SessionLease expiringWhenLost() {
+  public SessionLease disableRevokeOnLoss() {
     revokesWhenLost = false;
     return this;
   }
@@ -198,8 +198,8 @@ public final class SessionLease {
       return;
     }
     long nowNs = System.nanoTime();
-    long renewInNs = Math.max(renewedNs + periodNs - nowNs, retryNs - nowNs);
-    long delayNs = (current == State.ACTIVE ? overdueNs() : lossDeadlineNs()) - nowNs;
+    long renewInNs = Math.max(lastRenewalSentNs + renewalPeriodNs - nowNs, nextRetryNs - nowNs);
+    long delayNs = (current == State.ACTIVE ? overdueAtNs() : lossDeadlineNs()) - nowNs;
     if (renewal == null && renewInNs > 0) {
       delayNs = Math.min(delayNs, renewInNs);
     }
@@ -224,13 +224,13 @@ public final class SessionLease {
                 (response, error) -> {
                   renewal = null;
                   if (error != null) {
-                    retryNs =
+                    nextRetryNs =
                         System.nanoTime()
                             + Math.min(responseTimeoutNs, Backoff.delayNs(++failures));
                   } else if (response.getTTL() <= 0) {
                     transitionTo(State.LOST);
                   } else {
-                    onRenewed(call.respondedAttemptNs);
+                    onRenewed(call.successfulAttemptStartNs);
                   }
                   step();
                 });
@@ -241,8 +241,8 @@ public final class SessionLease {
     lock.lock();
     try {
       if (!state().isFinal()) {
-        renewedNs = sentNs;
-        if (System.nanoTime() - overdueNs() < 0) {
+        lastRenewalSentNs = sentNs;
+        if (System.nanoTime() - overdueAtNs() < 0) {
           transitionTo(State.ACTIVE);
         }
       }

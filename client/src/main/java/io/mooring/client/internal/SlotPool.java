@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SlotPool {
 
-  private static final int SESSION_SLOTS = 64;
+  private static final int MAX_SESSION_SLOTS = 64;
 
   static final class Slot {
     final SessionLease lease;
@@ -64,7 +64,7 @@ final class SlotPool {
     Pool shared =
         sessionPool != null && sessionPool.lease == session ? sessionPool : new Pool(session);
     sessionPool = shared;
-    if (shared.inUse < SESSION_SLOTS) {
+    if (shared.inUse < MAX_SESSION_SLOTS) {
       return CompletableFuture.completedFuture(shared);
     }
     if (burstPool == null
@@ -82,7 +82,7 @@ final class SlotPool {
   private final class Pool {
     final SessionLease lease;
     final ArrayDeque<Slot> idle = new ArrayDeque<>();
-    long created;
+    long slotsCreated;
     int inUse;
 
     /** The highest number of slots in use at the same time since the last review. */
@@ -103,7 +103,7 @@ final class SlotPool {
       if (!idle.isEmpty()) {
         return idle.pop();
       }
-      String name = Long.toHexString(lease.id()) + "/" + created++;
+      String name = Long.toHexString(lease.id()) + "/" + slotsCreated++;
       return new Slot(this, transport.settings.slotPrefix().concat(ByteString.copyFromUtf8(name)));
     }
 
@@ -113,12 +113,12 @@ final class SlotPool {
     }
 
     Pool reviewLater() {
-      transport.loop.schedule(transport.settings.slotReviewNs, this::review);
+      transport.loop.schedule(transport.settings.slotReviewIntervalNs, this::review);
       return this;
     }
 
     private void review() {
-      draining = 2L * peakInUse <= created;
+      draining = 2L * peakInUse <= slotsCreated;
       peakInUse = inUse;
       if (isOpen()) {
         reviewLater();

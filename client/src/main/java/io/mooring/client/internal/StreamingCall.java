@@ -133,7 +133,9 @@ public final class StreamingCall<Q extends MessageLite, R extends MessageLite> e
 
     @Override
     public Exchange.AbortPolicy abortPolicy() {
-      return endsOnFailover ? Exchange.AbortPolicy.WHEN_RETIRED : Exchange.AbortPolicy.WHEN_SILENT;
+      return endsOnFailover
+          ? Exchange.AbortPolicy.WHEN_RETIRED
+          : Exchange.AbortPolicy.WHEN_UNRESPONSIVE;
     }
 
     @Override

@@ -35,7 +35,7 @@ public final class Subscription {
 
   boolean attached;
 
-  boolean deniedBefore;
+  boolean retriedWithNewToken;
 
   private final WatchMultiplexer watches;
   private final Transport transport;
@@ -107,7 +107,7 @@ public final class Subscription {
             Runnable cancel =
                 transport.loop.schedule(
                     transport.settings.timeoutNs,
-                    () -> timed.completeExceptionally(watches.whyNotReady()));
+                    () -> timed.completeExceptionally(watches.notStartedError()));
             var unused = timed.whenComplete((nothing, error) -> cancel.run());
           });
     }
@@ -204,7 +204,7 @@ public final class Subscription {
   }
 
   void onCreated(ResponseHeader header) {
-    deniedBefore = false;
+    retriedWithNewToken = false;
     if (detectClusterChange(header)) {
       onGap(Reason.COMPACTED, RestoreDetector.HISTORY_REPLACED_MESSAGE);
       return;
@@ -336,8 +336,8 @@ public final class Subscription {
     ClientSettings limits = transport.settings;
     boolean full =
         thisWatchBytes > bytes
-            && (thisWatchBytes > limits.watchBufferBytes
-                || allWatchesBytes > limits.allWatchBuffersBytes);
+            && (thisWatchBytes > limits.maxWatchBufferBytes
+                || allWatchesBytes > limits.maxTotalWatchBufferBytes);
     if (full) {
       lagging = true; // set before this update's task is queued, so that the task is sure to see it
       watches.detach(this);
@@ -390,7 +390,7 @@ public final class Subscription {
     } else if (mustList) {
       clusterId = 0;
       verifiedAtInterruptions = transport.restoreDetector.interruptions();
-      list(new Pager(transport, range.read().build(), true), range.new Listing());
+      list(new Pager(transport, range.rangeRequest().build(), true), range.new Listing());
     } else {
       verify();
     }
@@ -403,7 +403,8 @@ public final class Subscription {
   private void verify() {
     long interruptions = transport.restoreDetector.interruptions();
     var call =
-        new Call<>(Rpc.READ_TXN, range.verification(reachedRevision), range::matchesDelivered);
+        new Call<>(
+            Rpc.READ_TXN, range.verificationRequest(reachedRevision), range::matchesDelivered);
     var unused =
         transport
             .restoreDetector

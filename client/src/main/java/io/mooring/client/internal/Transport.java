@@ -184,7 +184,7 @@ public final class Transport {
     CompletableFuture<T> source = work.apply(published);
     // Completing inline is safe here, because nothing can depend on the future before it is
     // returned.
-    Executor executor = source.isDone() ? Runnable::run : this::callBack;
+    Executor executor = source.isDone() ? Runnable::run : this::runCallback;
     var unused =
         source.whenComplete(
             (result, error) ->
@@ -208,7 +208,7 @@ public final class Transport {
 
   /** Returns a serial executor for one listener's calls. */
   public CallbackMailbox newMailbox() {
-    return new CallbackMailbox(this::callBack);
+    return new CallbackMailbox(this::runCallback);
   }
 
   /** Runs a task on a callback thread after a delay, unless the client has closed by then. */
@@ -219,7 +219,7 @@ public final class Transport {
                 delayNs,
                 () -> {
                   if (!stopped) {
-                    callBack(() -> CallbackPool.runSafely(task));
+                    runCallback(() -> CallbackPool.runSafely(task));
                   }
                 }));
   }
@@ -228,8 +228,8 @@ public final class Transport {
    * Adds a hook to {@link #close}. All hooks start together on the event loop, newest first. They
    * may still make calls, and have 2 s to finish.
    */
-  public void onClose(Supplier<CompletableFuture<?>> step) {
-    closeHooks.add(step);
+  public void addCloseHook(Supplier<CompletableFuture<?>> hook) {
+    closeHooks.add(hook);
   }
 
   /** Returns whether {@link #close} has been called. */
@@ -267,11 +267,11 @@ public final class Transport {
   }
 
   private void runCloseHooks() {
-    List<Supplier<CompletableFuture<?>>> steps = new ArrayList<>(closeHooks);
+    List<Supplier<CompletableFuture<?>>> hooks = new ArrayList<>(closeHooks);
     List<CompletableFuture<?>> running = new ArrayList<>();
-    for (int i = steps.size() - 1; i >= 0; i--) {
-      Supplier<CompletableFuture<?>> step = steps.get(i);
-      CallbackPool.runSafely(() -> running.add(step.get()));
+    for (int i = hooks.size() - 1; i >= 0; i--) {
+      Supplier<CompletableFuture<?>> hook = hooks.get(i);
+      CallbackPool.runSafely(() -> running.add(hook.get()));
     }
     Runnable cancelLimit = loop.schedule(CLOSE_TIMEOUT_NS, this::stop);
     var unused =
@@ -331,7 +331,7 @@ public final class Transport {
   }
 
   /** Runs application code on a callback thread. May be called on any thread. */
-  void callBack(Runnable callback) {
+  void runCallback(Runnable callback) {
     if (settings.executor != null) {
       try {
         settings.executor.execute(callback);
@@ -397,7 +397,7 @@ public final class Transport {
     Operation renewal = operations.stream().filter(Transport::isRenewal).findFirst().orElse(null);
     if (renewal != null && settings.user != null && priorityRenewal == null) {
       priorityRenewal = renewal;
-      loop.schedule(settings.failoverNs, () -> stopWaitingFor(renewal));
+      loop.schedule(settings.failoverTimeoutNs, () -> stopWaitingFor(renewal));
     }
   }
 
@@ -422,7 +422,7 @@ public final class Transport {
     if (token == null) {
       waiting.add(operation);
       operation.onWaiting();
-      authenticator.logIn();
+      authenticator.authenticate();
     } else if (operation.target != null) {
       dispatchTo(endpoint(operation.target, settings), operation, token);
     } else if (connection == null) {
@@ -510,7 +510,7 @@ public final class Transport {
     for (Operation operation : List.copyOf(operations)) {
       if (!operation.done && operation.dueNs() - nowNs <= 0) {
         if (operation.deadlineNs - nowNs <= 0) {
-          operation.fail(timedOut(operation));
+          operation.fail(timeoutError(operation));
         } else {
           operation.onDue(nowNs);
         }
@@ -524,7 +524,7 @@ public final class Transport {
     }
   }
 
-  private MooringException timedOut(Operation operation) {
+  private MooringException timeoutError(Operation operation) {
     String text = operation.rpc + " timed out";
     AttemptFailure last = operation.lastFailure;
     if (operation instanceof Call<?, ?, ?> call && call.pendingEndpoint() != null) {
@@ -532,19 +532,22 @@ public final class Transport {
     } else if (operation.target != null) {
       text += ": " + (last == null ? operation.target + ": no response" : last);
     } else if (connectionManager.connection() == null) {
-      return unreachable(text + ": ");
+      return unreachableError(text + ": ");
     } else {
       text +=
           last != null
               ? ": " + last
-              : authenticator.isLoggingIn() ? ": no response to the authentication request" : "";
+              : authenticator.isAuthenticating()
+                  ? ": no response to the authentication request"
+                  : "";
     }
     return new MooringException(Reason.UNAVAILABLE, text, last == null ? null : last.cause());
   }
 
   /** Returns an error that explains why there is no connection. */
-  MooringException unreachable(String prefix) {
-    String why = connectionManager.connection() == null ? connectionManager.whyUnreachable() : "";
+  MooringException unreachableError(String prefix) {
+    String why =
+        connectionManager.connection() == null ? connectionManager.describeConnectFailures() : "";
     return new MooringException(
         Reason.UNAVAILABLE,
         prefix + (why.isEmpty() ? "no response" : why),
@@ -557,7 +560,7 @@ public final class Transport {
    */
   private void scheduleSync() {
     cancelSync.run();
-    long intervalNs = settings.memberSyncNs;
+    long intervalNs = settings.memberSyncIntervalNs;
     cancelSync =
         loop.schedule(
             intervalNs / 2 + ThreadLocalRandom.current().nextLong(intervalNs), this::syncMembers);
@@ -609,7 +612,7 @@ public final class Transport {
 
     @Override
     public void onUnreachable() {
-      failWaiting(unreachable(""));
+      failWaiting(unreachableError(""));
     }
   }
 }

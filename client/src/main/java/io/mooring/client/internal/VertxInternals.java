@@ -39,7 +39,7 @@ final class VertxInternals {
   /**
    * Creates a gRPC client on a connection. No public factory takes both a connection and options.
    */
-  static GrpcClient grpc(Vertx vertx, HttpClientConnection http, int maxMessageBytes) {
+  static GrpcClient newGrpcClient(Vertx vertx, HttpClientConnection http, int maxMessageBytes) {
     GrpcClientOptions options = new GrpcClientOptions().setMaxMessageSize(maxMessageBytes);
     return new GrpcClientImpl(vertx, options, http, false) {};
   }

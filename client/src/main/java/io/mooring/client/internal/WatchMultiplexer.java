@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WatchMultiplexer {
 
-  private static final int MAX_READS = 32;
+  private static final int MAX_CONCURRENT_READS = 32;
 
   final Transport transport;
 
@@ -38,9 +38,9 @@ public final class WatchMultiplexer {
 
   public WatchMultiplexer(Transport transport) {
     this.transport = transport;
-    transport.restoreDetector.onReplaced(
+    transport.restoreDetector.addReplacementListener(
         () -> List.copyOf(subscriptions).forEach(Subscription::onHistoryReplaced));
-    transport.onClose(
+    transport.addCloseHook(
         () -> {
           closed = true;
           closeStream(); // avoids sending a cancel request for each watch
@@ -58,11 +58,11 @@ public final class WatchMultiplexer {
       ByteString key,
       ByteString end,
       long revision,
-      boolean previous,
-      boolean listing,
+      boolean withPrevKv,
+      boolean withListing,
       Subscription.Sink sink) {
     Subscription watch =
-        new Subscription(this, new WatchedRange(key, end, listing), revision, previous, sink);
+        new Subscription(this, new WatchedRange(key, end, withListing), revision, withPrevKv, sink);
     if (transport.isClosing() || !transport.loop.execute(() -> add(watch))) {
       watch.report(Transport.closedError());
     }
@@ -125,18 +125,18 @@ public final class WatchMultiplexer {
   }
 
   private void startReads() {
-    while (readsInFlight < MAX_READS && !pendingReads.isEmpty()) {
+    while (readsInFlight < MAX_CONCURRENT_READS && !pendingReads.isEmpty()) {
       readsInFlight++;
       pendingReads.remove().read();
     }
   }
 
   /** Returns an error that explains why a watch has not started. */
-  MooringException whyNotReady() {
+  MooringException notStartedError() {
     String prefix = "the watch has not started yet: ";
     return transport.connectionManager.connection() != null && lastError != null
         ? new MooringException(Reason.UNAVAILABLE, prefix + lastError.getMessage(), lastError)
-        : transport.unreachable(prefix);
+        : transport.unreachableError(prefix);
   }
 
   private void open() {

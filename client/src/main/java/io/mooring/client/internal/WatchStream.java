@@ -37,7 +37,7 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
    * The limit on outstanding create requests. After a reconnect, sending thousands together would
    * fill the heap.
    */
-  private static final int MAX_CREATING = 256;
+  private static final int MAX_PENDING_CREATES = 256;
 
   /** A watch on this stream, from its create request until it is canceled. */
   private static final class Entry {
@@ -46,7 +46,7 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
     long id;
 
     /** How many progress requests had been sent when the member confirmed the watch. */
-    long createdAtProgress;
+    long progressRequestsAtCreate;
 
     /** The member's revision when it confirmed the watch. */
     long createdAtRevision;
@@ -108,7 +108,8 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
   }
 
   private void sendCreates() {
-    while (creating.size() < (acceptsProposedIds ? MAX_CREATING : 1) && !toCreate.isEmpty()) {
+    while (creating.size() < (acceptsProposedIds ? MAX_PENDING_CREATES : 1)
+        && !toCreate.isEmpty()) {
       Subscription watch = toCreate.remove();
       // The watch may have been detached while it was queued, and possibly queued again.
       if (watch.attached && !entries.containsKey(watch)) {
@@ -169,7 +170,7 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
       onCanceled(entry.watch, response);
     } else {
       entry.id = response.getWatchId();
-      entry.createdAtProgress = progressRequests;
+      entry.progressRequestsAtCreate = progressRequests;
       entry.createdAtRevision = response.getHeader().getRevision();
       confirmed.put(entry.id, entry);
       watches.onStreamServed();
@@ -194,9 +195,9 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
     // Watches use the stream's token. If it has expired, etcd 3.4 reports permission denied.
     boolean tokenMayBeOld =
         failure.remedy() == AttemptFailure.Remedy.NEW_TOKEN
-            || (text.equals(EtcdError.PERMISSION_DENIED.text()) && !watch.deniedBefore);
+            || (text.equals(EtcdError.PERMISSION_DENIED.text()) && !watch.retriedWithNewToken);
     if (tokenMayBeOld && transport.authenticator.discardToken(stream.token)) {
-      watch.deniedBefore = true;
+      watch.retriedWithNewToken = true;
       watches.reopenLater();
     } else if (failure.reason() == Reason.UNAVAILABLE) {
       watch.retryLater(); // the member is temporarily unable to check the token
@@ -215,7 +216,8 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
   private void onProgress(long revision) {
     progressResponses++;
     for (Entry entry : confirmed.values()) {
-      if (entry.createdAtProgress < progressResponses || entry.createdAtRevision < revision) {
+      if (entry.progressRequestsAtCreate < progressResponses
+          || entry.createdAtRevision < revision) {
         entry.watch.onProgress(revision);
       }
     }
@@ -257,16 +259,18 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
     if (!parts.matches()) {
       return false;
     }
-    int minor = Integer.parseInt(parts.group(1)) * 10_000 + Integer.parseInt(parts.group(2));
+    int majorMinor = Integer.parseInt(parts.group(1)) * 10_000 + Integer.parseInt(parts.group(2));
     int patch = Integer.parseInt(parts.group(3));
-    return minor > 30_005 || (minor == 30_005 && patch >= 13) || (minor == 30_004 && patch >= 31);
+    return majorMinor > 30_005
+        || (majorMinor == 30_005 && patch >= 13)
+        || (majorMinor == 30_004 && patch >= 31);
   }
 
   private void scheduleProgress() {
     if (!stream.done) {
       cancelProgress =
           transport.loop.schedule(
-              transport.settings.watchProgressNs,
+              transport.settings.watchProgressIntervalNs,
               () -> {
                 progressRequests++;
                 stream.sendNow(

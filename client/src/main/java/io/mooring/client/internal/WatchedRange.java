@@ -54,7 +54,7 @@ final class WatchedRange {
     this.withListing = withListing;
   }
 
-  RangeRequest.Builder read() {
+  RangeRequest.Builder rangeRequest() {
     return RangeRequest.newBuilder().setKey(key).setRangeEnd(end);
   }
 
@@ -72,7 +72,7 @@ final class WatchedRange {
   }
 
   /** Returns a read at a past revision, whose response is checked by {@link #matchesDelivered}. */
-  TxnRequest verification(long revision) {
+  TxnRequest verificationRequest(long revision) {
     RangeRequest.Builder last =
         lastChanged == null
             ? RangeRequest.newBuilder().setKey(key).setCountOnly(true)
@@ -82,7 +82,7 @@ final class WatchedRange {
             .addSuccess(RequestOp.newBuilder().setRequestRange(last.setRevision(revision)));
     if (withListing) {
       RangeRequest.Builder keys =
-          read()
+          rangeRequest()
               .setRevision(revision)
               .setKeysOnly(true)
               .setLimit(MAX_COMPARED_KEYS)

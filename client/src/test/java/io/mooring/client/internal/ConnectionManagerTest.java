@@ -23,7 +23,7 @@ class ConnectionManagerTest {
   }
 
   private static List<String> advertisedTo(String source) {
-    return ConnectionManager.advertised(LIST, Endpoint.parse(source, false)).stream()
+    return ConnectionManager.advertisedEndpoints(LIST, Endpoint.parse(source, false)).stream()
         .map(Endpoint::toString)
         .toList();
   }

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * client. Clients cannot tell the reasons apart, because most rejections use etcd's "too many
  * requests" error.
  *
- * <p>Thread-safe, except for {@link #log}.
+ * <p>Thread-safe, except for {@link #logRejections}.
  */
 public final class BackPressure {
 
@@ -113,7 +113,7 @@ public final class BackPressure {
   }
 
   /** Logs new rejections, at most once per minute for each reason. */
-  public void log(long nowNs) {
+  public void logRejections(long nowNs) {
     for (Reason reason : REASONS) {
       Tally tally = tallyOf(reason);
       long rejections = tally.rejections.sum();

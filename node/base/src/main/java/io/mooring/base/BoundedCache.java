@@ -51,7 +51,7 @@ public final class BoundedCache {
   /** Creates a cache, which must be the only user of the account. */
   public BoundedCache(MemoryAccount memory) {
     this.memory = memory;
-    memory.onShrink(this::evictTo);
+    memory.setShrinkHandler(this::evictTo);
   }
 
   /** Returns the cached value, or null if there is none. */
@@ -97,7 +97,7 @@ public final class BoundedCache {
   }
 
   private @Nullable Entry update(
-      Object key, Predicate<@Nullable Entry> replace, Object value, long heldBytes) {
+      Object key, Predicate<@Nullable Entry> shouldReplace, Object value, long heldBytes) {
     Entry added = new Entry(value, heldBytes + ENTRY_OVERHEAD_BYTES, clock.addAndGet(2) - 1);
     long capacityBytes = memory.capacityBytes();
     long bytesAfterEviction = capacityBytes - capacityBytes / EVICTION_DIVISOR;
@@ -106,7 +106,7 @@ public final class BoundedCache {
         entries.compute(
             key,
             (same, old) -> {
-              if (!replace.test(old)) {
+              if (!shouldReplace.test(old)) {
                 return old;
               }
               memory.acquire(fits ? added.bytes : 0);

@@ -59,7 +59,7 @@ public final class ChunkPool {
   }
 
   /** Returns a chunk to the pool. The next {@link #take} may reuse it. */
-  void giveBack(ByteBuffer chunk) {
+  void release(ByteBuffer chunk) {
     free.push(chunk.clear());
   }
 
@@ -72,7 +72,7 @@ public final class ChunkPool {
   }
 
   /** Returns the number of chunks currently lent. */
-  int lent() {
+  int lentCount() {
     return allocated.get() - free.size() - abandoned.size();
   }
 }

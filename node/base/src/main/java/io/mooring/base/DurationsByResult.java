@@ -10,9 +10,9 @@ public final class DurationsByResult {
   public final Histogram succeeded;
   public final Histogram failed;
 
-  private DurationsByResult(long firstBoundNs, int bounds) {
-    succeeded = Histogram.doubling(firstBoundNs, bounds);
-    failed = Histogram.doubling(firstBoundNs, bounds);
+  private DurationsByResult(long firstBoundNs, int bucketCount) {
+    succeeded = Histogram.doubling(firstBoundNs, bucketCount);
+    failed = Histogram.doubling(firstBoundNs, bucketCount);
   }
 
   /** Creates histograms for internal steps, with buckets from 0.1 ms to 52 s. */
@@ -25,7 +25,7 @@ public final class DurationsByResult {
     return new DurationsByResult(1_000_000, 14);
   }
 
-  public void record(boolean success, long tookNs) {
-    (success ? succeeded : failed).record(tookNs);
+  public void record(boolean success, long durationNs) {
+    (success ? succeeded : failed).record(durationNs);
   }
 }

@@ -29,9 +29,9 @@ public final class Histogram {
   }
 
   /** Creates a histogram whose upper bounds start at {@code first} and double each time. */
-  public static Histogram doubling(long first, int bounds) {
-    long[] upperBounds = new long[bounds];
-    for (int i = 0; i < bounds; i++) {
+  public static Histogram doubling(long first, int bucketCount) {
+    long[] upperBounds = new long[bucketCount];
+    for (int i = 0; i < bucketCount; i++) {
       upperBounds[i] = first << i;
     }
     return new Histogram(upperBounds);

@@ -26,7 +26,7 @@ public final class IoReason {
    * Returns whether an operation failed because the disk is full or the user's disk quota is
    * exhausted.
    */
-  public static boolean isFullDisk(IOException fault) {
+  public static boolean isDiskFull(IOException fault) {
     String message =
         String.valueOf(
             fault instanceof FileSystemException named ? named.getReason() : fault.getMessage());
@@ -40,11 +40,11 @@ public final class IoReason {
    * only the C library's localized text, so we compare it with the same library's text for that
    * errno, obtained through Netty's native transport.
    */
-  private static boolean matchesErrno(String message, int number) {
+  private static boolean matchesErrno(String message, int errno) {
     if (!Epoll.isAvailable()) {
       return false;
     }
-    String described = String.valueOf(Errors.newIOException("", -number).getMessage());
+    String described = String.valueOf(Errors.newIOException("", -errno).getMessage());
     return message.contains(described.substring(described.indexOf(": ") + 2));
   }
 

@@ -11,7 +11,7 @@ public final class LogThrottle {
   private static final long NEVER = Long.MIN_VALUE;
 
   private final long intervalNs;
-  private final AtomicLong loggedNs = new AtomicLong(NEVER);
+  private final AtomicLong lastLoggedNs = new AtomicLong(NEVER);
 
   public LogThrottle(long intervalNs) {
     this.intervalNs = intervalNs;
@@ -23,13 +23,13 @@ public final class LogThrottle {
    * @param nowNs the current time, from the same monotonic clock on every call
    */
   public boolean tryAcquire(long nowNs) {
-    long lastNs = loggedNs.get();
+    long lastNs = lastLoggedNs.get();
     boolean due = lastNs == NEVER || nowNs - lastNs >= intervalNs;
-    return due && loggedNs.compareAndSet(lastNs, nowNs);
+    return due && lastLoggedNs.compareAndSet(lastNs, nowNs);
   }
 
   /** Allows the next message immediately, for when there is something new to report. */
   public void reset() {
-    loggedNs.set(NEVER);
+    lastLoggedNs.set(NEVER);
   }
 }

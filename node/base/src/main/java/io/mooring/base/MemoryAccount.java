@@ -27,7 +27,7 @@ public final class MemoryAccount {
   private final AtomicLong usedBytes = new AtomicLong();
   private final AtomicLong rejections = new AtomicLong();
   private final AtomicLong shortages = new AtomicLong();
-  private volatile @Nullable LongConsumer evictTo;
+  private volatile @Nullable LongConsumer shrinkHandler;
 
   /** Creates a fixed-size account that belongs to no ledger, for a standalone component. */
   public MemoryAccount(long limitBytes) {
@@ -119,8 +119,8 @@ public final class MemoryAccount {
 
   /** Releases previously acquired bytes. */
   public void release(long bytes) {
-    long leftBytes = add(-bytes);
-    Check.that(leftBytes >= 0, "memory was released twice", leftBytes);
+    long remainingBytes = add(-bytes);
+    Check.that(remainingBytes >= 0, "memory was released twice", remainingBytes);
   }
 
   private long add(long bytes) {
@@ -242,8 +242,8 @@ public final class MemoryAccount {
    * Marks this as a cache's account. When other accounts need memory, the callback must evict down
    * to the given size.
    */
-  void onShrink(LongConsumer evictToBytes) {
-    evictTo = evictToBytes;
+  void setShrinkHandler(LongConsumer evictToBytes) {
+    shrinkHandler = evictToBytes;
   }
 
   /**
@@ -251,7 +251,7 @@ public final class MemoryAccount {
    * guaranteedBytes}. Returns whether anything was freed.
    */
   boolean shrink() {
-    LongConsumer cache = evictTo;
+    LongConsumer cache = shrinkHandler;
     long borrowedBytes = borrowedBytes();
     if (cache == null || borrowedBytes == 0) {
       return false;

@@ -105,7 +105,7 @@ public final class MemoryLedger {
     this.heapBytes = heapBytes;
     this.accounts =
         uses.stream()
-            .map(use -> open(use, limitBytes.getOrDefault(use, use.limitBytes(heapBytes))))
+            .map(use -> createAccount(use, limitBytes.getOrDefault(use, use.limitBytes(heapBytes))))
             .toList();
     this.lastingAccounts =
         uses.stream()
@@ -114,11 +114,11 @@ public final class MemoryLedger {
             .toList();
     this.lastingGuaranteedBytes =
         lastingAccounts.stream().mapToLong(MemoryAccount::guaranteedBytes).sum();
-    long leftBytes = heapBytes - heapBytes / UNASSIGNED_HEAP_DIVISOR - guaranteedBytes();
-    this.poolBytes = Math.max(leftBytes, heapBytes / MIN_POOL_HEAP_DIVISOR);
+    long remainingBytes = heapBytes - heapBytes / UNASSIGNED_HEAP_DIVISOR - guaranteedBytes();
+    this.poolBytes = Math.max(remainingBytes, heapBytes / MIN_POOL_HEAP_DIVISOR);
   }
 
-  private MemoryAccount open(MemoryUse use, long limitBytes) {
+  private MemoryAccount createAccount(MemoryUse use, long limitBytes) {
     return new MemoryAccount(use.guaranteedBytes(heapBytes, limitBytes), limitBytes, new Pool(use));
   }
 

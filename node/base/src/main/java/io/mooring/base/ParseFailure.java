@@ -86,7 +86,7 @@ public final class ParseFailure {
   }
 
   /** Describes why a connection failed, which may be an I/O error or a malformed request. */
-  public static String ofConnection(Throwable failure) {
+  public static String describeConnectionFailure(Throwable failure) {
     if (failure instanceof SocketException || failure instanceof NativeIoException) {
       return failure.toString(); // from the operating system, which never sees the content
     }
@@ -116,21 +116,21 @@ public final class ParseFailure {
       return "request line, header or frame too long";
     }
     if (failure instanceof JsonProcessingException json) {
-      return json(json);
+      return describeJson(json);
     }
-    return failure instanceof YAMLException yaml ? yaml(yaml) : null;
+    return failure instanceof YAMLException yaml ? describeYaml(yaml) : null;
   }
 
-  private static String json(JsonProcessingException failure) {
+  private static String describeJson(JsonProcessingException failure) {
     if (failure instanceof StreamConstraintsException) {
       return "value too long or nested too deeply";
     }
     JsonLocation location = failure.getLocation();
     return (location == null ? "" : positionPrefix(location.getLineNr(), location.getColumnNr()))
-        + phrase(JSON, failure.getOriginalMessage());
+        + findPhrase(JSON, failure.getOriginalMessage());
   }
 
-  private static String yaml(YAMLException failure) {
+  private static String describeYaml(YAMLException failure) {
     if (failure instanceof ReaderException reader) {
       return positionPrefix(reader.getPosition()) + "control character or invalid UTF-8";
     }
@@ -139,12 +139,12 @@ public final class ParseFailure {
       return (location == null
               ? ""
               : positionPrefix(location.getLine() + 1, location.getColumn() + 1))
-          + phrase(YAML, marked.getProblem());
+          + findPhrase(YAML, marked.getProblem());
     }
-    return phrase(YAML, failure.getMessage());
+    return findPhrase(YAML, failure.getMessage());
   }
 
-  private static String phrase(List<Kind> kinds, @Nullable String message) {
+  private static String findPhrase(List<Kind> kinds, @Nullable String message) {
     for (Kind kind : kinds) {
       if (message != null && message.contains(kind.marker())) {
         return kind.phrase();

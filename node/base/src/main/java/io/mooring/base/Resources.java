@@ -24,18 +24,18 @@ public record Resources(long heapBytes, int processors) {
   }
 
   /** Returns the heap size divided by {@code heapDivisor}, in bytes. */
-  public long ofHeap(int heapDivisor) {
+  public long heapFractionBytes(int heapDivisor) {
     return heapBytes / heapDivisor;
   }
 
   /** Returns how many items of the given size fit in 1/{@code heapDivisor} of the heap. */
-  public int countInHeap(int heapDivisor, int bytesOfEach) {
-    return (int) Math.min(Integer.MAX_VALUE, ofHeap(heapDivisor) / bytesOfEach);
+  public int countInHeap(int heapDivisor, int itemBytes) {
+    return (int) Math.min(Integer.MAX_VALUE, heapFractionBytes(heapDivisor) / itemBytes);
   }
 
   /** Returns the smaller of {@code bytes} and 1/{@code heapDivisor} of the heap. */
   public long capToHeapFraction(long bytes, int heapDivisor) {
-    return Math.min(bytes, ofHeap(heapDivisor));
+    return Math.min(bytes, heapFractionBytes(heapDivisor));
   }
 
   /**
@@ -43,6 +43,6 @@ public record Resources(long heapBytes, int processors) {
    * as in etcd, or less if the heap is under 1 GiB.
    */
   public int streamWindowBytes() {
-    return (int) Math.max(16 << 10, Math.min(65_535, ofHeap(1 << 14)));
+    return (int) Math.max(16 << 10, Math.min(65_535, heapFractionBytes(1 << 14)));
   }
 }

@@ -68,47 +68,48 @@ public final class WireBuffer {
   }
 
   /** Appends a varint field. Zero is omitted, as in proto3. */
-  public void int64Field(int number, long value) {
+  public void writeInt64Field(int fieldNumber, long value) {
     if (value != 0) {
-      varint((long) number << 3 | VARINT);
-      varint(value);
+      writeVarint((long) fieldNumber << 3 | VARINT);
+      writeVarint(value);
     }
   }
 
   /** Appends a bool field. False is omitted. */
-  public void boolField(int number, boolean value) {
-    int64Field(number, value ? 1 : 0);
+  public void writeBoolField(int fieldNumber, boolean value) {
+    writeInt64Field(fieldNumber, value ? 1 : 0);
   }
 
   /** Starts a length-delimited field; the caller then adds exactly {@code byteCount} bytes. */
-  public void delimited(int number, int byteCount) {
-    varint((long) number << 3 | LENGTH_DELIMITED);
-    varint(byteCount);
+  public void beginDelimitedField(int fieldNumber, int byteCount) {
+    writeVarint((long) fieldNumber << 3 | LENGTH_DELIMITED);
+    writeVarint(byteCount);
   }
 
   /** Adds a length-delimited field. The bytes are copied; the source's position is unchanged. */
-  public void bytesField(int number, ByteBuffer source) {
+  public void writeBytesField(int fieldNumber, ByteBuffer source) {
     int length = source.remaining();
     ByteBuffer to = pooledChunk;
     if (to != null && CHUNK_BYTES - used - 2 * MAX_VARINT_BYTES >= length) {
       // Fast path for nearly every key-value in a large list, with a single capacity check.
-      int at = putVarint(to, putVarint(to, used, (long) number << 3 | LENGTH_DELIMITED), length);
+      int at =
+          putVarint(to, putVarint(to, used, (long) fieldNumber << 3 | LENGTH_DELIMITED), length);
       to.put(at, source, source.position(), length);
       used = at + length;
     } else {
-      delimited(number, length);
-      bytes(source);
+      beginDelimitedField(fieldNumber, length);
+      writeBytes(source);
     }
   }
 
   /** Adds a length-delimited field. The bytes are copied. */
-  public void bytesField(int number, byte[] source) {
-    delimited(number, source.length);
-    bytes(source, 0, source.length);
+  public void writeBytesField(int fieldNumber, byte[] source) {
+    beginDelimitedField(fieldNumber, source.length);
+    writeBytes(source, 0, source.length);
   }
 
   /** Adds an unsigned varint. */
-  public void varint(long value) {
+  public void writeVarint(long value) {
     ensureRoom(MAX_VARINT_BYTES);
     if (pooledChunk == null) {
       used = putVarint(chunk, used, value);
@@ -145,7 +146,7 @@ public final class WireBuffer {
   }
 
   /** Adds bytes without a tag or length; the source's position is unchanged. */
-  public void bytes(ByteBuffer source) {
+  public void writeBytes(ByteBuffer source) {
     int from = source.position();
     int to = source.limit();
     while (pool != null && to - from > room()) { // fills each chunk to its end
@@ -168,7 +169,7 @@ public final class WireBuffer {
   }
 
   /** Adds bytes without a tag or length. */
-  public void bytes(byte[] source, int from, int length) {
+  public void writeBytes(byte[] source, int from, int length) {
     ensureRoom(length);
     if (pooledChunk == null) {
       System.arraycopy(source, from, chunk, used, length);
@@ -179,11 +180,11 @@ public final class WireBuffer {
   }
 
   /** Adds the fields of a message, without a tag or length. */
-  public void message(MessageLite message) {
+  public void writeMessage(MessageLite message) {
     int length = message.getSerializedSize();
     ensureRoom(length);
     if (pooledChunk != null) {
-      bytes(message.toByteArray(), 0, length);
+      writeBytes(message.toByteArray(), 0, length);
       return;
     }
     CodedOutputStream out = CodedOutputStream.newInstance(chunk, used, length);
@@ -197,7 +198,7 @@ public final class WireBuffer {
   }
 
   /** Moves all bytes of another buffer to the end of this one, without copying them. */
-  public void take(WireBuffer other) {
+  public void transferFrom(WireBuffer other) {
     seal();
     sealedChunks.addAll(other.sealedChunks);
     sealedBytes = Math.addExact(sealedBytes, other.sealedBytes);
@@ -205,7 +206,7 @@ public final class WireBuffer {
     used = other.used;
     pooledChunk = other.pooledChunk;
     pool = pool == null ? other.pool : pool;
-    borrow(other.borrowed);
+    trackBorrowed(other.borrowed);
     other.borrowed = List.of();
   }
 
@@ -216,7 +217,7 @@ public final class WireBuffer {
       all.add(done.duplicate());
     }
     if (used > 0) {
-      all.add(written());
+      all.add(writtenSlice());
     }
     return all;
   }
@@ -255,14 +256,14 @@ public final class WireBuffer {
   }
 
   /** Returns whether the buffer holds any pooled chunks. */
-  public boolean hasBorrowed() {
+  public boolean hasPooledChunks() {
     return !borrowed.isEmpty();
   }
 
   /** Returns the borrowed chunks to the pool for reuse. The buffer's contents become invalid. */
   public void recycle() {
     if (pool != null) {
-      borrowed.forEach(pool::giveBack);
+      borrowed.forEach(pool::release);
       borrowed = List.of();
     }
   }
@@ -292,7 +293,7 @@ public final class WireBuffer {
       chunk = new byte[Math.max(doubled, byteCount)];
     } else {
       chunk = NO_CHUNK;
-      borrow(List.of(pooledChunk));
+      trackBorrowed(List.of(pooledChunk));
     }
   }
 
@@ -301,11 +302,11 @@ public final class WireBuffer {
   }
 
   /** Returns the written part of the current chunk. */
-  private ByteBuffer written() {
+  private ByteBuffer writtenSlice() {
     return pooledChunk == null ? ByteBuffer.wrap(chunk, 0, used) : pooledChunk.slice(0, used);
   }
 
-  private void borrow(List<ByteBuffer> chunks) {
+  private void trackBorrowed(List<ByteBuffer> chunks) {
     if (!chunks.isEmpty()) {
       borrowed = borrowed.isEmpty() ? new ArrayList<>() : borrowed;
       borrowed.addAll(chunks);
@@ -314,7 +315,7 @@ public final class WireBuffer {
 
   private void seal() {
     if (used > 0) {
-      sealedChunks.add(written());
+      sealedChunks.add(writtenSlice());
       sealedBytes = Math.addExact(sealedBytes, used);
       used = 0;
     }

@@ -16,7 +16,7 @@ public final class BlockingFutures {
    * The default timeout, which is longer than any startup or shutdown step except for Raft log
    * replay and syncing.
    */
-  private static final long LIMIT_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
   private BlockingFutures() {}
 
@@ -28,24 +28,24 @@ public final class BlockingFutures {
    * @throws StartupException if the wait times out
    */
   public static <T> T await(Future<T> future, String action) {
-    return await(future, TimeUnit.SECONDS.toNanos(LIMIT_SECONDS), action);
+    return await(future, TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS), action);
   }
 
   /** Like {@link #await(Future, String)}, but without a timeout. */
-  public static <T> T awaitWithoutLimit(Future<T> future, String action) {
+  public static <T> T awaitWithoutTimeout(Future<T> future, String action) {
     return await(future, Long.MAX_VALUE, action);
   }
 
-  private static <T> T await(Future<T> future, long limitNs, String action) {
+  private static <T> T await(Future<T> future, long timeoutNs, String action) {
     try {
-      return future.toCompletionStage().toCompletableFuture().get(limitNs, TimeUnit.NANOSECONDS);
+      return future.toCompletionStage().toCompletableFuture().get(timeoutNs, TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof RuntimeException cause) {
         throw cause;
       }
       throw new StartupException(action + ": " + e.getCause());
     } catch (TimeoutException e) {
-      throw new StartupException(action + ": timed out after " + LIMIT_SECONDS + " s");
+      throw new StartupException(action + ": timed out after " + TIMEOUT_SECONDS + " s");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartupException(action + ": interrupted");

@@ -23,7 +23,7 @@ public final class ClientIdentity implements BackPressure.Client {
   private final @Nullable ClientShares shares;
   private final String address;
   private final int port;
-  private final long connection;
+  private final long connectionId;
   private final String user;
   private final String namespace;
 
@@ -40,13 +40,13 @@ public final class ClientIdentity implements BackPressure.Client {
       @Nullable ClientShares shares,
       String address,
       int port,
-      long connection,
+      long connectionId,
       String user,
       String namespace) {
     this.shares = shares;
     this.address = address;
     this.port = port;
-    this.connection = connection;
+    this.connectionId = connectionId;
     this.user = user;
     this.namespace = namespace;
   }
@@ -61,7 +61,7 @@ public final class ClientIdentity implements BackPressure.Client {
     }
     ClientIdentity authenticated = lastAuthenticated;
     if (authenticated == null || !authenticated.user.equals(name)) {
-      authenticated = new ClientIdentity(shares, address, port, connection, name, namespace);
+      authenticated = new ClientIdentity(shares, address, port, connectionId, name, namespace);
       lastAuthenticated = authenticated;
     }
     return authenticated;
@@ -69,7 +69,7 @@ public final class ClientIdentity implements BackPressure.Client {
 
   /** Returns the identity for a request that also counts against a registry namespace. */
   public ClientIdentity withNamespace(String name) {
-    return new ClientIdentity(shares, address, port, connection, user, name);
+    return new ClientIdentity(shares, address, port, connectionId, user, name);
   }
 
   /** Acquires memory from an account. Returns false if it is rejected. */
@@ -96,7 +96,7 @@ public final class ClientIdentity implements BackPressure.Client {
 
   public void release(MemoryAccount account, long bytes) {
     if (shares != null && bytes > 0) {
-      shares.of(account).remove(this, bytes);
+      shares.sharesOf(account).remove(this, bytes);
     }
     account.release(bytes);
   }
@@ -106,7 +106,7 @@ public final class ClientIdentity implements BackPressure.Client {
    * #MEMBER}.
    */
   public boolean holdsAny(MemoryAccount account) {
-    return shares == null || shares.of(account).hasShare(keys().get(0));
+    return shares == null || shares.sharesOf(account).hasShare(keys().get(0));
   }
 
   /** Acquires one unit of a resource that is limited by count. Returns false if it is rejected. */
@@ -116,7 +116,7 @@ public final class ClientIdentity implements BackPressure.Client {
 
   public void release(Resource resource) {
     if (shares != null) {
-      shares.of(resource).remove(this, 1);
+      shares.sharesOf(resource).remove(this, 1);
     }
   }
 
@@ -169,7 +169,7 @@ public final class ClientIdentity implements BackPressure.Client {
     List<ShareKey> shareKeys = keys;
     if (shareKeys == null) {
       shareKeys = new ArrayList<>(4);
-      shareKeys.add(new ShareKey(Scope.CLIENT, toString(), namespace.isEmpty() ? connection : 0));
+      shareKeys.add(new ShareKey(Scope.CLIENT, toString(), namespace.isEmpty() ? connectionId : 0));
       shareKeys.add(new ShareKey(Scope.ADDRESS, userAtAddress(), 0));
       if (!user.isEmpty()) {
         shareKeys.add(new ShareKey(Scope.USER, "user " + user, 0));

@@ -35,7 +35,7 @@ public final class ClientShares {
   private static final Logger LOG = LoggerFactory.getLogger(ClientShares.class);
 
   /** The interval between calls to {@link #check}. */
-  public static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
+  public static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** Heap used by an idle connection. */
   public static final int CONNECTION_BYTES = 8 << 10;
@@ -54,7 +54,7 @@ public final class ClientShares {
   /** The usage above which the largest holder is logged. The alert uses the same threshold. */
   private static final double WARNING_FRACTION = 0.8;
 
-  private static final long WARNING_NS = TimeUnit.MINUTES.toNanos(1);
+  private static final long WARNING_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
 
   /** The resources that clients compete for. */
   public enum Resource {
@@ -94,26 +94,26 @@ public final class ClientShares {
   private final MemoryLedger ledger;
   private final IntSupplier maxConnections;
   private final Map<Resource, FairShares> countedShares = new EnumMap<>(Resource.class);
-  private final Map<MemoryAccount, FairShares> memory = new HashMap<>();
-  private final List<FairShares> lasting;
+  private final Map<MemoryAccount, FairShares> sharesByAccount = new HashMap<>();
+  private final List<FairShares> lastingShares;
   private final Map<Resource, LogThrottle> nearlyFullLogThrottles = new EnumMap<>(Resource.class);
   private final BackPressure backPressure = new BackPressure();
   private final ClientTraffic traffic = new ClientTraffic();
-  private final AtomicLong connections = new AtomicLong();
+  private final AtomicLong lastConnectionId = new AtomicLong();
 
   public ClientShares(MemoryLedger ledger, IntSupplier maxConnections) {
     this.ledger = ledger;
     this.maxConnections = maxConnections;
     for (Resource resource : Resource.values()) {
-      nearlyFullLogThrottles.put(resource, new LogThrottle(WARNING_NS));
+      nearlyFullLogThrottles.put(resource, new LogThrottle(WARNING_INTERVAL_NS));
       if (resource != Resource.MEMORY) {
         countedShares.put(resource, new FairShares());
       }
     }
     for (MemoryUse use : MemoryUse.values()) {
-      memory.put(ledger.account(use), new FairShares());
+      sharesByAccount.put(ledger.account(use), new FairShares());
     }
-    lasting = LASTING.stream().map(ledger::account).map(this::of).toList();
+    lastingShares = LASTING.stream().map(ledger::account).map(this::sharesOf).toList();
   }
 
   public MemoryLedger ledger() {
@@ -133,16 +133,16 @@ public final class ClientShares {
    * socket.
    */
   public ClientIdentity connect(String address, int port) {
-    return new ClientIdentity(this, address, port, connections.incrementAndGet(), "", "");
+    return new ClientIdentity(this, address, port, lastConnectionId.incrementAndGet(), "", "");
   }
 
   /** Returns the total usage of a resource by all clients. */
   public long totalUsage(Resource resource) {
     if (resource != Resource.MEMORY) {
-      return of(resource).total();
+      return sharesOf(resource).total();
     }
     long bytes = 0;
-    for (FairShares shares : lasting) {
+    for (FairShares shares : lastingShares) {
       bytes += shares.total();
     }
     return bytes;
@@ -174,16 +174,16 @@ public final class ClientShares {
   }
 
   private Holding largest(Resource resource) {
-    return (resource == Resource.MEMORY ? lasting : List.of(of(resource)))
+    return (resource == Resource.MEMORY ? lastingShares : List.of(sharesOf(resource)))
         .stream().map(FairShares::largest).max(Comparator.comparing(Holding::amount)).orElseThrow();
   }
 
-  FairShares of(Resource resource) {
+  FairShares sharesOf(Resource resource) {
     return Check.present(countedShares.get(resource), "resource is not limited by count");
   }
 
-  FairShares of(MemoryAccount account) {
-    return Check.present(memory.get(account), "account belongs to another ledger");
+  FairShares sharesOf(MemoryAccount account) {
+    return Check.present(sharesByAccount.get(account), "account belongs to another ledger");
   }
 
   boolean tryAcquire(ClientIdentity holder, Resource resource) {
@@ -192,12 +192,12 @@ public final class ClientShares {
         resource == Resource.WAITING_QUERIES
             ? (capacity(Resource.MEMORY) - totalUsage(Resource.MEMORY)) / CONNECTION_BYTES
             : Long.MAX_VALUE;
-    return of(resource).tryAddOne(holder, capacity(resource), maxFree);
+    return sharesOf(resource).tryAddOne(holder, capacity(resource), maxFree);
   }
 
   boolean tryAcquire(ClientIdentity holder, MemoryAccount account, long bytes, Margin margin) {
     long capacityBytes = (long) (capacity(Resource.MEMORY) * (1 + margin.fraction));
-    return of(account)
+    return sharesOf(account)
         .tryAdd(
             holder,
             bytes,
@@ -211,7 +211,7 @@ public final class ClientShares {
   boolean tryAcquireReply(
       ClientIdentity holder, MemoryAccount account, long bytes, double fraction) {
     // Requesting the headroom shrinks caches and causes slow readers to be disconnected.
-    return of(account)
+    return sharesOf(account)
         .tryAdd(
             holder,
             bytes,
@@ -254,7 +254,7 @@ public final class ClientShares {
                 largest.holder());
           }
         });
-    backPressure.log(nowNs);
+    backPressure.logRejections(nowNs);
     traffic.tick(nowNs);
   }
 }

@@ -60,9 +60,9 @@ final class FairShares {
    * Identifies a holder within a scope.
    *
    * @param name the name shown in the server log
-   * @param connection distinguishes Unix socket connections, which have the same name
+   * @param connectionId distinguishes Unix socket connections, which have the same name
    */
-  record ShareKey(Scope scope, String name, long connection) {}
+  record ShareKey(Scope scope, String name, long connectionId) {}
 
   /** One holder's usage. */
   record Holding(String holder, long amount) {}
@@ -103,7 +103,7 @@ final class FairShares {
     for (ShareKey key : holder.keys()) {
       Share share = shares.computeIfAbsent(key, Share::new);
       share.usage += amount;
-      noteIfLargest(share);
+      updateLargest(share);
     }
     total += amount;
     return true;
@@ -118,7 +118,7 @@ final class FairShares {
       if (share == null) {
         continue;
       }
-      noteIfLargest(share);
+      updateLargest(share);
       switch (key.scope) {
         case CLIENT, ADDRESS -> {
           hostUsage = Math.max(hostUsage, share.usage);
@@ -132,7 +132,7 @@ final class FairShares {
     return Math.max(hostHeadroom, Math.max(forOtherTeams, forSmallerHosts));
   }
 
-  private void noteIfLargest(Share share) {
+  private void updateLargest(Share share) {
     if (share.headroom() > largest.headroom() || largest.usage == 0) {
       largest = share;
     }

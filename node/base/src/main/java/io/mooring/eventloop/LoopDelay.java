@@ -17,7 +17,7 @@ public final class LoopDelay {
   }
 
   /** Starts measuring a loop. Thread-safe. */
-  public static LoopDelay of(String name, Loop loop) {
+  public static LoopDelay start(String name, Loop loop) {
     LoopDelay delay = new LoopDelay(name, loop);
     delay.scheduleNext();
     return delay;

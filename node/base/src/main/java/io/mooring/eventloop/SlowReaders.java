@@ -23,8 +23,9 @@ public final class SlowReaders {
   /** The timeout for a reader that may stall for as long as no other request needs its memory. */
   public static final long NO_TIMEOUT = Long.MAX_VALUE;
 
-  private static final long SLOW_NS = TimeUnit.SECONDS.toNanos(Limits.SLOW_READER_SECONDS);
-  private static final long CHECK_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long STALL_THRESHOLD_NS =
+      TimeUnit.SECONDS.toNanos(Limits.SLOW_READER_SECONDS);
+  private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   private final Loop loop;
   private final Set<Reader> readers = new LinkedHashSet<>();
@@ -32,7 +33,7 @@ public final class SlowReaders {
 
   public SlowReaders(Loop loop) {
     this.loop = loop;
-    this.nextCheck = CoalescingTask.after(loop, CHECK_NS, this::check);
+    this.nextCheck = CoalescingTask.after(loop, CHECK_INTERVAL_NS, this::check);
   }
 
   /**
@@ -44,7 +45,7 @@ public final class SlowReaders {
    *     memory is not short
    * @param close closes the client's call or connection, which releases the memory
    */
-  public Reader watch(@Nullable MemoryAccount memory, long timeoutNs, Runnable close) {
+  public Reader monitor(@Nullable MemoryAccount memory, long timeoutNs, Runnable close) {
     Reader reader = new Reader(memory, timeoutNs, close);
     readers.add(reader);
     nextCheck.schedule();
@@ -72,19 +73,19 @@ public final class SlowReaders {
     private final long timeoutNs;
     private final Runnable close;
     private Runnable beforeCheck = () -> {};
-    private long progressNs;
+    private long lastProgressNs;
     private long shortagesAtProgress;
 
     private Reader(@Nullable MemoryAccount memory, long timeoutNs, Runnable close) {
       this.memory = memory;
       this.timeoutNs = timeoutNs;
       this.close = close;
-      progress();
+      recordProgress();
     }
 
     /** Called when the client has read {@link #PROGRESS_BYTES}, or everything that was buffered. */
-    public void progress() {
-      progressNs = loop.nowNs();
+    public void recordProgress() {
+      lastProgressNs = loop.nowNs();
       shortagesAtProgress = shortages();
     }
 
@@ -92,18 +93,19 @@ public final class SlowReaders {
      * Sets a callback to run before each check, for an owner whose client makes progress on other
      * threads.
      */
-    public void beforeCheck(Runnable reportProgress) {
+    public void setBeforeCheck(Runnable reportProgress) {
       beforeCheck = reportProgress;
     }
 
     /** Stops monitoring. Called when nothing more is buffered for the client. */
-    public void end() {
+    public void stopMonitoring() {
       readers.remove(this);
     }
 
     private boolean mustClose(long nowNs) {
-      long stalledNs = nowNs - progressNs;
-      return stalledNs >= timeoutNs || (stalledNs >= SLOW_NS && shortages() != shortagesAtProgress);
+      long stalledNs = nowNs - lastProgressNs;
+      return stalledNs >= timeoutNs
+          || (stalledNs >= STALL_THRESHOLD_NS && shortages() != shortagesAtProgress);
     }
 
     private long shortages() {

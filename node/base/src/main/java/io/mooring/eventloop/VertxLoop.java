@@ -12,10 +12,10 @@ import java.util.function.Consumer;
 /** A loop that runs its tasks on a Vert.x event-loop context. */
 public final class VertxLoop implements Loop {
 
-  private static final long SHORTEST_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long MIN_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final VertxContext context;
-  private final Consumer<Runnable> run;
+  private final Consumer<Runnable> taskRunner;
 
   /**
    * Wraps an event loop context. If a task throws, Vert.x logs the exception and the loop
@@ -44,9 +44,9 @@ public final class VertxLoop implements Loop {
         });
   }
 
-  private VertxLoop(Context context, Consumer<Runnable> run) {
+  private VertxLoop(Context context, Consumer<Runnable> taskRunner) {
     this.context = new VertxContext(context);
-    this.run = run;
+    this.taskRunner = taskRunner;
   }
 
   /**
@@ -70,13 +70,13 @@ public final class VertxLoop implements Loop {
   @Override
   public void execute(Runnable task) {
     // Not context.execute, which runs the task inline when called on the event loop.
-    context.context().runOnContext(ignored -> run.accept(task));
+    context.context().runOnContext(ignored -> taskRunner.accept(task));
   }
 
   @Override
   public Timer timer(long delayNs, Runnable task) {
     Future<?> scheduled =
-        context.schedule(Math.max(SHORTEST_DELAY_NS, delayNs), () -> run.accept(task));
+        context.schedule(Math.max(MIN_DELAY_NS, delayNs), () -> taskRunner.accept(task));
     return () -> scheduled.cancel(false);
   }
 

@@ -28,25 +28,25 @@ class WireBufferTest {
         byte[] value = new byte[random.nextInt(30_000)];
         random.nextBytes(value);
         for (WireBuffer buffer : List.of(pooled, plain)) {
-          buffer.bytesField(2, ByteBuffer.wrap(value));
-          buffer.int64Field(3, i * 1_000_000L);
-          buffer.bytesField(4, value);
+          buffer.writeBytesField(2, ByteBuffer.wrap(value));
+          buffer.writeInt64Field(3, i * 1_000_000L);
+          buffer.writeBytesField(4, value);
         }
       }
       assertThat(pooled.size()).isEqualTo(plain.size());
-      assertThat(pool.lent()).isEqualTo(LENT_CHUNKS);
+      assertThat(pool.lentCount()).isEqualTo(LENT_CHUNKS);
       assertThat(pooled.toByteArray()).isEqualTo(plain.toByteArray());
       pooled.recycle();
-      assertThat(pool.lent()).isZero();
+      assertThat(pool.lentCount()).isZero();
     }
   }
 
   @Test
   void aSmallBufferGrowsInProportionToItsContent() {
     WireBuffer buffer = new WireBuffer(64);
-    buffer.int64Field(1, 7);
-    buffer.bytesField(2, new byte[500]);
-    buffer.int64Field(4, 1);
+    buffer.writeInt64Field(1, 7);
+    buffer.writeBytesField(2, new byte[500]);
+    buffer.writeInt64Field(4, 1);
     assertThat(buffer.chunks().stream().mapToInt(ByteBuffer::capacity).sum())
         .isLessThan(3 * buffer.size());
   }
@@ -60,9 +60,9 @@ class WireBufferTest {
       WireBuffer pooled = new WireBuffer(10, pool);
       WireBuffer plain = new WireBuffer(10);
       for (WireBuffer buffer : List.of(pooled, plain)) {
-        buffer.bytes(ByteBuffer.allocate(10 + WireBuffer.CHUNK_BYTES - left));
-        buffer.bytesField(2, value);
-        buffer.bytesField(300, value);
+        buffer.writeBytes(ByteBuffer.allocate(10 + WireBuffer.CHUNK_BYTES - left));
+        buffer.writeBytesField(2, value);
+        buffer.writeBytesField(300, value);
       }
       assertThat(pooled.toByteArray()).as("%d bytes left", left).isEqualTo(plain.toByteArray());
       pooled.recycle();
@@ -75,26 +75,26 @@ class WireBufferTest {
     WireBuffer inner = new WireBuffer(100, pool);
     byte[] value = new byte[WireBuffer.CHUNK_BYTES];
     new Random(5).nextBytes(value);
-    inner.bytes(ByteBuffer.wrap(value));
+    inner.writeBytes(ByteBuffer.wrap(value));
     expected.writeBytes(value);
     WireBuffer outer = new WireBuffer(10);
-    outer.take(inner);
-    outer.bytes(ByteBuffer.wrap(value));
+    outer.transferFrom(inner);
+    outer.writeBytes(ByteBuffer.wrap(value));
     expected.writeBytes(value);
     assertThat(outer.toByteArray()).isEqualTo(expected.toByteArray());
     outer.recycle();
     inner.abandon();
-    assertThat(pool.lent()).isZero();
+    assertThat(pool.lentCount()).isZero();
   }
 
   /** The pool never lends a forgotten chunk again, and never has more than its limit. */
   @Test
   void forgottenChunksAreReplacedOnceTheyAreCollected() {
     List<WireBuffer> ofAConnection = new ArrayList<>(List.of(fill()));
-    assertThat(pool.lent()).isEqualTo(LENT_CHUNKS);
+    assertThat(pool.lentCount()).isEqualTo(LENT_CHUNKS);
     ofAConnection.forEach(WireBuffer::abandon);
     ofAConnection.forEach(WireBuffer::recycle);
-    assertThat(pool.lent()).isZero();
+    assertThat(pool.lentCount()).isZero();
     assertThat(fill().chunks()).noneMatch(ByteBuffer::isDirect);
 
     ofAConnection.clear();
@@ -103,7 +103,7 @@ class WireBufferTest {
             () -> {
               System.gc();
               WireBuffer next = fill();
-              int lent = pool.lent();
+              int lent = pool.lentCount();
               next.recycle();
               return lent == LENT_CHUNKS;
             });
@@ -111,7 +111,7 @@ class WireBufferTest {
 
   private WireBuffer fill() {
     WireBuffer buffer = new WireBuffer(100, pool);
-    buffer.bytes(ByteBuffer.wrap(new byte[LENT_CHUNKS * WireBuffer.CHUNK_BYTES]));
+    buffer.writeBytes(ByteBuffer.wrap(new byte[LENT_CHUNKS * WireBuffer.CHUNK_BYTES]));
     return buffer;
   }
 }

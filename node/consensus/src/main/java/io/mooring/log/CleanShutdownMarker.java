@@ -27,7 +27,7 @@ record CleanShutdownMarker(long segmentId, long position, long groupNumber, long
 
   static final String NAME = "CLEAN";
 
-  private static final String TEMPORARY = "CLEAN.tmp";
+  private static final String TEMPORARY_NAME = "CLEAN.tmp";
   private static final long MAGIC = 0x4d4f4f52434c4e0aL;
   private static final int FORMAT_VERSION = 1;
   private static final int BYTES = 56;
@@ -43,11 +43,11 @@ record CleanShutdownMarker(long segmentId, long position, long groupNumber, long
     out.putLong(MAGIC).putInt(FORMAT_VERSION).putInt(0);
     out.putLong(segmentId).putLong(position).putLong(groupNumber).putLong(lastIndex).putInt(0);
     out.putInt(crc(out)).flip();
-    try (FileStore.File file = store.create(TEMPORARY)) {
+    try (FileStore.File file = store.create(TEMPORARY_NAME)) {
       FileStore.writeFully(file, out, 0);
       file.sync();
     }
-    store.rename(TEMPORARY, NAME);
+    store.rename(TEMPORARY_NAME, NAME);
     store.syncDirectory();
   }
 

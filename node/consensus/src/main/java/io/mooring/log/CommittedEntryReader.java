@@ -66,12 +66,12 @@ final class CommittedEntryReader {
       cursor = new Cursor(segments, previousIndex);
     }
     try {
-      CommittedEntries part = cursor.next(segments, committedIndex, lastGroup, maxBytes);
-      if (part != null) {
+      CommittedEntries batch = cursor.next(segments, committedIndex, lastGroup, maxBytes);
+      if (batch != null) {
         cursors.add(cursor);
         cursor = cursors.size() > MAX_CURSORS ? cursors.remove(0) : null;
       }
-      return part;
+      return batch;
     } catch (IOException | LogException e) {
       // Not fatal: the entries are durable here or in a snapshot, and the lagging member is sent a
       // snapshot instead.
@@ -173,16 +173,18 @@ final class CommittedEntryReader {
       if (!fresh) {
         return true; // the old scanner's buffer may predate the last group; retry with a new one
       }
-      int following = segments.indexOf(segment) + 1;
-      boolean isLast = following == segments.size();
-      long expected = isLast ? lastGroup : segments.get(following).before().groupNumber();
+      int nextSegmentIndex = segments.indexOf(segment) + 1;
+      boolean isLast = nextSegmentIndex == segments.size();
+      long expectedGroup =
+          isLast ? lastGroup : segments.get(nextSegmentIndex).before().groupNumber();
       // The last segment may have grown since the read was requested.
-      if (scanned.groupNumber() < expected || !isLast && scanned.groupNumber() > expected) {
+      if (scanned.groupNumber() < expectedGroup
+          || !isLast && scanned.groupNumber() > expectedGroup) {
         throw LogException.corrupt(
             segment.name(), scanned.position(), scanned.last().index() + 1, "groups are missing");
       }
       if (!isLast) {
-        segment = segments.get(following);
+        segment = segments.get(nextSegmentIndex);
         scanned = LogTail.startOf(segment);
       }
       return !isLast;

@@ -9,7 +9,7 @@ public final class LogMeter {
   final Histogram fsyncNs = Histogram.doubling(1_000_000, 14);
   final Histogram writeNs = Histogram.doubling(1_000_000, 14);
   final LongAdder writtenBytes = new LongAdder();
-  volatile boolean lacksSpace;
+  volatile boolean diskFull;
   volatile int undeletedSegments;
 
   LogMeter() {}
@@ -25,8 +25,8 @@ public final class LogMeter {
   }
 
   /** Whether the last attempt to preallocate a segment failed because the disk was full. */
-  public boolean lacksSpace() {
-    return lacksSpace;
+  public boolean isDiskFull() {
+    return diskFull;
   }
 
   /** Number of obsolete segments that are waiting to be deleted. */

@@ -86,14 +86,18 @@ final class LogOpener {
    * Turns a zero-filled temporary file into a segment: writes the header, syncs the file, renames
    * it, and syncs the directory (S7).
    *
-   * @param replaces whether an existing file with the segment's name may be replaced
+   * @param replaceExisting whether an existing file with the segment's name may be replaced
    */
   static void install(
-      FileStore store, FileStore.File file, String temporary, Segment segment, boolean replaces)
+      FileStore store,
+      FileStore.File file,
+      String temporary,
+      Segment segment,
+      boolean replaceExisting)
       throws IOException {
     FileStore.writeFully(file, segment.encode(), 0);
     file.sync();
-    if (replaces) {
+    if (replaceExisting) {
       store.replace(temporary, segment.name());
     } else {
       store.rename(temporary, segment.name());
@@ -136,7 +140,7 @@ final class LogOpener {
       segments.add(readHeader(name));
     }
     segments.sort(Comparator.comparingLong(Segment::sequence));
-    deleteSegmentsBeforeRestart(segments);
+    deleteSegmentsBeforeReset(segments);
     for (int i = 1; i < segments.size(); i++) {
       checkFollows(segments.get(i - 1), segments.get(i));
     }
@@ -145,9 +149,9 @@ final class LogOpener {
 
   /**
    * Deletes the segments from before the log was last reset to a snapshot, in case {@link
-   * SegmentLog#restart} was interrupted before it could delete them.
+   * SegmentLog#resetToSnapshot} was interrupted before it could delete them.
    */
-  private void deleteSegmentsBeforeRestart(List<Segment> segments) throws IOException {
+  private void deleteSegmentsBeforeReset(List<Segment> segments) throws IOException {
     int begin = segments.size() - 1;
     while (begin > 0 && !segments.get(begin).startsLog()) {
       begin--;
@@ -203,8 +207,8 @@ final class LogOpener {
     }
   }
 
-  /** See {@link SegmentLog#lastRestartPoint}. */
-  EntryId lastRestartPoint() throws IOException {
+  /** See {@link SegmentLog#lastResetPoint}. */
+  EntryId lastResetPoint() throws IOException {
     Segment newest = null;
     for (String name : store.list()) {
       if (Segment.isName(name)) {
@@ -266,7 +270,10 @@ final class LogOpener {
     }
     if (segment.previousId() != before.id()) {
       throw LogException.corrupt(
-          segment.name(), 0, segment.firstIndex(), "previous segment ID does not match " + before.name());
+          segment.name(),
+          0,
+          segment.firstIndex(),
+          "previous segment ID does not match " + before.name());
     }
   }
 
@@ -329,7 +336,11 @@ final class LogOpener {
         || tail.groupNumber() != recorded.groupNumber()
         || !tail.last().equals(recorded.last())) {
       throw corrupt(
-          segment, tail, tail.position(), "the segment's end does not match the header of the next segment, which starts after " + next.previous());
+          segment,
+          tail,
+          tail.position(),
+          "the segment's end does not match the header of the next segment, which starts after "
+              + next.previous());
     }
   }
 

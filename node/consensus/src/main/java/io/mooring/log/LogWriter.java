@@ -42,7 +42,7 @@ public final class LogWriter {
   }
 
   /** Returns the log as it was opened. Use it only before the first append. */
-  public SegmentLog opened() {
+  public SegmentLog openedLog() {
     return log;
   }
 
@@ -91,20 +91,20 @@ public final class LogWriter {
   }
 
   /**
-   * Runs {@link SegmentLog#restart} and completes on the Raft event loop. No append may be in
-   * flight.
+   * Runs {@link SegmentLog#resetToSnapshot} and completes on the Raft event loop. No append may be
+   * in flight.
    */
-  public Future<Void> restart(EntryId installed, HardState hardState) {
-    return onLogLoop(
+  public Future<Void> resetToSnapshot(EntryId installed, HardState hardState) {
+    return runOnLogLoop(
         () -> {
-          log.restart(installed, hardState);
+          log.resetToSnapshot(installed, hardState);
           return null;
         });
   }
 
   /** Reads the next entries during recovery, and completes on the Raft event loop. */
   public Future<List<Entry>> read(LogReader reader, long maxBytes) {
-    return onLogLoop(() -> reader.next(maxBytes));
+    return runOnLogLoop(() -> reader.next(maxBytes));
   }
 
   /**
@@ -129,14 +129,14 @@ public final class LogWriter {
 
   /** Closes the log, and completes on the Raft event loop. */
   public Future<Void> close(boolean clean) {
-    return onLogLoop(
+    return runOnLogLoop(
         () -> {
           log.close(clean);
           return null;
         });
   }
 
-  private <T> Future<T> onLogLoop(Supplier<@Nullable T> work) {
+  private <T> Future<T> runOnLogLoop(Supplier<@Nullable T> work) {
     Promise<T> promise = raftLoop.promise();
     logLoop.execute(() -> promise.tryComplete(work.get()));
     return promise.future();

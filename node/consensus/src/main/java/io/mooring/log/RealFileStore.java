@@ -19,7 +19,7 @@ import java.util.Set;
 public final class RealFileStore implements FileStore {
 
   private final Path directory;
-  private final boolean syncs;
+  private final boolean fsyncEnabled;
 
   /** Opens a directory, creating it and its parents if necessary. */
   public RealFileStore(Path directory) throws IOException {
@@ -29,12 +29,12 @@ public final class RealFileStore implements FileStore {
   /**
    * Opens a directory, creating it and its parents if necessary.
    *
-   * @param syncs false to skip fsync, which is fast and survives a process crash, but not a machine
-   *     crash
+   * @param fsyncEnabled false to skip fsync, which is fast and survives a process crash, but not a
+   *     machine crash
    */
-  public RealFileStore(Path directory, boolean syncs) throws IOException {
+  public RealFileStore(Path directory, boolean fsyncEnabled) throws IOException {
     this.directory = directory;
-    this.syncs = syncs;
+    this.fsyncEnabled = fsyncEnabled;
     // createDirectories can fail on a symbolic link to a directory.
     if (!Files.isDirectory(directory)) {
       Files.createDirectories(directory, FileModes.privateDirectory());
@@ -51,7 +51,7 @@ public final class RealFileStore implements FileStore {
     Path path = directory.resolve(name);
     FileModes.makePrivate(path);
     return new RealFile(
-        FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE), syncs);
+        FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE), fsyncEnabled);
   }
 
   @Override
@@ -62,7 +62,7 @@ public final class RealFileStore implements FileStore {
             Set.of(
                 StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW),
             FileModes.privateFile()),
-        syncs);
+        fsyncEnabled);
   }
 
   @Override
@@ -88,7 +88,7 @@ public final class RealFileStore implements FileStore {
 
   @Override
   public void syncDirectory() throws IOException {
-    if (syncs) {
+    if (fsyncEnabled) {
       FileOps.syncDirectory(directory);
     }
   }
@@ -98,7 +98,7 @@ public final class RealFileStore implements FileStore {
     return directory.toString();
   }
 
-  private record RealFile(FileChannel channel, boolean syncs) implements File {
+  private record RealFile(FileChannel channel, boolean fsyncEnabled) implements File {
 
     @Override
     public long size() throws IOException {
@@ -118,7 +118,7 @@ public final class RealFileStore implements FileStore {
     @Override
     public void sync() throws IOException {
       // fdatasync: flushes the data and any size change, but not the file's timestamps.
-      if (syncs) {
+      if (fsyncEnabled) {
         channel.force(false);
       }
     }

@@ -63,7 +63,7 @@ final class RecordFormat {
     return KINDS[type - TYPE_FIRST_ENTRY];
   }
 
-  static boolean isType(byte type) {
+  static boolean isValidType(byte type) {
     return type >= TYPE_GROUP && type < TYPE_FIRST_ENTRY + KINDS.length;
   }
 
@@ -120,9 +120,9 @@ final class RecordFormat {
   }
 
   /** Whether the bytes at {@code start} are a valid record header for the given segment. */
-  boolean isHeader(ByteBuffer in, int start, long segmentId) {
+  boolean isValidHeader(ByteBuffer in, int start, long segmentId) {
     return in.getLong(start + 24) == segmentId
-        && isType(in.get(start + 4))
+        && isValidType(in.get(start + 4))
         && in.getInt(start) >= 0
         && in.getInt(start) <= MAX_PAYLOAD_BYTES
         && in.getInt(start + CRC_OFFSET) == crc(in, start, start + CRC_OFFSET);

@@ -105,10 +105,10 @@ record Segment(
    * Returns the first segment of a log that starts after an installed snapshot. It supersedes the
    * whole existing log, including this segment.
    */
-  Segment restart(long nextId, LogTail tail, EntryId installed, HardState newest) {
-    LogTail restarted =
-        new LogTail(0, tail.chain(), tail.groupNumber(), installed, newest, installed.index());
-    return new Segment(nextId, sequence + 1, clusterId, memberId, 0, restarted);
+  Segment afterSnapshot(long nextId, LogTail tail, EntryId installed, HardState hardState) {
+    LogTail snapshotTail =
+        new LogTail(0, tail.chain(), tail.groupNumber(), installed, hardState, installed.index());
+    return new Segment(nextId, sequence + 1, clusterId, memberId, 0, snapshotTail);
   }
 
   // Encoding.

@@ -85,7 +85,7 @@ public final class SegmentLog {
   }
 
   /** Whether a file belongs to a log. The directory may also contain unrelated files. */
-  public static boolean isFile(String name) {
+  public static boolean isLogFile(String name) {
     return Segment.isName(name) || name.equals(CleanShutdownMarker.NAME);
   }
 
@@ -127,14 +127,14 @@ public final class SegmentLog {
   }
 
   /**
-   * Returns the snapshot's last entry from the most recent {@link #restart}. Reads only the segment
-   * headers, and makes that reset durable so that the caller can rely on it.
+   * Returns the snapshot's last entry from the most recent {@link #resetToSnapshot}. Reads only the
+   * segment headers, and makes that reset durable so that the caller can rely on it.
    *
    * @return {@link EntryId#ZERO} if the log was never reset, or the segment that the reset created
    *     has since been deleted
    */
-  public static EntryId lastRestartPoint(FileStore store, LogConfig config) throws IOException {
-    return new LogOpener(store, config, 0).lastRestartPoint();
+  public static EntryId lastResetPoint(FileStore store, LogConfig config) throws IOException {
+    return new LogOpener(store, config, 0).lastResetPoint();
   }
 
   /** The latest durable term and vote. */
@@ -178,7 +178,8 @@ public final class SegmentLog {
    * longer exists in any log, and the anchor itself is returned.
    */
   public EntryId entryBeforeAnchorSegment() {
-    EntryId anchor = Check.present(opened.anchor(), "the log is missing the last applied entry (S10)");
+    EntryId anchor =
+        Check.present(opened.anchor(), "the log is missing the last applied entry (S10)");
     Segment anchorSegment = segments.get(0);
     for (Segment segment : segments) {
       if (segment.previous().index() <= anchor.index()) {
@@ -239,11 +240,11 @@ public final class SegmentLog {
         switchSegment();
       }
       LogTail newTail = encode(append, bytes);
-      long beganNs = background.nowNs();
+      long startNs = background.nowNs();
       FileStore.writeFully(file, buffer, tail.position());
       long writtenNs = background.nowNs();
       file.sync();
-      meter.writeNs.record(writtenNs - beganNs);
+      meter.writeNs.record(writtenNs - startNs);
       meter.fsyncNs.record(background.nowNs() - writtenNs);
       meter.writtenBytes.add(bytes);
       tail = newTail;
@@ -251,8 +252,11 @@ public final class SegmentLog {
     } catch (IOException e) {
       throw LogException.io(activeSegment().name(), "writing at offset " + tail.position(), e);
     }
-    Check.that(tail.last().equals(append.persisted().last()), "last entry mismatch after append (R11)");
-    Check.that(tail.hardState().equals(append.persisted().hardState()), "hard state mismatch after append (R3)");
+    Check.that(
+        tail.last().equals(append.persisted().last()), "last entry mismatch after append (R11)");
+    Check.that(
+        tail.hardState().equals(append.persisted().hardState()),
+        "hard state mismatch after append (R3)");
     failed = false;
   }
 
@@ -287,16 +291,23 @@ public final class SegmentLog {
    * @param installed the last entry in the snapshot, which is committed
    * @param hardState the latest term and vote, which may not be durable yet
    */
-  public void restart(EntryId installed, HardState hardState) {
+  public void resetToSnapshot(EntryId installed, HardState hardState) {
     Check.that(!failed, "reset after a failure (S2)");
-    Check.that(installed.index() >= tail.commitIndex(), "snapshot is older than the commit index (R24)", installed.index());
-    Check.that(hardState.term() >= tail.hardState().term(), "term decreased (R2)", hardState.term());
-    Check.that(installed.term() <= hardState.term(), "entry term exceeds the current term (R6)", installed.term());
+    Check.that(
+        installed.index() >= tail.commitIndex(),
+        "snapshot is older than the commit index (R24)",
+        installed.index());
+    Check.that(
+        hardState.term() >= tail.hardState().term(), "term decreased (R2)", hardState.term());
+    Check.that(
+        installed.term() <= hardState.term(),
+        "entry term exceeds the current term (R6)",
+        installed.term());
     failed = true;
     background.execute(committedReader::close);
     List<Segment> old = List.copyOf(segments);
     Segment first =
-        activeSegment().restart(config.segmentIds().getAsLong(), tail, installed, hardState);
+        activeSegment().afterSnapshot(config.segmentIds().getAsLong(), tail, installed, hardState);
     try {
       if (hasCleanShutdownMarker) {
         CleanShutdownMarker.remove(store);
@@ -315,12 +326,12 @@ public final class SegmentLog {
    * Deletes the old log's segments. Those whose names the new log could reuse are deleted before
    * this method returns, and the rest in the background.
    */
-  private void deleteAll(List<Segment> old, Segment beginning) throws IOException {
+  private void deleteAll(List<Segment> old, Segment newFirst) throws IOException {
     boolean deleted = false;
     for (Segment segment : old) {
-      if (segment.firstIndex() < beginning.firstIndex()) {
+      if (segment.firstIndex() < newFirst.firstIndex()) {
         preallocator.delete(segment.name());
-      } else if (segment.firstIndex() > beginning.firstIndex()) {
+      } else if (segment.firstIndex() > newFirst.firstIndex()) {
         store.delete(segment.name());
         deleted = true;
       }
@@ -380,7 +391,8 @@ public final class SegmentLog {
     }
     buffer.clear();
     HardState hardState = append.hardState() == null ? tail.hardState() : append.hardState();
-    Check.that(hardState.term() >= tail.hardState().term(), "term decreased (R2)", hardState.term());
+    Check.that(
+        hardState.term() >= tail.hardState().term(), "term decreased (R2)", hardState.term());
     long number = tail.groupNumber() + 1;
     byte[] group = new byte[RecordFormat.GROUP_PAYLOAD_BYTES];
     ByteBuffer.wrap(group)
@@ -395,12 +407,20 @@ public final class SegmentLog {
       if (entry == append.entries().get(0) && entry.index() <= last.index()) {
         // A new leader is replacing uncommitted entries; see TruncatedSuffixes.
         Check.that(
-            entry.index() > tail.commitIndex(), "append would replace a committed entry (R9)", entry.index());
+            entry.index() > tail.commitIndex(),
+            "append would replace a committed entry (R9)",
+            entry.index());
       } else {
         Check.that(entry.index() == last.index() + 1, "gap in the log (R26)", entry.index());
-        Check.that(entry.term() >= last.term(), "entry term is below the previous entry's (R6)", entry.term());
+        Check.that(
+            entry.term() >= last.term(),
+            "entry term is below the previous entry's (R6)",
+            entry.term());
       }
-      Check.that(entry.term() <= hardState.term(), "entry term exceeds the current term (R6)", entry.term());
+      Check.that(
+          entry.term() <= hardState.term(),
+          "entry term exceeds the current term (R6)",
+          entry.term());
       encoder.add(RecordFormat.type(entry.kind()), entry.index(), entry.term(), entry.data());
       last = EntryId.of(entry);
     }
@@ -418,7 +438,7 @@ public final class SegmentLog {
    * Makes a segment the active one. Its header and file name are durable before its first record is
    * written (S7).
    */
-  private void activate(Segment segment, boolean replaces) throws IOException {
+  private void activate(Segment segment, boolean replaceExisting) throws IOException {
     SegmentPreallocator.Preallocated prepared = preallocator.take();
     // On a slow disk the preallocated file may not be ready. An empty file works too, but is
     // slower.
@@ -427,7 +447,7 @@ public final class SegmentLog {
     FileStore.File next = prepared == null ? store.create(temporary) : prepared.file();
     try {
       file.close(); // close it first, because Windows cannot replace an open file
-      LogOpener.install(store, next, temporary, segment, replaces);
+      LogOpener.install(store, next, temporary, segment, replaceExisting);
     } catch (IOException e) {
       next.close(); // the process may outlive this member
       throw e;

@@ -35,7 +35,7 @@ final class SegmentPreallocator {
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(WRITE_BYTES).asReadOnlyBuffer();
 
   /** Delay before retrying a failed deletion, or a preallocation that ran out of space. */
-  static final long RETRY_NS = 5_000_000_000L;
+  static final long RETRY_DELAY_NS = 5_000_000_000L;
 
   private final FileStore store;
   private final Loop background;
@@ -52,11 +52,11 @@ final class SegmentPreallocator {
   private volatile boolean closing;
 
   // Confined to the background loop.
-  private final ArrayDeque<String> undeleted = new ArrayDeque<>(); // oldest first
+  private final ArrayDeque<String> pendingDeletes = new ArrayDeque<>(); // oldest first
 
   private boolean retrying;
   private boolean closed;
-  private FileStore.@Nullable File filling;
+  private FileStore.@Nullable File fileBeingFilled;
 
   /** A zero-filled temporary file. */
   record Preallocated(String name, FileStore.File file) {}
@@ -71,7 +71,7 @@ final class SegmentPreallocator {
   /**
    * Preallocates a file, unless one is in progress or ready. The log calls this on every segment
    * switch, which also retries a failed attempt. An attempt that ran out of space is additionally
-   * retried after {@link #RETRY_NS}.
+   * retried after {@link #RETRY_DELAY_NS}.
    *
    * @param number part of the temporary file name; never reused
    */
@@ -89,28 +89,28 @@ final class SegmentPreallocator {
 
   /**
    * Queues a file for deletion. Files are deleted in order, and each deletion is made durable
-   * before the next begins. A failed deletion is retried after {@link #RETRY_NS}, and blocks the
-   * later ones.
+   * before the next begins. A failed deletion is retried after {@link #RETRY_DELAY_NS}, and blocks
+   * the later ones.
    */
   void delete(String name) {
     background.execute(
         () -> {
-          undeleted.add(name);
-          if (undeleted.size() == 1) {
+          pendingDeletes.add(name);
+          if (pendingDeletes.size() == 1) {
             deleteNext();
           }
-          meter.undeletedSegments = undeleted.size();
+          meter.undeletedSegments = pendingDeletes.size();
         });
   }
 
   private void deleteNext() {
-    while (!closed && !undeleted.isEmpty()) {
-      String name = undeleted.element();
+    while (!closed && !pendingDeletes.isEmpty()) {
+      String name = pendingDeletes.element();
       try {
         store.delete(name);
       } catch (IOException e) {
         LOG.warn("Raft log {}: cannot delete the segment: {}", name, IoReason.of(e));
-        background.timer(RETRY_NS, this::deleteNext);
+        background.timer(RETRY_DELAY_NS, this::deleteNext);
         return;
       }
       try {
@@ -124,8 +124,8 @@ final class SegmentPreallocator {
             IoReason.of(e));
         return;
       }
-      undeleted.remove();
-      meter.undeletedSegments = undeleted.size();
+      pendingDeletes.remove();
+      meter.undeletedSegments = pendingDeletes.size();
     }
   }
 
@@ -135,15 +135,15 @@ final class SegmentPreallocator {
     background.execute(
         () -> {
           closed = true;
-          closeQuietly(filling);
-          filling = null;
+          closeQuietly(fileBeingFilled);
+          fileBeingFilled = null;
           Preallocated prepared = ready.getAndSet(null);
           closeQuietly(prepared == null ? null : prepared.file());
         });
   }
 
   private void create(String name) {
-    if (closing || filling != null || ready.get() != null) {
+    if (closing || fileBeingFilled != null || ready.get() != null) {
       return;
     }
     if (store.freeBytes() < 2 * segmentBytes) {
@@ -152,10 +152,10 @@ final class SegmentPreallocator {
       return;
     }
     try {
-      filling = store.create(name);
-      fill(name, filling, 0);
+      fileBeingFilled = store.create(name);
+      fill(name, fileBeingFilled, 0);
     } catch (IOException e) {
-      failed(name, e);
+      onPreallocationFailed(name, e);
     }
   }
 
@@ -173,12 +173,12 @@ final class SegmentPreallocator {
       if (next < segmentBytes) {
         background.execute(() -> fill(name, file, next));
       } else {
-        filling = null;
-        meter.lacksSpace = false;
+        fileBeingFilled = null;
+        meter.diskFull = false;
         ready.set(new Preallocated(name, file));
       }
     } catch (IOException e) {
-      failed(name, e);
+      onPreallocationFailed(name, e);
     }
   }
 
@@ -186,14 +186,14 @@ final class SegmentPreallocator {
    * Handles a failed preallocation. A full disk is not fatal here, because the active segment still
    * has some space.
    */
-  private void failed(String name, IOException e) {
+  private void onPreallocationFailed(String name, IOException e) {
     LOG.warn("Raft log {}: cannot prepare the next segment: {}", name, e.getMessage());
-    if (IoReason.isFullDisk(e)) {
-      meter.lacksSpace = true;
+    if (IoReason.isDiskFull(e)) {
+      meter.diskFull = true;
       retryLater(name);
     }
-    closeQuietly(filling);
-    filling = null;
+    closeQuietly(fileBeingFilled);
+    fileBeingFilled = null;
     try {
       store.delete(name);
     } catch (IOException ignored) {
@@ -205,7 +205,7 @@ final class SegmentPreallocator {
     if (!retrying) {
       retrying = true;
       background.timer(
-          RETRY_NS,
+          RETRY_DELAY_NS,
           () -> {
             retrying = false;
             create(name);

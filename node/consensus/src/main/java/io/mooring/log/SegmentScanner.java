@@ -76,7 +76,7 @@ final class SegmentScanner {
     ByteBuffer in = window.buffer();
     if (in.get(at + 4) != RecordFormat.TYPE_GROUP
         || in.getInt(at) != RecordFormat.GROUP_PAYLOAD_BYTES) {
-      return corrupt(start, "expected a group record");
+      return recordCorruption(start, "expected a group record");
     }
     int payload = at + RecordFormat.HEADER_BYTES;
     long end = start + in.getLong(payload);
@@ -87,10 +87,10 @@ final class SegmentScanner {
     if (number != tail.groupNumber() + 1
         || previousEnd != start
         || hardState.term() < tail.hardState().term()) {
-      return corrupt(start, "the group does not follow the previous group");
+      return recordCorruption(start, "the group does not follow the previous group");
     }
     if (end < start + RecordFormat.GROUP_BYTES || end > window.size()) {
-      return corrupt(start, "the group is truncated");
+      return recordCorruption(start, "the group is truncated");
     }
     List<Entry> entries = new ArrayList<>();
     EntryId last = tail.last();
@@ -105,17 +105,17 @@ final class SegmentScanner {
       boolean isFirst = offset == start + RecordFormat.GROUP_BYTES;
       boolean replaces = isFirst && isReplacement(in, at, last, hardState.term());
       if (!replaces && !isEntryAfter(in, at, last, hardState.term())) {
-        return corrupt(offset, "the entry does not follow index " + last.index());
+        return recordCorruption(offset, "the entry does not follow index " + last.index());
       }
       last = new EntryId(in.getLong(at + 8), in.getLong(at + 16));
       replacesFrom = replaces ? last.index() : replacesFrom;
       if (last.index() >= fromIndex) {
-        entries.add(entry(in, at, last));
+        entries.add(readEntry(in, at, last));
       }
       chain = RecordFormat.chain(in, at);
       offset += RecordFormat.recordBytes(in.getInt(at));
       if (offset > end) {
-        return corrupt(start, "the group ends inside a record");
+        return recordCorruption(start, "the group ends inside a record");
       }
     }
     if (replacesFrom > 0) {
@@ -139,7 +139,7 @@ final class SegmentScanner {
       ByteBuffer in = window.buffer();
       if (in.get(at + 4) == RecordFormat.TYPE_GROUP
           && in.getLong(at + 24) == segment.id()
-          && records.isHeader(in, at, segment.id())) {
+          && records.isValidHeader(in, at, segment.id())) {
         return offset;
       }
     }
@@ -169,11 +169,11 @@ final class SegmentScanner {
   private int loadRecord(long offset, int chain) {
     int at = window.load(offset, RecordFormat.HEADER_BYTES);
     if (at == FileWindow.BEYOND_END) {
-      corrupt(offset, "the file ends inside a record");
+      recordCorruption(offset, "the file ends inside a record");
       return CORRUPT;
     }
-    if (!records.isHeader(window.buffer(), at, segment.id())) {
-      corrupt(offset, "checksum mismatch in a record header");
+    if (!records.isValidHeader(window.buffer(), at, segment.id())) {
+      recordCorruption(offset, "checksum mismatch in a record header");
       return CORRUPT;
     }
     int raftGroup = RecordFormat.raftGroup(window.buffer(), at);
@@ -192,11 +192,11 @@ final class SegmentScanner {
     int bytes = RecordFormat.recordBytes(window.buffer().getInt(at));
     at = window.load(offset, bytes);
     if (at == FileWindow.BEYOND_END) {
-      corrupt(offset, "the file ends inside a record");
+      recordCorruption(offset, "the file ends inside a record");
       return CORRUPT;
     }
     if (!records.matchesChain(window.buffer(), at, chain)) {
-      corrupt(offset, "checksum mismatch in a record");
+      recordCorruption(offset, "checksum mismatch in a record");
       return CORRUPT;
     }
     return at;
@@ -221,13 +221,13 @@ final class SegmentScanner {
         && in.getLong(at + 16) <= maxTerm;
   }
 
-  private static Entry entry(ByteBuffer in, int at, EntryId id) {
+  private static Entry readEntry(ByteBuffer in, int at, EntryId id) {
     byte[] data = new byte[in.getInt(at)];
     in.get(at + RecordFormat.HEADER_BYTES, data);
     return new Entry(id.index(), id.term(), RecordFormat.kind(in.get(at + 4)), data);
   }
 
-  private @Nullable List<Entry> corrupt(long offset, String description) {
+  private @Nullable List<Entry> recordCorruption(long offset, String description) {
     corruption = new Corruption(offset, description);
     return null;
   }

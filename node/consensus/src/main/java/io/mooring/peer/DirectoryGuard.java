@@ -41,13 +41,13 @@ public final class DirectoryGuard {
   public interface Listener {
 
     /** Called when new bindings are learned. They must be persisted for the next startup. */
-    void changed(DirectoryIds ids);
+    void onBindingsChanged(DirectoryIds ids);
 
     /** Called when a peer reports that this member has served with a different data directory. */
-    void dataLost(long reporterId);
+    void onDataLost(long reporterId);
 
     /** Called when a majority of the voters have a different history from this member. */
-    void historyMismatch(List<Long> voterIds);
+    void onHistoryMismatch(List<Long> voterIds);
   }
 
   private final long memberId;
@@ -77,7 +77,7 @@ public final class DirectoryGuard {
   /** Records that this member has applied an entry from a leader. */
   public void markServed() {
     if (ids.getOwn() != 0) {
-      learn(Map.of(memberId, ids.getOwn()));
+      addBindings(Map.of(memberId, ids.getOwn()));
     }
   }
 
@@ -114,21 +114,21 @@ public final class DirectoryGuard {
     long conflictingId = findConflict(otherId, peerIds);
     if (conflictingId == NO_CONFLICT) {
       conflictingMembers.remove(otherId);
-      learn(peerIds.getServedMap());
+      addBindings(peerIds.getServedMap());
     } else if (!ids.containsServed(memberId)
         && differ(ids.getOwn(), peerIds.getServedOrDefault(memberId, 0))) {
-      listener.dataLost(otherId);
+      listener.onDataLost(otherId);
     } else if (peerIds.containsServed(otherId) && voters.contains(otherId)) {
       conflictingMembers.add(otherId);
       List<Long> conflictingVoters = voters.stream().filter(conflictingMembers::contains).toList();
       if (conflictingVoters.size() > voters.size() / 2) {
-        listener.historyMismatch(conflictingVoters);
+        listener.onHistoryMismatch(conflictingVoters);
       }
     }
     return conflictingId;
   }
 
-  private void learn(Map<Long, Long> bindings) {
+  private void addBindings(Map<Long, Long> bindings) {
     DirectoryIds.Builder merged = ids.toBuilder();
     bindings.forEach(
         (member, directory) -> {
@@ -138,7 +138,7 @@ public final class DirectoryGuard {
         });
     if (merged.getServedCount() > ids.getServedCount()) {
       ids = merged.build();
-      listener.changed(ids);
+      listener.onBindingsChanged(ids);
     }
   }
 

@@ -60,21 +60,21 @@ final class FrameChannel {
   private static final WriteBufferWaterMark WRITE_QUEUE_BYTES =
       new WriteBufferWaterMark(512 << 10, 1 << 20);
 
-  private static final String CLOSED = "the connection was closed";
+  private static final String CLOSED_MESSAGE = "the connection was closed";
 
   /** Receives the events of an open channel, until it is closed. */
   interface Listener {
 
-    void received(PeerFrame frame);
+    void onFrame(PeerFrame frame);
 
     /** Called for a frame that is too long or cannot be parsed. No further frames are delivered. */
-    void unreadable();
+    void onUnreadableFrame();
 
     /** Called when the connection breaks or the peer closes it. */
-    void closed(Throwable cause);
+    void onClosed(Throwable cause);
 
     /** Called when the channel becomes writable again. */
-    default void drained() {}
+    default void onWritable() {}
   }
 
   private final Channel channel;
@@ -112,7 +112,7 @@ final class FrameChannel {
 
   private void replaceHandlersAndMove(Promise<FrameChannel> moved) {
     if (!channel.isActive()) {
-      moved.fail(new PeerUnavailableException(CLOSED));
+      moved.fail(new PeerUnavailableException(CLOSED_MESSAGE));
       return;
     }
     ChannelPipeline pipeline = channel.pipeline();
@@ -154,7 +154,7 @@ final class FrameChannel {
       // The decoder may already have buffered bytes, even though it never requested a read.
       (tls == null ? channel.pipeline() : tls).fireChannelRead(Unpooled.EMPTY_BUFFER);
     } else {
-      broken(new PeerUnavailableException(CLOSED));
+      closeWithError(new PeerUnavailableException(CLOSED_MESSAGE));
     }
   }
 
@@ -169,7 +169,7 @@ final class FrameChannel {
     return !channel.isWritable();
   }
 
-  /** Sends a frame. A failure is reported through {@link Listener#closed}. */
+  /** Sends a frame. A failure is reported through {@link Listener#onClosed}. */
   void write(PeerFrame frame) {
     int length = frame.getSerializedSize();
     byte[] bytes = new byte[Integer.BYTES + length];
@@ -205,11 +205,11 @@ final class FrameChannel {
     channel.close();
   }
 
-  private void broken(Throwable cause) {
+  private void closeWithError(Throwable cause) {
     Listener current = listener;
     close();
     if (current != null) {
-      current.closed(cause);
+      current.onClosed(cause);
     }
   }
 
@@ -249,29 +249,29 @@ final class FrameChannel {
           length > maxFrameBytes ? null : parse(ByteBufUtil.getBytes(in.readSlice((int) length)));
       if (frame == null) {
         unreadable = true;
-        current.unreadable();
+        current.onUnreadableFrame();
       } else {
-        current.received(frame);
+        current.onFrame(frame);
       }
     }
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
       if (listener != null && channel.isWritable()) {
-        loop.execute(this::drained); // deferred, because a write may be in progress
+        loop.execute(this::notifyWritable); // deferred, because a write may be in progress
       }
     }
 
-    private void drained() {
+    private void notifyWritable() {
       if (listener != null) {
-        listener.drained();
+        listener.onWritable();
       }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) throws Exception {
       super.channelInactive(context);
-      broken(new PeerUnavailableException(CLOSED));
+      closeWithError(new PeerUnavailableException(CLOSED_MESSAGE));
     }
 
     @Override
@@ -281,7 +281,7 @@ final class FrameChannel {
       if (!(cause instanceof IOException)) {
         LOG.error("error on the peer connection with {}", channel.remoteAddress(), cause);
       }
-      broken(cause);
+      closeWithError(cause);
     }
   }
 }

@@ -3,10 +3,10 @@ package io.mooring.peer;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
-import io.mooring.api.internalpb.InitAnswer;
 import io.mooring.api.internalpb.InitRequest;
-import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.InitResponse;
 import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.eventloop.Loop;
@@ -49,10 +49,10 @@ public final class JoiningMemberNetwork {
      *
      * @param hasPeerCertificate whether the caller presented a peer certificate
      */
-    Future<InitAnswer> init(InitRequest request, boolean hasPeerCertificate);
+    Future<InitResponse> init(InitRequest request, boolean hasPeerCertificate);
 
     /** Called with the greeting of a member that is trying to send Raft messages to this one. */
-    void greeted(PeerGreeting greeting);
+    void onGreeting(PeerGreeting greeting);
   }
 
   private final VertxLoop loop;
@@ -104,12 +104,12 @@ public final class JoiningMemberNetwork {
   }
 
   /** Asks a leader to add this member. */
-  public Future<JoinAnswer> join(String url, JoinRequest request, long timeoutNs) {
+  public Future<JoinResponse> join(String url, JoinRequest request, long timeoutNs) {
     return call(url, PeerMethod.JOIN, request, timeoutNs);
   }
 
   /** Tells the first initial member to bootstrap the cluster. */
-  public Future<InitAnswer> init(String url, InitRequest request, long timeoutNs) {
+  public Future<InitResponse> init(String url, InitRequest request, long timeoutNs) {
     return call(url, PeerMethod.INIT, request, timeoutNs);
   }
 
@@ -126,7 +126,7 @@ public final class JoiningMemberNetwork {
         PeerEndpoint.takeOver(request, it -> FrameChannel.takeOver(it, loop, MAX_MESSAGE_BYTES))
             .onSuccess(channel -> readGreeting(channel, requests));
       } else {
-        PeerEndpoint.call(server, request);
+        PeerEndpoint.dispatchGrpc(server, request);
       }
     };
   }
@@ -137,8 +137,8 @@ public final class JoiningMemberNetwork {
   }
 
   private <Q extends MessageLite, A extends MessageLite> Future<A> call(
-      String text, PeerMethod<Q, A> method, Q message, long timeoutNs) {
-    List<URI> urls = PeerAddresses.reachable(List.of(text));
+      String urlText, PeerMethod<Q, A> method, Q message, long timeoutNs) {
+    List<URI> urls = PeerAddresses.parseReachable(List.of(urlText));
     if (urls.isEmpty()) {
       return Future.failedFuture(new PeerUnavailableException("not a peer URL"));
     }
@@ -152,7 +152,7 @@ public final class JoiningMemberNetwork {
               client.closeIfUnresponsive(url);
             });
     client
-        .request(url, PeerGrpc.client(method))
+        .request(url, PeerGrpc.clientMethod(method))
         .compose(
             request -> {
               Future<A> last = request.send(message).compose(GrpcClientResponse::last);
@@ -178,20 +178,20 @@ public final class JoiningMemberNetwork {
     channel.open(
         new FrameChannel.Listener() {
           @Override
-          public void received(PeerFrame frame) {
+          public void onFrame(PeerFrame frame) {
             if (frame.hasGreeting()) {
-              requests.greeted(frame.getGreeting());
+              requests.onGreeting(frame.getGreeting());
             }
             channel.close();
           }
 
           @Override
-          public void unreadable() {
+          public void onUnreadableFrame() {
             channel.close();
           }
 
           @Override
-          public void closed(Throwable cause) {
+          public void onClosed(Throwable cause) {
             // The peer will reconnect.
           }
         });

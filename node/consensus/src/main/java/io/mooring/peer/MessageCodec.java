@@ -44,9 +44,9 @@ public final class MessageCodec {
       }
       case APPEND_REFUSED -> {
         Message.AppendRejected rejected = (Message.AppendRejected) message;
-        out.setAppendRefused(
-            PeerMessage.AppendRefused.newBuilder()
-                .setRefusedIndex(rejected.rejectedIndex())
+        out.setAppendRejected(
+            PeerMessage.AppendRejected.newBuilder()
+                .setRejectedIndex(rejected.rejectedIndex())
                 .setHint(encodePosition(rejected.hint())));
       }
       case HEARTBEAT -> {
@@ -69,11 +69,11 @@ public final class MessageCodec {
       case PROPOSE -> out.setPropose(encodePropose((Message.Propose) message));
       case PROPOSALS_REFUSED -> {
         Message.ProposalsRejected rejected = (Message.ProposalsRejected) message;
-        out.setProposalsRefused(
-            PeerMessage.ProposalsRefused.newBuilder()
+        out.setProposalsRejected(
+            PeerMessage.ProposalsRejected.newBuilder()
                 .setFirstNumber(rejected.firstNumber())
                 .setCount(rejected.count())
-                .setRefusal(rejected.rejection().id()));
+                .setRejection(rejected.rejection().id()));
       }
       case READ_INDEX -> {
         Message.ReadIndex read = (Message.ReadIndex) message;
@@ -115,13 +115,13 @@ public final class MessageCodec {
               term,
               in.getAppended().getMatchIndex(),
               in.getAppended().getAcceptsAnnouncements());
-      case APPEND_REFUSED ->
+      case APPEND_REJECTED ->
           new Message.AppendRejected(
               from,
               to,
               term,
-              in.getAppendRefused().getRefusedIndex(),
-              decodePosition(in.getAppendRefused().getHint()));
+              in.getAppendRejected().getRejectedIndex(),
+              decodePosition(in.getAppendRejected().getHint()));
       case HEARTBEAT ->
           new Message.Heartbeat(
               from,
@@ -154,7 +154,7 @@ public final class MessageCodec {
       }
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
       case PROPOSE -> decodePropose(in, in.getPropose());
-      case PROPOSALS_REFUSED -> decodeProposalsRejected(in, in.getProposalsRefused());
+      case PROPOSALS_REJECTED -> decodeProposalsRejected(in, in.getProposalsRejected());
       case READ_INDEX ->
           new Message.ReadIndex(
               from,
@@ -180,7 +180,7 @@ public final class MessageCodec {
             .setPrevious(encodePosition(append.previous()))
             .setCommitIndex(append.commitIndex())
             .setAnnouncedIndex(append.announcedIndex())
-            .setNews(append.commitOnly());
+            .setCommitOnly(append.commitOnly());
     List<Entry> entries = append.entries();
     for (int i = 0; i < entries.size(); i++) {
       Entry entry = entries.get(i);
@@ -215,7 +215,7 @@ public final class MessageCodec {
         entries,
         append.getCommitIndex(),
         append.getAnnouncedIndex(),
-        append.getNews());
+        append.getCommitOnly());
   }
 
   private static PeerMessage.VoteRequest encodeVoteRequest(Message.VoteRequest request) {
@@ -270,9 +270,9 @@ public final class MessageCodec {
   }
 
   private static Message.@Nullable ProposalsRejected decodeProposalsRejected(
-      PeerMessage in, PeerMessage.ProposalsRefused rejected) {
+      PeerMessage in, PeerMessage.ProposalsRejected rejected) {
     for (Rejection rejection : Rejection.values()) {
-      if (rejection.id() == rejected.getRefusal()) {
+      if (rejection.id() == rejected.getRejection()) {
         return new Message.ProposalsRejected(
             in.getFrom(),
             in.getTo(),

@@ -2,9 +2,9 @@ package io.mooring.peer;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
@@ -25,13 +25,13 @@ final class OutgoingStream implements FrameChannel.Listener {
   interface Owner {
 
     /** Called when the stream becomes writable again. */
-    void drained();
+    void onWritable();
 
     /** Called once per ping interval. */
-    void pingIntervalElapsed();
+    void onPingInterval();
 
     /** Called when the stream closes, unless the owner closed it. */
-    void broken(Throwable cause);
+    void onStreamFailed(Throwable cause);
   }
 
   /** One of the two members rejected the other. The reason has already been logged. */
@@ -39,14 +39,14 @@ final class OutgoingStream implements FrameChannel.Listener {
 
     private static final long serialVersionUID = 1;
 
-    private final PeerWelcome.Refusal rejection;
+    private final GreetingResponse.Rejection rejection;
 
-    RejectedException(PeerWelcome welcome) {
+    RejectedException(GreetingResponse welcome) {
       super("rejected: " + welcome.getText(), null, false, false);
-      this.rejection = welcome.getRefusal();
+      this.rejection = welcome.getRejection();
     }
 
-    PeerWelcome.Refusal rejection() {
+    GreetingResponse.Rejection rejection() {
       return rejection;
     }
   }
@@ -56,7 +56,7 @@ final class OutgoingStream implements FrameChannel.Listener {
    * writability doesn't reveal congestion, because socket buffers accept megabytes. This amount
    * takes 0.5 s to send at 1 Mbit/s.
    */
-  private static final int CONGESTED_BYTES = 64 << 10;
+  private static final int CONGESTION_THRESHOLD_BYTES = 64 << 10;
 
   private final PeerNetwork network;
   private final Loop loop;
@@ -70,7 +70,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   private final Promise<OutgoingStream> welcomed = Promise.promise();
 
   private @Nullable Owner owner;
-  private String version = "";
+  private String peerVersion = "";
   private boolean sentPortsOpen;
   private boolean closed;
 
@@ -109,7 +109,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   static Future<OutgoingStream> greet(
       PeerNetwork network, long memberId, String route, FrameChannel channel) {
     OutgoingStream stream = new OutgoingStream(network, memberId, route, channel);
-    stream.loop.timer(stream.config.connectTimeoutNs(), stream::welcomeTimedOut);
+    stream.loop.timer(stream.config.connectTimeoutNs(), stream::onWelcomeTimeout);
     channel.open(stream);
     PeerGreeting greeting = network.streamGreeting(memberId);
     stream.sentDirectoryIds = greeting.getDirectories();
@@ -129,14 +129,15 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   /** Returns the peer's Mooring version. */
-  String version() {
-    return version;
+  String peerVersion() {
+    return peerVersion;
   }
 
   /** Writes messages until the outbox is empty or the connection is full. */
   void write(PeerOutbox outbox) {
     while (!outbox.isEmpty() && !channel.isFull()) {
-      PeerFrame frame = PeerFrame.newBuilder().setBatch(outbox.poll(config.batchBytes())).build();
+      PeerFrame frame =
+          PeerFrame.newBuilder().setBatch(outbox.poll(config.maxBatchBytes())).build();
       meter.sentBytes.add(frame.getSerializedSize());
       write(frame);
     }
@@ -149,7 +150,7 @@ final class OutgoingStream implements FrameChannel.Listener {
 
   /** Whether a frame written now could wait behind large messages. */
   boolean isCongested() {
-    return writtenBytes - deliveredBytes > CONGESTED_BYTES;
+    return writtenBytes - deliveredBytes > CONGESTION_THRESHOLD_BYTES;
   }
 
   /**
@@ -173,7 +174,7 @@ final class OutgoingStream implements FrameChannel.Listener {
    * since the last ping.
    */
   void pingIfChanged() {
-    if (!sentDirectoryIds.equals(network.directories())
+    if (!sentDirectoryIds.equals(network.directoryIds())
         || sentPortsOpen != network.clientPortsOpen()) {
       writePing();
     }
@@ -193,9 +194,9 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   @Override
-  public void received(PeerFrame frame) {
+  public void onFrame(PeerFrame frame) {
     switch (frame.getBodyCase()) {
-      case WELCOME -> welcome(frame.getWelcome());
+      case GREETING_RESPONSE -> handleWelcome(frame.getGreetingResponse());
       case PONG -> {
         meter.roundTripsNs.record(Math.max(0, loop.nowNs() - frame.getPong()));
         liveness.reset();
@@ -208,40 +209,40 @@ final class OutgoingStream implements FrameChannel.Listener {
         deliveredBytes = Math.max(deliveredBytes, frame.getResponse().getId());
         requests.complete(frame.getResponse());
       }
-      case GREETING, BATCH, PING, REQUEST, BODY_NOT_SET -> unreadable();
+      case GREETING, BATCH, PING, REQUEST, BODY_NOT_SET -> onUnreadableFrame();
     }
   }
 
   @Override
-  public void unreadable() {
-    closed(new PeerUnavailableException("its response cannot be read"));
+  public void onUnreadableFrame() {
+    onClosed(new PeerUnavailableException("its response cannot be read"));
   }
 
   @Override
-  public void closed(Throwable cause) {
+  public void onClosed(Throwable cause) {
     if (closed) {
       return;
     }
     close();
     if (!welcomed.tryFail(cause) && owner != null) {
-      owner.broken(cause);
+      owner.onStreamFailed(cause);
     }
   }
 
   @Override
-  public void drained() {
+  public void onWritable() {
     if (owner != null) {
-      owner.drained();
+      owner.onWritable();
     }
   }
 
   /** A rejection can also arrive on an open stream, if this member was removed or replaced. */
-  private void welcome(PeerWelcome welcome) {
-    if (welcome.getRefusal() == PeerWelcome.Refusal.NONE) {
+  private void handleWelcome(GreetingResponse welcome) {
+    if (welcome.getRejection() == GreetingResponse.Rejection.NONE) {
       if (ReleaseCheck.isTooOld(welcome)) {
         rejectAsTooOld();
       } else {
-        version = welcome.getVersion();
+        peerVersion = welcome.getVersion();
         welcomed.tryComplete(this);
       }
       return;
@@ -251,10 +252,10 @@ final class OutgoingStream implements FrameChannel.Listener {
         .warn(
             "member %s %s rejected this member: %s"
                 .formatted(network.name(memberId), route, welcome.getText()));
-    closed(new RejectedException(welcome));
-    if (welcome.getRefusal() == PeerWelcome.Refusal.REMOVED) {
-      network.events().removed();
-    } else if (welcome.getRefusal() == PeerWelcome.Refusal.OTHER_DIRECTORY) {
+    onClosed(new RejectedException(welcome));
+    if (welcome.getRejection() == GreetingResponse.Rejection.REMOVED) {
+      network.events().onRemoved();
+    } else if (welcome.getRejection() == GreetingResponse.Rejection.OTHER_DIRECTORY) {
       network.mergeDirectoryIds(memberId, welcome.getDirectories());
     }
   }
@@ -264,12 +265,12 @@ final class OutgoingStream implements FrameChannel.Listener {
     network
         .warnings()
         .warn("rejected member %s %s: %s".formatted(network.name(memberId), route, reason));
-    closed(new RejectedException(ReleaseCheck.TOO_OLD));
+    onClosed(new RejectedException(ReleaseCheck.TOO_OLD));
   }
 
-  private void welcomeTimedOut() {
+  private void onWelcomeTimeout() {
     if (!welcomed.future().isComplete()) {
-      closed(new PeerUnavailableException("handshake timed out"));
+      onClosed(new PeerUnavailableException("handshake timed out"));
     }
   }
 
@@ -284,11 +285,11 @@ final class OutgoingStream implements FrameChannel.Listener {
     }
     if (liveness.tick()) {
       long ms = TimeUnit.NANOSECONDS.toMillis(config.linkTimeoutNs());
-      closed(new PeerUnavailableException("no response for " + ms + " ms"));
+      onClosed(new PeerUnavailableException("no response for " + ms + " ms"));
       return;
     }
     loop.timer(config.pingIntervalNs(), this::ping);
-    current.pingIntervalElapsed();
+    current.onPingInterval();
     writePing();
   }
 
@@ -298,8 +299,8 @@ final class OutgoingStream implements FrameChannel.Listener {
     PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(pingNs);
     sentPortsOpen = network.clientPortsOpen();
     frame.setClientPortsClosed(!sentPortsOpen);
-    if (!sentDirectoryIds.equals(network.directories())) {
-      sentDirectoryIds = network.directories();
+    if (!sentDirectoryIds.equals(network.directoryIds())) {
+      sentDirectoryIds = network.directoryIds();
       frame.setDirectories(sentDirectoryIds);
     }
     network.events().addToPing(frame);

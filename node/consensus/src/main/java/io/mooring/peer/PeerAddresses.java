@@ -29,7 +29,7 @@ public record PeerAddresses(Map<Long, List<URI>> urls, Set<Long> removed) {
    *
    * @return the URLs that this member can connect to
    */
-  public static List<URI> reachable(Collection<String> texts) {
+  public static List<URI> parseReachable(Collection<String> texts) {
     List<URI> urls = new ArrayList<>();
     for (String text : texts) {
       try {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerCalls {
 
   /** Maximum number of in-flight calls. Additional calls fail immediately. */
-  private static final int MAX_CALLS = 4_096;
+  private static final int MAX_CONCURRENT_CALLS = 4_096;
 
   private static final long NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -54,9 +54,10 @@ final class PeerCalls {
       PeerGreeting greeting,
       Q request,
       long timeoutNs) {
-    if (callCount == MAX_CALLS) {
+    if (callCount == MAX_CONCURRENT_CALLS) {
       return Future.failedFuture(
-          new PeerUnavailableException(MAX_CALLS + " requests to other members are in flight"));
+          new PeerUnavailableException(
+              MAX_CONCURRENT_CALLS + " requests to other members are in flight"));
     }
     callCount++;
     Promise<A> response = loop.promise();
@@ -66,7 +67,7 @@ final class PeerCalls {
         field == null ? Base64.getEncoder().encodeToString(greeting.toByteArray()) : null;
     Call<Q, A> call =
         new Call<>(memberId, urls, method, message, metadata, loop.nowNs() + timeoutNs, response);
-    Loop.Timer timeout = loop.timer(timeoutNs, () -> timedOut(call));
+    Loop.Timer timeout = loop.timer(timeoutNs, () -> onTimeout(call));
     Future<A> result =
         response
             .future()
@@ -79,7 +80,7 @@ final class PeerCalls {
     return result;
   }
 
-  private void timedOut(Call<?, ?> call) {
+  private void onTimeout(Call<?, ?> call) {
     call.response.tryFail(new PeerUnavailableException("request timed out"));
     call.urls.forEach(client::closeIfUnresponsive);
   }
@@ -111,7 +112,7 @@ final class PeerCalls {
     int first = firstUrlIndexByMember.getOrDefault(call.memberId, 0);
     URI url = call.urls.get(first % call.urls.size());
     client
-        .request(url, PeerGrpc.client(call.method))
+        .request(url, PeerGrpc.clientMethod(call.method))
         .onSuccess(request -> send(call, request))
         .onFailure(
             cause -> {
@@ -129,8 +130,8 @@ final class PeerCalls {
   private <Q extends MessageLite, A extends MessageLite> void send(
       Call<Q, A> call, GrpcClientRequest<Q, A> request) {
     // Round up, because 0 would mean no deadline.
-    long leftMs = (call.deadlineNs - loop.nowNs()) / NANOS_PER_MILLI + 1;
-    if (call.isDone() || leftMs <= 0) {
+    long remainingMs = (call.deadlineNs - loop.nowNs()) / NANOS_PER_MILLI + 1;
+    if (call.isDone() || remainingMs <= 0) {
       // Canceling a call that has sent nothing would leak its stream, and a connection has only
       // 100. Send an empty request instead, which the peer rejects without side effects.
       request.send(call.method.request());
@@ -142,7 +143,7 @@ final class PeerCalls {
     // Cancel after a timeout, so that the peer can stop working on the request too.
     call.response.future().onFailure(cause -> request.cancel());
     request
-        .timeout(leftMs, TimeUnit.MILLISECONDS)
+        .timeout(remainingMs, TimeUnit.MILLISECONDS)
         .send(call.message)
         .compose(GrpcClientResponse::last)
         .onSuccess(call.response::tryComplete)

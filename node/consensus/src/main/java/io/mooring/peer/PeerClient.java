@@ -31,7 +31,7 @@ final class PeerClient {
    * Half the listener's idle timeout, so that the listener never closes a connection just as a call
    * starts.
    */
-  private static final int IDLE_SECONDS = 60;
+  private static final int IDLE_TIMEOUT_SECONDS = 60;
 
   /** The server responded to the upgrade request with a status other than 101. */
   private static final class NotUpgradedException extends Exception {
@@ -132,7 +132,7 @@ final class PeerClient {
         .setProtocolVersion(version)
         .setHttp2ClearTextUpgrade(false)
         .setTcpNoDelay(true)
-        .setIdleTimeout(IDLE_SECONDS)
+        .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
         .setConnectTimeout((int) TimeUnit.NANOSECONDS.toMillis(connectTimeoutNs));
     return secure ? tls.enableTls(options) : options;
   }

@@ -6,7 +6,8 @@ import java.util.concurrent.TimeUnit;
  * Limits and timeouts of the peer transport.
  *
  * @param maxFrameBytes the maximum size of an incoming frame; larger than any Raft message
- * @param batchBytes the size limit for batching messages in a frame; a single message may exceed it
+ * @param maxBatchBytes the size limit for batching messages in a frame; a single message may exceed
+ *     it
  * @param maxOutboxBytes the maximum size of the messages queued for one member; more than Raft
  *     keeps in flight, so that only a stalled stream drops any
  * @param connectTimeoutNs the timeout for connecting and for exchanging greetings
@@ -19,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  */
 public record PeerConfig(
     int maxFrameBytes,
-    long batchBytes,
+    long maxBatchBytes,
     long maxOutboxBytes,
     long connectTimeoutNs,
     long pingIntervalNs,

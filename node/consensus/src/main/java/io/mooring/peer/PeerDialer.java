@@ -1,6 +1,6 @@
 package io.mooring.peer;
 
-import io.mooring.api.internalpb.PeerWelcome.Refusal;
+import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.base.MemberUrl;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.dial.ConnectFailure;
@@ -33,15 +33,15 @@ final class PeerDialer {
   interface Listener {
 
     /** Hands over a connected stream. The dialer is then idle until {@link #restart}. */
-    void connected(OutgoingStream stream, Target target);
+    void onConnected(OutgoingStream stream, Target target);
 
     /** Called when an attempt fails or is overdue. The dialer keeps trying. */
-    void failed();
+    void onConnectFailed();
   }
 
   private enum State {
-    RESTING,
-    WAITING,
+    IDLE,
+    BACKING_OFF,
     CONNECTING,
     /**
      * The DNS lookup has exceeded the connect timeout. The lookup is not canceled, because a name
@@ -60,9 +60,9 @@ final class PeerDialer {
   private final PeerWarnings warnings;
 
   private List<URI> urls;
-  private State state = State.RESTING;
+  private State state = State.IDLE;
   private int attempt;
-  private int nextUrl;
+  private int nextUrlIndex;
   private long startedNs;
   private @Nullable SocketAddress lastAddress;
 
@@ -96,7 +96,7 @@ final class PeerDialer {
   /** Resumes dialing after the minimum delay. Called when a stream has broken. */
   void restart() {
     startedNs = loop.nowNs();
-    nextUrl = 0;
+    nextUrlIndex = 0;
     connectionRefusedCount = 0;
     backoff.reset();
     dialLater();
@@ -104,14 +104,14 @@ final class PeerDialer {
 
   /** Skips the delay before the next attempt, because the member is known to be running. */
   void skipBackoff() {
-    if (state == State.WAITING) {
+    if (state == State.BACKING_OFF) {
       dial();
     }
   }
 
   void stop() {
     attempt++;
-    state = State.RESTING;
+    state = State.IDLE;
   }
 
   /** Returns the member's URLs from the member table. */
@@ -122,7 +122,7 @@ final class PeerDialer {
   void setUrls(List<URI> newUrls) {
     boolean changed = !newUrls.equals(urls);
     urls = newUrls;
-    if (changed && state != State.RESTING) {
+    if (changed && state != State.IDLE) {
       restart();
     }
   }
@@ -142,7 +142,7 @@ final class PeerDialer {
 
   private void dialLater() {
     int attemptId = ++attempt;
-    state = State.WAITING;
+    state = State.BACKING_OFF;
     loop.timer(
         backoff.nextDelayNs(),
         () -> {
@@ -156,10 +156,11 @@ final class PeerDialer {
     int attemptId = ++attempt;
     state = State.CONNECTING;
     List<URI> candidates = candidates();
-    int index = nextUrl < candidates.size() ? nextUrl : 0;
-    nextUrl = index + 1;
+    int index = nextUrlIndex < candidates.size() ? nextUrlIndex : 0;
+    nextUrlIndex = index + 1;
     URI url = candidates.get(index);
-    Loop.Timer overdue = loop.timer(config.connectTimeoutNs(), () -> lookupOverdue(attemptId, url));
+    Loop.Timer overdue =
+        loop.timer(config.connectTimeoutNs(), () -> onLookupOverdue(attemptId, url));
     client
         .resolve(url)
         .onComplete(
@@ -177,11 +178,11 @@ final class PeerDialer {
             });
   }
 
-  private void lookupOverdue(int attemptId, URI url) {
+  private void onLookupOverdue(int attemptId, URI url) {
     if (attemptId == attempt) {
       state = State.SLOW_LOOKUP;
       warn(url, "the DNS lookup of " + MemberUrl.host(url) + " is still pending");
-      listener.failed();
+      listener.onConnectFailed();
     }
   }
 
@@ -205,7 +206,7 @@ final class PeerDialer {
         .upgrade(url, target.address, FrameChannel.PATH)
         .compose(network::takeOver)
         .compose(channel -> greet(attemptId, url, channel))
-        .onSuccess(stream -> welcomed(attemptId, stream, target))
+        .onSuccess(stream -> onWelcome(attemptId, stream, target))
         .onFailure(
             cause -> {
               if (attemptId != attempt) {
@@ -214,7 +215,7 @@ final class PeerDialer {
               if (index == 0) {
                 handleFailure(url, cause);
               } else {
-                listener.failed();
+                listener.onConnectFailed();
               }
               if (index + 1 < addresses.size()) {
                 connect(attemptId, url, addresses, index + 1);
@@ -232,25 +233,25 @@ final class PeerDialer {
     return OutgoingStream.greet(network, memberId, "at " + url, channel);
   }
 
-  private void welcomed(int attemptId, OutgoingStream stream, Target target) {
+  private void onWelcome(int attemptId, OutgoingStream stream, Target target) {
     if (attemptId != attempt) {
       stream.close();
       return;
     }
-    state = State.RESTING;
+    state = State.IDLE;
     lastAddress = target.address;
     duplicateForNs = -1;
     warnings.reset();
-    listener.connected(stream, target);
+    listener.onConnected(stream, target);
   }
 
   private void handleFailure(URI url, Throwable cause) {
-    listener.failed();
+    listener.onConnectFailed();
     String reason = ConnectFailure.reason(cause);
     LOG.debug("cannot connect to member {} at {}: {}", network.name(memberId), url, reason);
     if (cause instanceof OutgoingStream.RejectedException rejected
-        && rejected.rejection() == Refusal.TWICE) {
-      rejectedAsDuplicate();
+        && rejected.rejection() == Rejection.TWICE) {
+      onRejectedAsDuplicate();
     }
     if (!urls.contains(url)) {
       // An announced URL is often stale, because its setting matters only on first startup.
@@ -258,8 +259,8 @@ final class PeerDialer {
     }
     connectionRefusedCount =
         ConnectFailure.isConnectionRefused(cause) ? connectionRefusedCount + 1 : 0;
-    if (connectionRefusedCount >= urls.size() && !network.sessions().receivesFrom(memberId)) {
-      network.events().seemsDown(memberId);
+    if (connectionRefusedCount >= urls.size() && !network.sessions().isReceivingFrom(memberId)) {
+      network.events().onSeemsDown(memberId);
     }
     // Members start at different times, so a brief failure isn't worth a warning.
     boolean persistent = loop.nowNs() - startedNs >= config.linkTimeoutNs();
@@ -274,13 +275,13 @@ final class PeerDialer {
    * longer run of rejections shows that two processes are running. A gap between rejections counts
    * for at most one link timeout, because either end may have been paused.
    */
-  private void rejectedAsDuplicate() {
+  private void onRejectedAsDuplicate() {
     long nowNs = loop.nowNs();
     long gapNs = Math.min(nowNs - lastDuplicateNs, config.linkTimeoutNs());
     duplicateForNs = duplicateForNs < 0 ? 0 : duplicateForNs + gapNs;
     lastDuplicateNs = nowNs;
     if (duplicateForNs >= config.streamTimeoutNs()) {
-      network.events().rejectedAsDuplicate(memberId);
+      network.events().onRejectedAsDuplicate(memberId);
     }
   }
 

@@ -2,9 +2,9 @@ package io.mooring.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import io.mooring.api.internalpb.GreetingResponse;
+import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.Check;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.Loop;
@@ -62,10 +62,10 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     Check.that(handlers.replace(method.name(), handler) != null, "peer method was not declared");
   }
 
-  /** See {@link PeerNetwork#receiveSnapshots}. */
-  void receiveSnapshots(SnapshotSink sink) {
+  /** See {@link PeerNetwork#setSnapshotSink}. */
+  void setSnapshotSink(SnapshotSink sink) {
     server.callHandler(
-        PeerGrpc.server(PeerGrpc.TRANSFER),
+        PeerGrpc.serverMethod(PeerGrpc.TRANSFER),
         request -> new SnapshotReceiver(network, request, sink).start());
   }
 
@@ -95,12 +95,12 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     } else if (isUpgrade(request)) {
       upgrade(request);
     } else {
-      call(server, request);
+      dispatchGrpc(server, request);
     }
   }
 
   /** Passes a request to the gRPC server. */
-  static void call(GrpcServer server, HttpServerRequest request) {
+  static void dispatchGrpc(GrpcServer server, HttpServerRequest request) {
     if (!request.headers().contains(GrpcHeaderNames.GRPC_ENCODING)) {
       // vertx-grpc throws if a message has the compressed flag but the call specifies no encoding.
       request.headers().set(GrpcHeaderNames.GRPC_ENCODING, "identity");
@@ -111,7 +111,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   private void upgrade(HttpServerRequest request) {
     boolean reverse = isReverse(request);
     takeOver(request, network::takeOver)
-        .onSuccess(frames -> network.raftLoop().execute(() -> network.accepted(frames, reverse)));
+        .onSuccess(frames -> network.raftLoop().execute(() -> network.onAccepted(frames, reverse)));
   }
 
   /** Accepts an upgrade request and turns its connection into a {@link FrameChannel}. */
@@ -140,9 +140,9 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
       if (method.access() == Access.MUTUAL_TLS && !isAuthenticated(greeting.getFrom(), call)) {
         return Future.failedFuture("only for members, over mutual TLS");
       }
-      PeerWelcome welcome = network.checkGreeting(greeting);
-      if (welcome.getRefusal() != Refusal.NONE) {
-        Function<PeerWelcome, A> rejection = method.rejection();
+      GreetingResponse welcome = network.checkGreeting(greeting);
+      if (welcome.getRejection() != Rejection.NONE) {
+        Function<GreetingResponse, A> rejection = method.rejection();
         return rejection == null
             ? Future.failedFuture(welcome.getText())
             : Future.succeededFuture(rejection.apply(welcome));

@@ -17,26 +17,26 @@ public interface PeerEvents {
    * @param bytes the heap size of the messages
    * @return false if the inbox is full, in which case the messages are dropped
    */
-  boolean received(List<Message> messages, long bytes);
+  boolean onMessages(List<Message> messages, long bytes);
 
   /** Reports that a member cannot be reached and that messages to it were dropped. */
-  void unreachable(long memberId);
+  void onUnreachable(long memberId);
 
   /**
    * Reports that a member's process appears to have exited: both connections with it are closed,
    * and its host refuses new ones. This is only a hint. A broken connection, or a proxy that closes
    * connections, is not reported, because the next attempt either succeeds or times out.
    */
-  void seemsDown(long memberId);
+  void onSeemsDown(long memberId);
 
   /** Called when a peer reports that this member was removed from the cluster. */
-  void removed();
+  void onRemoved();
 
   /**
    * Reports that a peer keeps rejecting this process because another process is sending with the
    * same member ID. Called repeatedly for as long as that lasts.
    */
-  void rejectedAsDuplicate(long reporterId);
+  void onRejectedAsDuplicate(long reporterId);
 
   /** Returns the voters in this member's configuration. */
   List<Long> voters();
@@ -45,7 +45,7 @@ public interface PeerEvents {
   default void addToPing(PeerFrame.Builder ping) {}
 
   /** Delivers the capacity that a peer reported in a ping. */
-  default void capacityReported(long memberId, MemberCapacity capacity) {}
+  default void onCapacityReported(long memberId, MemberCapacity capacity) {}
 
   /** Returns a member's name and ID for log messages. */
   default String name(long memberId) {

@@ -2,8 +2,8 @@ package io.mooring.peer;
 
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.mooring.api.internalpb.TransferAnswer;
 import io.mooring.api.internalpb.TransferFrame;
+import io.mooring.api.internalpb.TransferResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -33,12 +33,12 @@ final class PeerGrpc {
   private static final ServiceName SERVICE = ServiceName.create("internalpb", "Peers");
 
   /** A streaming method. {@link SnapshotReceiver} checks the greeting in its first frame. */
-  static final PeerMethod<TransferFrame, TransferAnswer> TRANSFER =
+  static final PeerMethod<TransferFrame, TransferResponse> TRANSFER =
       PeerMethod.of(
           "Transfer",
           PeerMethod.Access.SAME_HISTORY,
           TransferFrame.getDefaultInstance(),
-          TransferAnswer.getDefaultInstance());
+          TransferResponse.getDefaultInstance());
 
   static final String TRANSFER_PATH = SERVICE.pathOf(TRANSFER.name());
 
@@ -88,7 +88,7 @@ final class PeerGrpc {
       PeerMethod<Q, A> method,
       BiFunction<Q, GrpcServerRequest<Q, A>, Future<A>> handler) {
     server.callHandler(
-        server(method),
+        serverMethod(method),
         call ->
             call.last()
                 .compose(request -> handler.apply(request, call))
@@ -97,14 +97,14 @@ final class PeerGrpc {
                     cause -> respond(() -> call.response().status(GrpcStatus.UNAVAILABLE).end())));
   }
 
-  static <Q extends MessageLite, A extends MessageLite> ServiceMethod<A, Q> client(
+  static <Q extends MessageLite, A extends MessageLite> ServiceMethod<A, Q> clientMethod(
       PeerMethod<Q, A> method) {
     return ServiceMethod.client(
         SERVICE, method.name(), GrpcMessageEncoder.encoder(), decoder(method.response(), null));
   }
 
   /** Decodes a malformed request as an empty one, which is then rejected. */
-  static <Q extends MessageLite, A extends MessageLite> ServiceMethod<Q, A> server(
+  static <Q extends MessageLite, A extends MessageLite> ServiceMethod<Q, A> serverMethod(
       PeerMethod<Q, A> method) {
     return ServiceMethod.server(
         SERVICE,
@@ -116,11 +116,11 @@ final class PeerGrpc {
   /**
    * Returns a message decoder.
    *
-   * @param malformed replaces a message that cannot be decoded. If null, the decoder throws
-   *     instead, which a Vert.x server does not handle
+   * @param fallback replaces a message that cannot be decoded. If null, the decoder throws instead,
+   *     which a Vert.x server does not handle
    */
   private static <T extends MessageLite> GrpcMessageDecoder<T> decoder(
-      T prototype, @Nullable T malformed) {
+      T prototype, @Nullable T fallback) {
     @SuppressWarnings("unchecked") // a message's parser returns the message's class
     Parser<T> parser = (Parser<T>) prototype.getParserForType();
     return new GrpcMessageDecoder<>() {
@@ -130,10 +130,10 @@ final class PeerGrpc {
         try {
           return parser.parseFrom(payload.getBytes());
         } catch (IOException e) {
-          if (malformed == null) {
+          if (fallback == null) {
             throw new CodecException(e);
           }
-          return malformed;
+          return fallback;
         }
       }
 

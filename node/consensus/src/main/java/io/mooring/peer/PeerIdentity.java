@@ -2,9 +2,9 @@ package io.mooring.peer;
 
 import static java.lang.Long.toHexString;
 
+import io.mooring.api.internalpb.GreetingResponse;
+import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.MemberUrl;
 import io.mooring.net.dial.Connector;
 import io.mooring.net.tls.TlsSupport;
@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId unsigned
  * @param memberId unsigned and nonzero
  * @param version the Mooring version, for log messages
- * @param process a random nonzero number that distinguishes processes with the same member ID, such
- *     as one started on a copied data directory
+ * @param processNonce a random nonzero number that distinguishes processes with the same member ID,
+ *     such as one started on a copied data directory
  * @param peerUrls this member's peer URLs, which peers use until their member table lists this
  *     member
  * @param tls authenticates this member to its peers and verifies their certificates
@@ -31,7 +31,7 @@ public record PeerIdentity(
     long clusterId,
     long memberId,
     String version,
-    long process,
+    long processNonce,
     List<URI> peerUrls,
     TlsSupport tls) {
 
@@ -56,7 +56,7 @@ public record PeerIdentity(
         .setOldestProtocol(OLDEST_PROTOCOL)
         .setNewestProtocol(NEWEST_PROTOCOL)
         .setVersion(version)
-        .setProcess(process)
+        .setProcess(processNonce)
         .build();
   }
 
@@ -64,12 +64,12 @@ public record PeerIdentity(
    * Validates a peer's greeting.
    *
    * @param removed the members that were removed from the cluster
-   * @return the response; the stream must be closed unless it contains {@link Refusal#NONE}
+   * @return the response; the stream must be closed unless it contains {@link Rejection#NONE}
    */
-  PeerWelcome checkGreeting(PeerGreeting greeting, Set<Long> removed) {
+  GreetingResponse checkGreeting(PeerGreeting greeting, Set<Long> removed) {
     if (greeting.getClusterId() != clusterId) {
       return rejection(
-          Refusal.WRONG_CLUSTER,
+          Rejection.WRONG_CLUSTER,
           "cluster ID mismatch: this is "
               + toHexString(clusterId)
               + ", not "
@@ -77,18 +77,18 @@ public record PeerIdentity(
     }
     if (greeting.getTo() != memberId || greeting.getFrom() == memberId) {
       return rejection(
-          Refusal.WRONG_RECIPIENT,
+          Rejection.WRONG_RECIPIENT,
           "this is member " + toHexString(memberId) + ", not " + toHexString(greeting.getTo()));
     }
     if (removed.contains(greeting.getFrom())) {
       return rejection(
-          Refusal.REMOVED,
+          Rejection.REMOVED,
           "member " + toHexString(greeting.getFrom()) + " was removed from the cluster");
     }
     int protocol = Math.min(greeting.getNewestProtocol(), NEWEST_PROTOCOL);
     if (protocol < Math.max(greeting.getOldestProtocol(), OLDEST_PROTOCOL)) {
       return rejection(
-          Refusal.NO_COMMON_PROTOCOL,
+          Rejection.NO_COMMON_PROTOCOL,
           "member "
               + toHexString(greeting.getFrom())
               + " ("
@@ -104,7 +104,7 @@ public record PeerIdentity(
               + " to "
               + NEWEST_PROTOCOL);
     }
-    return PeerWelcome.newBuilder().setProtocol(protocol).setVersion(version).build();
+    return GreetingResponse.newBuilder().setProtocol(protocol).setVersion(version).build();
   }
 
   /**
@@ -122,7 +122,7 @@ public record PeerIdentity(
             || memberUrls.stream().anyMatch(url -> Connector.hasCertificateFor(session, url)));
   }
 
-  static PeerWelcome rejection(Refusal rejection, String text) {
-    return PeerWelcome.newBuilder().setRefusal(rejection).setText(text).build();
+  static GreetingResponse rejection(Rejection rejection, String text) {
+    return GreetingResponse.newBuilder().setRejection(rejection).setText(text).build();
   }
 }

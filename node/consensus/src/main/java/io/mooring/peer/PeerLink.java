@@ -42,8 +42,8 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   /** Non-null only while the link uses a dialed stream. */
   private @Nullable ReverseDialer reverseDialer;
 
-  /** The {@link PeerIdentity#process} in the member's latest greeting, or 0. */
-  private long senderProcess;
+  /** The {@link PeerIdentity#processNonce} in the member's latest greeting, or 0. */
+  private long senderProcessNonce;
 
   private boolean closed;
 
@@ -108,7 +108,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   void send(Message message) {
     boolean accepted = (stream != null || dialer.isConnecting()) && outbox.offer(message);
     if (!accepted) {
-      meter.sentFailures.increment();
+      meter.sendFailures.increment();
       reportUnreachable();
     }
   }
@@ -152,13 +152,13 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
    * Called when a process starts sending as this link's member. If it replaces an earlier process,
    * that process's routes (a reverse stream or an announced URL) no longer reach the member.
    */
-  void greeted(long process) {
-    boolean replaced = senderProcess != 0 && process != senderProcess;
-    senderProcess = process;
+  void onGreeting(long processNonce) {
+    boolean replaced = senderProcessNonce != 0 && processNonce != senderProcessNonce;
+    senderProcessNonce = processNonce;
     if (replaced && stream == null) {
       dialer.restart();
     } else if (replaced && (reverseDialer == null || movedTo != null)) {
-      broken(new PeerUnavailableException("replaced by another process"));
+      onStreamFailed(new PeerUnavailableException("replaced by another process"));
     }
     dialer.skipBackoff();
   }
@@ -166,9 +166,9 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   /**
    * Opens a reverse stream on a connection from the member, unless a dialed stream exists.
    *
-   * @param process the {@link PeerIdentity#process} that opened the connection
+   * @param processNonce the {@link PeerIdentity#processNonce} that opened the connection
    */
-  void openReverseStream(FrameChannel channel, long process) {
+  void openReverseStream(FrameChannel channel, long processNonce) {
     if (reverseDialer != null) {
       channel.close();
       return;
@@ -178,17 +178,17 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
             welcomed -> {
               if (closed
                   || reverseDialer != null
-                  || !network.sessions().isCurrent(memberId, process)) {
+                  || !network.sessions().isCurrent(memberId, processNonce)) {
                 welcomed.close();
               } else {
-                senderProcess = process;
+                senderProcessNonce = processNonce;
                 switchToStream(welcomed);
               }
             });
   }
 
   @Override
-  public void connected(OutgoingStream dialed, Target target) {
+  public void onConnected(OutgoingStream dialed, Target target) {
     reverseDialer = new ReverseDialer(network, memberId, client, target);
     if (!urls().contains(target.url())) {
       movedTo = List.of(target.url());
@@ -203,7 +203,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   }
 
   @Override
-  public void failed() {
+  public void onConnectFailed() {
     if (stream == null) {
       outbox.clear();
       reportUnreachable();
@@ -211,19 +211,19 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   }
 
   @Override
-  public void drained() {
+  public void onWritable() {
     flush();
   }
 
   @Override
-  public void pingIntervalElapsed() {
+  public void onPingInterval() {
     if (reverseDialer != null) {
       reverseDialer.tick();
     }
   }
 
   @Override
-  public void broken(Throwable cause) {
+  public void onStreamFailed(Throwable cause) {
     OutgoingStream lost = stream;
     if (lost == null) {
       return;
@@ -244,7 +244,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
         "connected to member {} {}, version {}",
         network.name(memberId),
         welcomed.route(),
-        welcomed.version());
+        welcomed.peerVersion());
     if (stream == null) {
       openSinceNs = network.raftLoop().nowNs();
     } else {
@@ -271,7 +271,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   private void reportUnreachable() {
     if (!unreachableReported) {
       unreachableReported = true;
-      network.events().unreachable(memberId);
+      network.events().onUnreachable(memberId);
     }
   }
 }

@@ -10,13 +10,13 @@ import java.util.function.BooleanSupplier;
 public final class PeerMeter {
 
   private static final long FIRST_ROUND_TRIP_BOUND_NS = 100_000;
-  private static final int ROUND_TRIP_BOUNDS = 16;
+  private static final int ROUND_TRIP_BUCKET_COUNT = 16;
 
   /** Bytes of Raft messages written to the stream. */
   public final LongAdder sentBytes = new LongAdder();
 
   /** Raft messages dropped because the stream was down or its outbox full. */
-  public final LongAdder sentFailures = new LongAdder();
+  public final LongAdder sendFailures = new LongAdder();
 
   /** Approximate size of the Raft messages received, in bytes. */
   public final LongAdder receivedBytes = new LongAdder();
@@ -24,14 +24,14 @@ public final class PeerMeter {
   /**
    * Incoming messages dropped because they were malformed or misaddressed, or the inbox was full.
    */
-  public final LongAdder receivedFailures = new LongAdder();
+  public final LongAdder receiveFailures = new LongAdder();
 
   /** Number of times that an open stream broke. */
   public final LongAdder disconnects = new LongAdder();
 
   /** Ping round-trip times. */
   public final Histogram roundTripsNs =
-      Histogram.doubling(FIRST_ROUND_TRIP_BOUND_NS, ROUND_TRIP_BOUNDS);
+      Histogram.doubling(FIRST_ROUND_TRIP_BOUND_NS, ROUND_TRIP_BUCKET_COUNT);
 
   /** Raft snapshots sent to the member. */
   public final SnapshotMeter snapshotsSent = new SnapshotMeter();
@@ -54,7 +54,7 @@ public final class PeerMeter {
   public static final class SnapshotMeter {
 
     private static final long FIRST_DURATION_BOUND_NS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final int DURATION_BOUNDS = 10;
+    private static final int DURATION_BUCKET_COUNT = 10;
 
     private final AtomicInteger inFlight = new AtomicInteger();
 
@@ -69,14 +69,14 @@ public final class PeerMeter {
 
     /** Durations of successful transfers, including installation. */
     public final Histogram durationsNs =
-        Histogram.doubling(FIRST_DURATION_BOUND_NS, DURATION_BOUNDS);
+        Histogram.doubling(FIRST_DURATION_BOUND_NS, DURATION_BUCKET_COUNT);
 
     private volatile long bytesBeforeLatest;
 
     SnapshotMeter() {}
 
-    /** Records the start of a transfer. Must be followed by {@link #ended}. */
-    void started() {
+    /** Records the start of a transfer. Must be followed by {@link #recordEnd}. */
+    void recordStart() {
       bytesBeforeLatest = bytes.sum();
       inFlight.incrementAndGet();
     }
@@ -86,11 +86,11 @@ public final class PeerMeter {
      *
      * @param installed whether the receiver installed the snapshot
      */
-    void ended(boolean installed, long tookNs) {
+    void recordEnd(boolean installed, long durationNs) {
       inFlight.decrementAndGet();
       if (installed) {
         succeeded.increment();
-        durationsNs.record(tookNs);
+        durationsNs.record(durationNs);
       } else {
         failed.increment();
       }

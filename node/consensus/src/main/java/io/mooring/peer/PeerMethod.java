@@ -3,12 +3,12 @@ package io.mooring.peer;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
-import io.mooring.api.internalpb.InitAnswer;
+import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.InitRequest;
-import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.InitResponse;
 import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.api.internalpb.PeerWelcome;
 import io.vertx.core.Future;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -30,7 +30,7 @@ public record PeerMethod<Q extends MessageLite, A extends MessageLite>(
     Q request,
     A response,
     @Nullable GreetingField<Q> greetingField,
-    @Nullable Function<PeerWelcome, A> rejection) {
+    @Nullable Function<GreetingResponse, A> rejection) {
 
   public static final PeerMethod<DescribeCluster, ClusterDescription> DESCRIBE =
       of(
@@ -39,11 +39,19 @@ public record PeerMethod<Q extends MessageLite, A extends MessageLite>(
           DescribeCluster.getDefaultInstance(),
           ClusterDescription.getDefaultInstance());
 
-  public static final PeerMethod<JoinRequest, JoinAnswer> JOIN =
-      of("Join", Access.ANYONE, JoinRequest.getDefaultInstance(), JoinAnswer.getDefaultInstance());
+  public static final PeerMethod<JoinRequest, JoinResponse> JOIN =
+      of(
+          "Join",
+          Access.ANYONE,
+          JoinRequest.getDefaultInstance(),
+          JoinResponse.getDefaultInstance());
 
-  static final PeerMethod<InitRequest, InitAnswer> INIT =
-      of("Init", Access.ANYONE, InitRequest.getDefaultInstance(), InitAnswer.getDefaultInstance());
+  static final PeerMethod<InitRequest, InitResponse> INIT =
+      of(
+          "Init",
+          Access.ANYONE,
+          InitRequest.getDefaultInstance(),
+          InitResponse.getDefaultInstance());
 
   /** Who may call a method. Each level includes the checks of the previous one. */
   public enum Access {
@@ -89,7 +97,7 @@ public record PeerMethod<Q extends MessageLite, A extends MessageLite>(
   }
 
   /** Returns a copy that responds to a rejected caller with the reason. */
-  public PeerMethod<Q, A> withRejection(Function<PeerWelcome, A> toResponse) {
+  public PeerMethod<Q, A> withRejection(Function<GreetingResponse, A> toResponse) {
     return new PeerMethod<>(name, access, request, response, greetingField, toResponse);
   }
 }

@@ -3,11 +3,11 @@ package io.mooring.peer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.api.internalpb.GreetingResponse;
+import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.MemberUrl;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
@@ -62,15 +62,15 @@ public final class PeerNetwork {
   /**
    * Maximum number of message batches waiting for their links. Each Raft iteration produces one.
    */
-  private static final int MAILBOX_BATCHES = 4_096;
+  private static final int MAX_MAILBOX_BATCHES = 4_096;
 
   /** Far larger than any cluster. */
   private static final int MAX_GUESTS = 32;
 
-  private final VertxLoop loop;
+  private final VertxLoop raftLoop;
   private final VertxLoop peerLoop;
   private final PeerIdentity self;
-  private final DirectoryGuard directories;
+  private final DirectoryGuard directoryGuard;
   private final PeerConfig config;
   private final PeerEvents events;
   private final HostResolver resolver;
@@ -115,32 +115,32 @@ public final class PeerNetwork {
       VertxLoop raftLoop,
       VertxLoop peerLoop,
       PeerIdentity self,
-      DirectoryGuard directories,
+      DirectoryGuard directoryGuard,
       PeerConfig config,
       PeerEvents events,
       List<PeerMethod<?, ?>> methods) {
-    this(raftLoop, peerLoop, self, directories, config, events, methods, HostResolver.SYSTEM);
+    this(raftLoop, peerLoop, self, directoryGuard, config, events, methods, HostResolver.SYSTEM);
   }
 
   PeerNetwork(
       VertxLoop raftLoop,
       VertxLoop peerLoop,
       PeerIdentity self,
-      DirectoryGuard directories,
+      DirectoryGuard directoryGuard,
       PeerConfig config,
       PeerEvents events,
       List<PeerMethod<?, ?>> methods,
       HostResolver resolver) {
     this.resolver = resolver;
-    this.loop = raftLoop;
+    this.raftLoop = raftLoop;
     this.peerLoop = peerLoop;
     this.self = self;
-    this.directories = directories;
+    this.directoryGuard = directoryGuard;
     this.config = config;
     this.events = events;
-    this.random = new Random(self.process());
-    this.outgoing = new Mailbox<>(loop, MAILBOX_BATCHES, this::deliver);
-    this.warnings = new PeerWarnings(loop);
+    this.random = new Random(self.processNonce());
+    this.outgoing = new Mailbox<>(raftLoop, MAX_MAILBOX_BATCHES, this::deliver);
+    this.warnings = new PeerWarnings(raftLoop);
     this.sessions = new PeerSessions(this);
     this.snapshots = new SnapshotSender(this);
     this.endpoint = new PeerEndpoint(this, methods);
@@ -154,11 +154,11 @@ public final class PeerNetwork {
   /**
    * Sends the messages from one Raft iteration, in order. Thread-safe and nonblocking. Messages
    * that cannot be sent are dropped, and their recipients are reported to {@link
-   * PeerEvents#unreachable}.
+   * PeerEvents#onUnreachable}.
    */
   public void send(List<Message> messages) {
     if (!messages.isEmpty() && !outgoing.offer(messages)) {
-      loop.execute(() -> messages.forEach(dropped -> events.unreachable(dropped.to())));
+      raftLoop.execute(() -> messages.forEach(dropped -> events.onUnreachable(dropped.to())));
     }
   }
 
@@ -167,11 +167,11 @@ public final class PeerNetwork {
    * are queued. Thread-safe and nonblocking.
    *
    * @param term the term in which this member is the leader
-   * @param ended called on the peer event loop when the transfer succeeds or fails; not called if
-   *     the member is removed or a newer transfer to it supersedes this one
+   * @param onFinished called on the peer event loop when the transfer succeeds or fails; not called
+   *     if the member is removed or a newer transfer to it supersedes this one
    */
-  public void sendSnapshot(long memberId, long term, SnapshotSource source, Runnable ended) {
-    peerLoop.execute(() -> snapshots.send(memberId, term, source, ended));
+  public void sendSnapshot(long memberId, long term, SnapshotSource source, Runnable onFinished) {
+    peerLoop.execute(() -> snapshots.send(memberId, term, source, onFinished));
   }
 
   /**
@@ -199,14 +199,14 @@ public final class PeerNetwork {
   }
 
   /** Sets the sink for incoming snapshots. Must be called before binding or connecting. */
-  public void receiveSnapshots(SnapshotSink sink) {
-    endpoint.receiveSnapshots(sink);
+  public void setSnapshotSink(SnapshotSink sink) {
+    endpoint.setSnapshotSink(sink);
   }
 
   /** Updates the links to match the current members. Thread-safe; the last call wins. */
   public void update(PeerAddresses current) {
     addresses = current;
-    loop.execute(this::updateLinks);
+    raftLoop.execute(this::updateLinks);
   }
 
   /**
@@ -214,9 +214,9 @@ public final class PeerNetwork {
    * Thread-safe.
    */
   public void markServed() {
-    loop.execute(
+    raftLoop.execute(
         () -> {
-          directories.markServed();
+          directoryGuard.markServed();
           pingIfChanged();
         });
   }
@@ -228,7 +228,7 @@ public final class PeerNetwork {
    */
   public void partitionFrom(LongPredicate members) {
     isPartitioned = members;
-    loop.execute(this::updateLinks);
+    raftLoop.execute(this::updateLinks);
   }
 
   /** Returns a meter for each member that was known or has connected since startup. Thread-safe. */
@@ -292,7 +292,7 @@ public final class PeerNetwork {
   public Future<Optional<ByteString>> callOnStream(
       Loop caller, long memberId, ByteString request, long timeoutNs) {
     Promise<Optional<ByteString>> response = caller.promise();
-    loop.execute(
+    raftLoop.execute(
         () -> {
           PeerLink link = links.get(memberId);
           if (link == null || !link.tryRequest(request, timeoutNs, response)) {
@@ -318,14 +318,14 @@ public final class PeerNetwork {
     if (sendingSinceNs == 0 || receivingSinceNs == 0) {
       return -1;
     }
-    long nowNs = loop.nowNs();
+    long nowNs = raftLoop.nowNs();
     return Math.max(0, Math.min(nowNs - sendingSinceNs, nowNs - receivingSinceNs));
   }
 
   /** Tells the peers whether this member's client ports are open. Thread-safe. */
   public void setClientPortsOpen(boolean open) {
     clientPortsOpen = open;
-    loop.execute(this::pingIfChanged);
+    raftLoop.execute(this::pingIfChanged);
   }
 
   boolean clientPortsOpen() {
@@ -340,8 +340,8 @@ public final class PeerNetwork {
 
   /** Closes every link. Thread-safe. */
   public Future<Void> close() {
-    Promise<Void> done = loop.promise();
-    loop.execute(
+    Promise<Void> done = raftLoop.promise();
+    raftLoop.execute(
         () -> {
           closed = true;
           links.values().forEach(PeerLink::close);
@@ -362,7 +362,7 @@ public final class PeerNetwork {
       for (Message message : batch) {
         PeerLink link = links.get(message.to());
         if (link == null) {
-          events.unreachable(message.to());
+          events.onUnreachable(message.to());
         } else {
           link.send(message);
           linksToFlush.add(link);
@@ -409,7 +409,7 @@ public final class PeerNetwork {
   // Package-private methods that must be called on the Raft event loop.
 
   /** Starts reading from an inbound connection. */
-  void accepted(FrameChannel channel, boolean reverse) {
+  void onAccepted(FrameChannel channel, boolean reverse) {
     if (reverse) {
       new ReverseAcceptor(this, channel).start();
     } else {
@@ -422,8 +422,8 @@ public final class PeerNetwork {
    *
    * @return the rejection to send to that peer, or null if there is no conflict
    */
-  @Nullable PeerWelcome mergeDirectoryIds(long memberId, DirectoryIds peerIds) {
-    long conflictingId = directories.mergeOrDetectConflict(memberId, peerIds, events.voters());
+  @Nullable GreetingResponse mergeDirectoryIds(long memberId, DirectoryIds peerIds) {
+    long conflictingId = directoryGuard.mergeOrDetectConflict(memberId, peerIds, events.voters());
     if (conflictingId != DirectoryGuard.NO_CONFLICT) {
       return directoryConflict(conflictingId);
     }
@@ -458,7 +458,7 @@ public final class PeerNetwork {
   // Package-private methods that may be called on any event loop.
 
   Loop raftLoop() {
-    return loop;
+    return raftLoop;
   }
 
   Loop peerLoop() {
@@ -486,16 +486,16 @@ public final class PeerNetwork {
    */
   void addGuest(PeerGreeting greeting) {
     long memberId = greeting.getFrom();
-    List<URI> urls = PeerAddresses.reachable(greeting.getPeerUrlsList());
-    boolean accepted = guests.containsKey(memberId) || guests.size() < MAX_GUESTS;
-    if (!urls.isEmpty() && accepted && !urls.equals(guests.put(memberId, urls))) {
-      loop.execute(this::updateLinks);
+    List<URI> urls = PeerAddresses.parseReachable(greeting.getPeerUrlsList());
+    boolean hasRoom = guests.containsKey(memberId) || guests.size() < MAX_GUESTS;
+    if (!urls.isEmpty() && hasRoom && !urls.equals(guests.put(memberId, urls))) {
+      raftLoop.execute(this::updateLinks);
     }
   }
 
   /** Returns the directory IDs that this member currently knows. */
-  DirectoryIds directories() {
-    return directories.ids();
+  DirectoryIds directoryIds() {
+    return directoryGuard.ids();
   }
 
   /**
@@ -503,36 +503,36 @@ public final class PeerNetwork {
    * history.
    */
   PeerGreeting streamGreeting(long to) {
-    return self.greeting(to).toBuilder().setDirectories(directories.ids()).build();
+    return self.greeting(to).toBuilder().setDirectories(directoryGuard.ids()).build();
   }
 
   /**
    * Validates a greeting with {@link PeerIdentity#checkGreeting} and compares its directory IDs. A
    * conflict takes precedence over a removal, which is only meaningful within the same history.
    */
-  PeerWelcome checkGreeting(PeerGreeting greeting) {
-    PeerWelcome welcome = self.checkGreeting(greeting, addresses.removed());
-    if (welcome.getRefusal() != Refusal.NONE && welcome.getRefusal() != Refusal.REMOVED) {
+  GreetingResponse checkGreeting(PeerGreeting greeting) {
+    GreetingResponse welcome = self.checkGreeting(greeting, addresses.removed());
+    if (welcome.getRejection() != Rejection.NONE && welcome.getRejection() != Rejection.REMOVED) {
       return welcome;
     }
-    long conflictingId = directories.findConflict(greeting.getFrom(), greeting.getDirectories());
+    long conflictingId = directoryGuard.findConflict(greeting.getFrom(), greeting.getDirectories());
     return conflictingId == DirectoryGuard.NO_CONFLICT ? welcome : directoryConflict(conflictingId);
   }
 
-  private PeerWelcome directoryConflict(long memberId) {
+  private GreetingResponse directoryConflict(long memberId) {
     String text =
         ("member %s previously ran with a different data directory; it has lost its data and must"
                     + " be")
                 .formatted(name(memberId))
             + " replaced";
-    return PeerIdentity.rejection(Refusal.OTHER_DIRECTORY, text).toBuilder()
-        .setDirectories(directories.ids())
+    return PeerIdentity.rejection(Rejection.OTHER_DIRECTORY, text).toBuilder()
+        .setDirectories(directoryGuard.ids())
         .build();
   }
 
   /** Moves a newly upgraded connection to the Raft event loop. */
   Future<FrameChannel> takeOver(Channel channel) {
-    return FrameChannel.takeOver(channel, loop, config.maxFrameBytes());
+    return FrameChannel.takeOver(channel, raftLoop, config.maxFrameBytes());
   }
 
   /**
@@ -584,7 +584,7 @@ public final class PeerNetwork {
 
   PeerClient newClient(PeerWarnings loopWarnings) {
     return new PeerClient(
-        loop.context().owner(),
+        raftLoop.context().owner(),
         self.tls(),
         resolver,
         loopWarnings,
@@ -593,6 +593,6 @@ public final class PeerNetwork {
   }
 
   GrpcServer newServer() {
-    return PeerGrpc.newServer(loop.context().owner(), config.maxFrameBytes());
+    return PeerGrpc.newServer(raftLoop.context().owner(), config.maxFrameBytes());
   }
 }

@@ -42,14 +42,14 @@ final class PeerOutbox {
   /**
    * Removes as many of the oldest messages as fit in one frame.
    *
-   * @param batchBytes the frame size limit, which only the first message may exceed
+   * @param maxBatchBytes the frame size limit, which only the first message may exceed
    */
-  PeerBatch poll(long batchBytes) {
+  PeerBatch poll(long maxBatchBytes) {
     PeerBatch.Builder batch = PeerBatch.newBuilder();
     long polledBytes = 0;
     while (!messages.isEmpty()) {
       long size = messages.getFirst().sizeBytes();
-      if (polledBytes > 0 && polledBytes + size > batchBytes) {
+      if (polledBytes > 0 && polledBytes + size > maxBatchBytes) {
         break;
       }
       polledBytes += size;

@@ -1,11 +1,11 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.GreetingResponse;
+import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerBatch;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.internalpb.RenewalResponse;
 import io.mooring.raft.core.Message;
@@ -45,7 +45,7 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   private List<URI> announcedUrls = List.of();
   private boolean greeted;
-  private boolean ended;
+  private boolean closed;
 
   /** Read by any thread. */
   private volatile boolean seemsDead;
@@ -56,7 +56,7 @@ final class PeerReceiver implements FrameChannel.Listener {
   private volatile @Nullable PeerFrame lastPing;
 
   /** Whether a ping has arrived in the current interval. */
-  private boolean pinged;
+  private boolean pingReceived;
 
   /** The sender; {@link #ANY_MEMBER} while it is unknown. */
   private long memberId;
@@ -78,36 +78,36 @@ final class PeerReceiver implements FrameChannel.Listener {
   }
 
   void start() {
-    network.raftLoop().timer(config.connectTimeoutNs(), this::greetingTimedOut);
+    network.raftLoop().timer(config.connectTimeoutNs(), this::onGreetingTimeout);
     channel.open(this);
   }
 
   @Override
-  public void received(PeerFrame frame) {
+  public void onFrame(PeerFrame frame) {
     switch (frame.getBodyCase()) {
-      case GREETING -> greeting(frame.getGreeting());
-      case BATCH -> batch(frame.getBatch());
-      case PING -> ping(frame);
-      case REQUEST -> request(frame.getRequest());
-      case WELCOME, PONG, RECEIVING, RESPONSE ->
+      case GREETING -> handleGreeting(frame.getGreeting());
+      case BATCH -> handleBatch(frame.getBatch());
+      case PING -> handlePing(frame);
+      case REQUEST -> handleRequest(frame.getRequest());
+      case GREETING_RESPONSE, PONG, RECEIVING, RESPONSE ->
           rejectAsMalformed("a response in place of a request");
       case BODY_NOT_SET -> rejectAsMalformed("an empty frame");
     }
   }
 
   @Override
-  public void unreadable() {
+  public void onUnreadableFrame() {
     rejectAsMalformed("unreadable frame");
   }
 
   @Override
-  public void closed(Throwable cause) {
+  public void onClosed(Throwable cause) {
     LOG.debug("the stream from member {} failed: {}", network.name(memberId), cause.toString());
-    end();
+    markClosed();
   }
 
-  private void greetingTimedOut() {
-    if (!greeted && !ended) {
+  private void onGreetingTimeout() {
+    if (!greeted && !closed) {
       rejectAsMalformed("missing handshake");
     }
   }
@@ -117,7 +117,7 @@ final class PeerReceiver implements FrameChannel.Listener {
    * indefinitely. Every sender pings, so inactivity means that it is gone.
    */
   private void checkLiveness() {
-    if (ended) {
+    if (closed) {
       return;
     }
     if (isRemoved() && removalTimer.tick()) {
@@ -126,7 +126,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
     if (channel.takeBytesArrived()) {
       liveness.reset();
-      if (!pinged) { // on a slow network, the ping is queued behind large entries
+      if (!pingReceived) { // on a slow network, the ping is queued behind large entries
         respond(PeerFrame.newBuilder().setReceiving(true));
       }
     } else if (liveness.tick()) {
@@ -134,13 +134,13 @@ final class PeerReceiver implements FrameChannel.Listener {
           .warnings()
           .warn(
               "closing the stream from member " + network.name(memberId) + ": it is unresponsive");
-      end();
+      markClosed();
       channel.close();
       return;
     }
-    pinged = false;
+    pingReceived = false;
     seemsDead =
-        ended || liveness.missedIntervals() >= config.linkTimeoutNs() / config.pingIntervalNs();
+        closed || liveness.missedIntervals() >= config.linkTimeoutNs() / config.pingIntervalNs();
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }
 
@@ -174,7 +174,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
   }
 
-  private void greeting(PeerGreeting greeting) {
+  private void handleGreeting(PeerGreeting greeting) {
     if (greeted) {
       rejectAsMalformed("duplicate handshake");
       return;
@@ -183,9 +183,9 @@ final class PeerReceiver implements FrameChannel.Listener {
       rejectAsMalformed("handshake from a member other than " + network.name(memberId));
       return;
     }
-    announcedUrls = PeerAddresses.reachable(greeting.getPeerUrlsList());
-    PeerWelcome result = sessions.accept(greeting, this);
-    if (result.getRefusal() != Refusal.NONE) {
+    announcedUrls = PeerAddresses.parseReachable(greeting.getPeerUrlsList());
+    GreetingResponse result = sessions.accept(greeting, this);
+    if (result.getRejection() != Rejection.NONE) {
       rejectMember(greeting.getFrom(), result);
       return;
     }
@@ -194,22 +194,23 @@ final class PeerReceiver implements FrameChannel.Listener {
     if (result.getProtocol() == ReleaseCheck.AMBIGUOUS_PROTOCOL) {
       channel.write(ReleaseCheck.REJECTION_IF_TOO_OLD);
     }
-    respond(PeerFrame.newBuilder().setWelcome(result.toBuilder().setAcceptsRequests(true)));
+    respond(
+        PeerFrame.newBuilder().setGreetingResponse(result.toBuilder().setAcceptsRequests(true)));
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }
 
-  private void ping(PeerFrame frame) {
-    pinged = true;
+  private void handlePing(PeerFrame frame) {
+    pingReceived = true;
     lastPing = frame;
     if (frame.hasDirectories() && greeted) {
-      PeerWelcome rejection = network.mergeDirectoryIds(memberId, frame.getDirectories());
+      GreetingResponse rejection = network.mergeDirectoryIds(memberId, frame.getDirectories());
       if (rejection != null) {
         rejectMember(memberId, rejection);
         return;
       }
     }
     if (frame.hasCapacity() && greeted) {
-      network.events().capacityReported(memberId, frame.getCapacity());
+      network.events().onCapacityReported(memberId, frame.getCapacity());
     }
     respond(PeerFrame.newBuilder().setPong(frame.getPing()));
   }
@@ -230,7 +231,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     return true;
   }
 
-  private void request(RenewalRequest request) {
+  private void handleRequest(RenewalRequest request) {
     if (!admitSender()) {
       return;
     }
@@ -243,13 +244,13 @@ final class PeerReceiver implements FrameChannel.Listener {
               if (result.succeeded()) {
                 response.setPayload(result.result());
               }
-              if (!ended) {
+              if (!closed) {
                 respond(PeerFrame.newBuilder().setResponse(response));
               }
             });
   }
 
-  private void batch(PeerBatch batch) {
+  private void handleBatch(PeerBatch batch) {
     if (!admitSender()) {
       return;
     }
@@ -259,7 +260,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     for (PeerMessage encoded : batch.getMessagesList()) {
       Message message = network.decode(encoded, memberId);
       if (message == null) {
-        meter.receivedFailures.increment();
+        meter.receiveFailures.increment();
         network
             .warnings()
             .warn(
@@ -271,8 +272,8 @@ final class PeerReceiver implements FrameChannel.Listener {
       messages.add(message);
     }
     meter.receivedBytes.add(bytes);
-    if (!messages.isEmpty() && !network.events().received(messages, bytes)) {
-      meter.receivedFailures.add(messages.size());
+    if (!messages.isEmpty() && !network.events().onMessages(messages, bytes)) {
+      meter.receiveFailures.add(messages.size());
       // Raft resends anything that matters, and its in-flight limits make this rare.
       LOG.debug(
           "receive queue full: dropped {} messages from {}",
@@ -282,18 +283,18 @@ final class PeerReceiver implements FrameChannel.Listener {
   }
 
   /** Closes the stream because another process has taken over as this member. */
-  void replaced(String reason) {
-    if (!ended) {
+  void closeAsReplaced(String reason) {
+    if (!closed) {
       network
           .warnings()
           .warn("closing the stream from member " + network.name(memberId) + ": " + reason);
-      reject(PeerIdentity.rejection(Refusal.TWICE, reason));
+      reject(PeerIdentity.rejection(Rejection.TWICE, reason));
     }
   }
 
-  private void rejectAsMalformed(String what) {
-    network.warnings().warn("rejected a peer stream: " + what);
-    reject(PeerIdentity.rejection(Refusal.MALFORMED, what));
+  private void rejectAsMalformed(String reason) {
+    network.warnings().warn("rejected a peer stream: " + reason);
+    reject(PeerIdentity.rejection(Rejection.MALFORMED, reason));
   }
 
   private boolean isRemoved() {
@@ -301,27 +302,27 @@ final class PeerReceiver implements FrameChannel.Listener {
   }
 
   private void rejectAsRemoved() {
-    reject(PeerIdentity.rejection(Refusal.REMOVED, "removed from the cluster"));
+    reject(PeerIdentity.rejection(Rejection.REMOVED, "removed from the cluster"));
   }
 
-  private void rejectMember(long senderId, PeerWelcome rejection) {
+  private void rejectMember(long senderId, GreetingResponse rejection) {
     network
         .warnings()
         .warn("rejected member " + network.name(senderId) + ": " + rejection.getText());
     reject(rejection);
   }
 
-  private void reject(PeerWelcome rejection) {
-    end();
-    channel.write(PeerFrame.newBuilder().setWelcome(rejection).build());
+  private void reject(GreetingResponse rejection) {
+    markClosed();
+    channel.write(PeerFrame.newBuilder().setGreetingResponse(rejection).build());
     channel.closeAfter(config.connectTimeoutNs());
   }
 
-  private void end() {
-    ended = true;
+  private void markClosed() {
+    closed = true;
     seemsDead = true;
     if (greeted) {
-      sessions.streamEnded(memberId, this);
+      sessions.onStreamClosed(memberId, this);
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.GreetingResponse;
+import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.MemberUrl;
 import java.net.URI;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If the current process's stream is closed or unresponsive, the new process is accepted
  * immediately, so a member that restarts after a power failure doesn't have to wait for its old
  * stream to time out. A process that keeps being rejected {@linkplain
- * PeerEvents#rejectedAsDuplicate exits}. Confined to the Raft event loop unless a method says
+ * PeerEvents#onRejectedAsDuplicate exits}. Confined to the Raft event loop unless a method says
  * otherwise.
  */
 final class PeerSessions {
@@ -41,13 +41,13 @@ final class PeerSessions {
   /**
    * A process that is sending as a member.
    *
-   * @param process see {@link PeerIdentity#process}
+   * @param processNonce see {@link PeerIdentity#processNonce}
    * @param hasRegisteredUrls whether the peer URLs in its greeting match the member table
    * @param sinceNs the time since which it has had a responsive stream
    * @param streams never empty, newest last; there are several while it switches connections
    */
   private record Session(
-      long process, boolean hasRegisteredUrls, long sinceNs, List<PeerReceiver> streams) {
+      long processNonce, boolean hasRegisteredUrls, long sinceNs, List<PeerReceiver> streams) {
 
     boolean isAlive() {
       for (int i = 0; i < streams.size(); i++) {
@@ -70,17 +70,18 @@ final class PeerSessions {
   /**
    * Accepts or rejects the greeting on a Raft stream.
    *
-   * @return the response; the stream must be closed unless it contains {@link Refusal#NONE}
+   * @return the response; the stream must be closed unless it contains {@link Rejection#NONE}
    */
-  PeerWelcome accept(PeerGreeting greeting, PeerReceiver stream) {
-    PeerWelcome welcome = network.checkGreeting(greeting);
-    if (welcome.getRefusal() == Refusal.NONE || welcome.getRefusal() == Refusal.OTHER_DIRECTORY) {
+  GreetingResponse accept(PeerGreeting greeting, PeerReceiver stream) {
+    GreetingResponse welcome = network.checkGreeting(greeting);
+    if (welcome.getRejection() == Rejection.NONE
+        || welcome.getRejection() == Rejection.OTHER_DIRECTORY) {
       network.mergeDirectoryIds(greeting.getFrom(), greeting.getDirectories());
     }
-    if (welcome.getRefusal() == Refusal.NONE) {
+    if (welcome.getRejection() == Rejection.NONE) {
       String duplicateReason = registerSender(greeting, stream);
       if (duplicateReason != null) {
-        return PeerIdentity.rejection(Refusal.TWICE, duplicateReason);
+        return PeerIdentity.rejection(Rejection.TWICE, duplicateReason);
       }
       network.addGuest(greeting);
     }
@@ -96,12 +97,12 @@ final class PeerSessions {
     long memberId = greeting.getFrom();
     List<URI> memberUrls = network.addresses().urls().get(memberId);
     boolean hasRegisteredUrls =
-        PeerAddresses.reachable(greeting.getPeerUrlsList()).equals(memberUrls);
+        PeerAddresses.parseReachable(greeting.getPeerUrlsList()).equals(memberUrls);
     Session current = sessions.get(memberId);
-    long process = greeting.getProcess();
+    long processNonce = greeting.getProcess();
     long sinceNs = network.raftLoop().nowNs();
     List<PeerReceiver> streams = new ArrayList<>();
-    if (current != null && current.process != process && process != 0) {
+    if (current != null && current.processNonce != processNonce && processNonce != 0) {
       String duplicateReason =
           "member "
               + Long.toHexString(memberId)
@@ -110,22 +111,22 @@ final class PeerSessions {
       if (current.isAlive() && (current.hasRegisteredUrls || !hasRegisteredUrls)) {
         return duplicateReason;
       }
-      current.streams.forEach(old -> old.replaced(duplicateReason));
+      current.streams.forEach(old -> old.closeAsReplaced(duplicateReason));
     } else if (current != null) {
       sinceNs = current.isAlive() ? current.sinceNs : sinceNs;
       streams.addAll(current.streams);
     }
     streams.add(stream);
-    sessions.put(memberId, new Session(process, hasRegisteredUrls, sinceNs, streams));
+    sessions.put(memberId, new Session(processNonce, hasRegisteredUrls, sinceNs, streams));
     PeerLink link = network.link(memberId);
     if (link != null) {
-      link.greeted(process);
+      link.onGreeting(processNonce);
     }
     return null;
   }
 
   /** Removes a stream from its session, and removes the session if that was its last stream. */
-  void streamEnded(long memberId, PeerReceiver stream) {
+  void onStreamClosed(long memberId, PeerReceiver stream) {
     Session old = sessions.get(memberId);
     if (old == null) {
       return;
@@ -134,18 +135,19 @@ final class PeerSessions {
     if (rest.isEmpty()) {
       sessions.remove(memberId);
     } else {
-      sessions.put(memberId, new Session(old.process, old.hasRegisteredUrls, old.sinceNs, rest));
+      sessions.put(
+          memberId, new Session(old.processNonce, old.hasRegisteredUrls, old.sinceNs, rest));
     }
   }
 
   /** Returns whether a Raft stream from a member is open and responsive. */
-  boolean receivesFrom(long memberId) {
+  boolean isReceivingFrom(long memberId) {
     return receivingSinceNs(memberId) != 0;
   }
 
   /**
-   * Returns when {@link #receivesFrom} became true, on the event loop's clock, or 0 if it is false.
-   * Thread-safe.
+   * Returns when {@link #isReceivingFrom} became true, on the event loop's clock, or 0 if it is
+   * false. Thread-safe.
    */
   long receivingSinceNs(long memberId) {
     Session session = sessions.get(memberId);
@@ -159,9 +161,9 @@ final class PeerSessions {
   }
 
   /** Returns whether a process is the member's current sender. */
-  boolean isCurrent(long memberId, long process) {
+  boolean isCurrent(long memberId, long processNonce) {
     Session session = sessions.get(memberId);
-    return session != null && session.process == process;
+    return session != null && session.processNonce == processNonce;
   }
 
   /**

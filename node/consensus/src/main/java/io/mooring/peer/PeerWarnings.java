@@ -20,7 +20,7 @@ final class PeerWarnings {
   private static final long LOG_INTERVAL_NS = TimeUnit.MINUTES.toNanos(5);
 
   /** Untrusted peers control parts of the messages, so the oldest are evicted beyond this limit. */
-  private static final int MAX_TEXTS = 100;
+  private static final int MAX_TRACKED_MESSAGES = 100;
 
   private final Loop loop;
 
@@ -39,7 +39,7 @@ final class PeerWarnings {
       return;
     }
     throttles.remove(text);
-    if (throttles.size() >= MAX_TEXTS) {
+    if (throttles.size() >= MAX_TRACKED_MESSAGES) {
       throttles.remove(throttles.keySet().iterator().next());
     }
     throttles.put(text, throttle);

@@ -2,9 +2,9 @@ package io.mooring.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import io.mooring.api.internalpb.GreetingResponse;
+import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerFrame;
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.Version;
 
 /**
@@ -21,9 +21,9 @@ final class ReleaseCheck {
   static final int AMBIGUOUS_PROTOCOL = 1;
 
   /** Both members log this text. */
-  static final PeerWelcome TOO_OLD =
+  static final GreetingResponse TOO_OLD =
       PeerIdentity.rejection(
-          Refusal.NO_COMMON_PROTOCOL,
+          Rejection.NO_COMMON_PROTOCOL,
           "the releases are too far apart for a rolling upgrade; first upgrade all members to"
               + " Mooring "
               + Version.OLDEST_PEER
@@ -37,7 +37,7 @@ final class ReleaseCheck {
    */
   static final PeerFrame REJECTION_IF_TOO_OLD =
       PeerFrame.newBuilder()
-          .setWelcome(TOO_OLD)
+          .setGreetingResponse(TOO_OLD)
           .setUnknownFields( // serialized after the known fields
               UnknownFieldSet.newBuilder()
                   .addField(
@@ -51,7 +51,7 @@ final class ReleaseCheck {
   private ReleaseCheck() {}
 
   /** Returns whether the peer that accepted this member's greeting is too old. */
-  static boolean isTooOld(PeerWelcome welcome) {
+  static boolean isTooOld(GreetingResponse welcome) {
     return !welcome.getAcceptsRequests();
   }
 }

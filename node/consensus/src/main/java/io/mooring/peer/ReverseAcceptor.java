@@ -1,9 +1,9 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.GreetingResponse;
+import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,14 +24,14 @@ final class ReverseAcceptor implements FrameChannel.Listener {
   }
 
   void start() {
-    network.raftLoop().timer(network.config().connectTimeoutNs(), this::unreadable);
+    network.raftLoop().timer(network.config().connectTimeoutNs(), this::onUnreadableFrame);
     channel.open(this);
   }
 
   @Override
-  public void received(PeerFrame frame) {
+  public void onFrame(PeerFrame frame) {
     if (!frame.hasGreeting()) {
-      unreadable();
+      onUnreadableFrame();
       return;
     }
     PeerGreeting greeting = frame.getGreeting();
@@ -46,8 +46,8 @@ final class ReverseAcceptor implements FrameChannel.Listener {
   }
 
   private @Nullable String rejectionReason(PeerGreeting greeting, @Nullable PeerLink link) {
-    PeerWelcome welcome = network.checkGreeting(greeting);
-    if (welcome.getRefusal() != Refusal.NONE) {
+    GreetingResponse welcome = network.checkGreeting(greeting);
+    if (welcome.getRejection() != Rejection.NONE) {
       return welcome.getText();
     }
     if (link == null) {
@@ -62,14 +62,14 @@ final class ReverseAcceptor implements FrameChannel.Listener {
   }
 
   @Override
-  public void unreadable() {
+  public void onUnreadableFrame() {
     if (!decided) {
       reject("a process that sent no handshake");
     }
   }
 
   @Override
-  public void closed(Throwable cause) {
+  public void onClosed(Throwable cause) {
     decided = true;
   }
 

@@ -50,7 +50,7 @@ final class ReverseDialer {
    * interval.
    */
   void tick() {
-    if (network.sessions().receivesFrom(memberId)) {
+    if (network.sessions().isReceivingFrom(memberId)) {
       warningTimer.reset();
       return;
     }
@@ -75,13 +75,13 @@ final class ReverseDialer {
         .upgrade(target.url(), target.address(), FrameChannel.REVERSE_PATH)
         .compose(network::takeOver)
         .onComplete(done -> connecting = false)
-        .onSuccess(this::offer)
+        .onSuccess(this::startReceiving)
         .onFailure(
             cause ->
                 failureReason = "the reverse connection failed: " + ConnectFailure.reason(cause));
   }
 
-  private void offer(FrameChannel channel) {
+  private void startReceiving(FrameChannel channel) {
     receiver = new PeerReceiver(network, channel, memberId);
     receiver.start();
     channel.write(PeerFrame.newBuilder().setGreeting(network.self().greeting(memberId)).build());

@@ -1,10 +1,10 @@
 package io.mooring.peer;
 
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.PeerWelcome.Refusal;
-import io.mooring.api.internalpb.TransferAnswer;
+import io.mooring.api.internalpb.GreetingResponse;
+import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
+import io.mooring.api.internalpb.TransferResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.raft.core.Message;
 import io.vertx.grpc.server.GrpcServerRequest;
@@ -24,7 +24,7 @@ final class SnapshotReceiver {
 
   private final PeerNetwork network;
   private final Loop loop;
-  private final GrpcServerRequest<TransferFrame, TransferAnswer> request;
+  private final GrpcServerRequest<TransferFrame, TransferResponse> request;
   private final SnapshotSink sink;
 
   /** Expires if the sender disappears. A live sender keeps pinging. */
@@ -40,12 +40,12 @@ final class SnapshotReceiver {
 
   private long startedNs;
   private long loadedChunks;
-  private boolean complete;
+  private boolean lastChunkLoaded;
   private boolean ended;
 
   SnapshotReceiver(
       PeerNetwork network,
-      GrpcServerRequest<TransferFrame, TransferAnswer> request,
+      GrpcServerRequest<TransferFrame, TransferResponse> request,
       SnapshotSink sink) {
     this.network = network;
     this.loop = network.peerLoop();
@@ -57,11 +57,11 @@ final class SnapshotReceiver {
 
   void start() {
     request.pause();
-    request.handler(this::received);
-    request.exceptionHandler(cause -> broken(cause.toString()));
-    request.errorHandler(error -> broken(error.toString()));
-    request.invalidMessageHandler(invalid -> reject(Refusal.MALFORMED, "unreadable frame"));
-    request.endHandler(end -> senderFinished());
+    request.handler(this::onFrame);
+    request.exceptionHandler(cause -> onInterrupted(cause.toString()));
+    request.errorHandler(error -> onInterrupted(error.toString()));
+    request.invalidMessageHandler(invalid -> reject(Rejection.MALFORMED, "unreadable frame"));
+    request.endHandler(end -> onSenderFinished());
     request.connection().pingHandler(ping -> liveness.reset());
     loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
     request.fetch(1);
@@ -72,41 +72,41 @@ final class SnapshotReceiver {
       return;
     }
     if (liveness.tick()) {
-      broken("the sender is unresponsive");
+      onInterrupted("the sender is unresponsive");
       request.connection().close();
     } else {
       loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
     }
   }
 
-  private void received(TransferFrame frame) {
+  private void onFrame(TransferFrame frame) {
     if (ended) {
       return;
     }
     liveness.reset();
     switch (frame.getBodyCase()) {
-      case HEADER -> header(frame.getHeader());
-      case CHUNK -> chunk(frame.getChunk().toByteArray());
-      case END -> senderFinished();
-      case BODY_NOT_SET -> reject(Refusal.MALFORMED, "an empty frame");
+      case HEADER -> handleHeader(frame.getHeader());
+      case CHUNK -> handleChunk(frame.getChunk().toByteArray());
+      case END -> onSenderFinished();
+      case BODY_NOT_SET -> reject(Rejection.MALFORMED, "an empty frame");
     }
   }
 
-  private void header(TransferHeader header) {
+  private void handleHeader(TransferHeader header) {
     if (incoming != null) {
-      reject(Refusal.MALFORMED, "a second header");
+      reject(Rejection.MALFORMED, "a second header");
       return;
     }
-    PeerWelcome welcome = network.checkGreeting(header.getGreeting());
-    if (welcome.getRefusal() != Refusal.NONE) {
-      reject(welcome.getRefusal(), welcome.getText());
+    GreetingResponse welcome = network.checkGreeting(header.getGreeting());
+    if (welcome.getRejection() != Rejection.NONE) {
+      reject(welcome.getRejection(), welcome.getText());
       return;
     }
     network.addGuest(header.getGreeting());
     memberId = header.getGreeting().getFrom();
     Message message = network.decode(header.getSnapshot(), memberId);
     if (!(message instanceof Message.InstallSnapshot snapshot) || !isExpected(snapshot)) {
-      reject(Refusal.MALFORMED, "the header does not describe a snapshot for this member");
+      reject(Rejection.MALFORMED, "the header does not describe a snapshot for this member");
       return;
     }
     loadedChunks = header.getFirstChunk();
@@ -114,10 +114,10 @@ final class SnapshotReceiver {
         sink.begin(
             loop,
             new SnapshotSink.Header(
-                snapshot, header.getLeastBytes(), header.getTransferId(), loadedChunks));
+                snapshot, header.getMinBytes(), header.getTransferId(), loadedChunks));
     if (incoming == null) {
       reject(
-          Refusal.NONE,
+          Rejection.NONE,
           loadedChunks == 0
               ? "another snapshot is being received or installed"
               : "the snapshot can no longer be resumed");
@@ -125,7 +125,7 @@ final class SnapshotReceiver {
     }
     startedNs = loop.nowNs();
     meter = network.meter(memberId).snapshotsReceived;
-    meter.started();
+    meter.recordStart();
     LOG.info(
         "receiving a Raft snapshot from member {} at {}, starting with chunk {}",
         network.name(memberId),
@@ -144,57 +144,57 @@ final class SnapshotReceiver {
         : snapshot.isWellFormed();
   }
 
-  private void chunk(byte[] bytes) {
+  private void handleChunk(byte[] bytes) {
     SnapshotSink.Incoming target = incoming;
-    if (target == null || complete) {
-      reject(Refusal.MALFORMED, "a chunk before the header or after the last chunk");
+    if (target == null || lastChunkLoaded) {
+      reject(Rejection.MALFORMED, "a chunk before the header or after the last chunk");
       return;
     }
     if (meter != null) {
       meter.bytes.add(bytes.length);
     }
     target
-        .chunk(bytes)
-        .onSuccess(last -> loaded(target, last))
-        .onFailure(cause -> reject(Refusal.NONE, String.valueOf(cause.getMessage())));
+        .loadChunk(bytes)
+        .onSuccess(last -> onChunkLoaded(target, last))
+        .onFailure(cause -> reject(Rejection.NONE, String.valueOf(cause.getMessage())));
   }
 
-  private void loaded(SnapshotSink.Incoming target, boolean last) {
+  private void onChunkLoaded(SnapshotSink.Incoming target, boolean last) {
     if (ended) {
       return;
     }
-    complete = last;
+    lastChunkLoaded = last;
     loadedChunks++;
     if (!last) {
-      TransferAnswer acknowledgement =
-          TransferAnswer.newBuilder().setLoadedChunks(loadedChunks).build();
+      TransferResponse acknowledgement =
+          TransferResponse.newBuilder().setLoadedChunks(loadedChunks).build();
       PeerGrpc.respond(() -> request.response().write(acknowledgement));
     }
     request.fetch(1);
     if (last) {
       target
           .install()
-          .onSuccess(this::installed)
-          .onFailure(cause -> reject(Refusal.NONE, String.valueOf(cause.getMessage())));
+          .onSuccess(this::onInstallFinished)
+          .onFailure(cause -> reject(Rejection.NONE, String.valueOf(cause.getMessage())));
     }
   }
 
-  private void installed(boolean installed) {
+  private void onInstallFinished(boolean installed) {
     if (!ended) {
       end(installed);
       String text = installed ? "installed" : "not needed, or installing it failed";
-      respond(TransferAnswer.newBuilder().setInstalled(installed).setText(text).build());
+      respond(TransferResponse.newBuilder().setInstalled(installed).setText(text).build());
     }
   }
 
   /** Called for the end frame that follows the last chunk, and when the stream ends. */
-  private void senderFinished() {
-    if (!complete) {
-      reject(Refusal.MALFORMED, "the stream ended before the last chunk");
+  private void onSenderFinished() {
+    if (!lastChunkLoaded) {
+      reject(Rejection.MALFORMED, "the stream ended before the last chunk");
     }
   }
 
-  private void broken(String reason) {
+  private void onInterrupted(String reason) {
     if (!ended) {
       end(false);
       if (incoming != null) {
@@ -207,11 +207,11 @@ final class SnapshotReceiver {
     }
   }
 
-  private void reject(Refusal rejection, String text) {
+  private void reject(Rejection rejection, String text) {
     if (!ended) {
       LOG.warn("rejected the Raft snapshot from member {}: {}", network.name(memberId), text);
       abandon();
-      respond(TransferAnswer.newBuilder().setRefusal(rejection).setText(text).build());
+      respond(TransferResponse.newBuilder().setRejection(rejection).setText(text).build());
     }
   }
 
@@ -225,11 +225,11 @@ final class SnapshotReceiver {
   private void end(boolean installed) {
     ended = true;
     if (meter != null) {
-      meter.ended(installed, loop.nowNs() - startedNs);
+      meter.recordEnd(installed, loop.nowNs() - startedNs);
     }
   }
 
-  private void respond(TransferAnswer response) {
+  private void respond(TransferResponse response) {
     PeerGrpc.respond(() -> request.response().end(response));
   }
 }

@@ -1,10 +1,10 @@
 package io.mooring.peer;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.mooring.api.internalpb.TransferAnswer;
 import io.mooring.api.internalpb.TransferEnd;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
+import io.mooring.api.internalpb.TransferResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.dial.ConnectFailure;
 import io.mooring.raft.core.Message;
@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends Raft snapshots to other members: at most one per member and {@link #MAX_RUNNING}
- * concurrently, with the rest queued. Confined to the peer event loop.
+ * Sends Raft snapshots to other members: at most one per member and {@link
+ * #MAX_CONCURRENT_TRANSFERS} concurrently, with the rest queued. Confined to the peer event loop.
  *
  * <p>When a transfer ends, Raft requests a new snapshot on the next heartbeat. A failure is
  * therefore reported to Raft only after a delay, which doubles each time. Otherwise a member with a
@@ -37,7 +37,7 @@ final class SnapshotSender {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
 
   /** Each transfer keeps a read view of the engine open and consumes disk and network bandwidth. */
-  static final int MAX_RUNNING = 2;
+  static final int MAX_CONCURRENT_TRANSFERS = 2;
 
   /** The maximum backoff, as a multiple of the link timeout: 32 s with the default settings. */
   private static final int MAX_DELAY_FACTOR = 16;
@@ -62,7 +62,7 @@ final class SnapshotSender {
 
   /** A snapshot requested by Raft or for a repair. There is at most one per member. */
   private record Request(
-      long memberId, long term, List<URI> urls, SnapshotSource source, Runnable ended) {}
+      long memberId, long term, List<URI> urls, SnapshotSource source, Runnable onFinished) {}
 
   SnapshotSender(PeerNetwork network) {
     this.network = network;
@@ -72,16 +72,16 @@ final class SnapshotSender {
   }
 
   /** Starts or queues a transfer; see {@link PeerNetwork#sendSnapshot}. */
-  void send(long memberId, long term, SnapshotSource source, Runnable ended) {
+  void send(long memberId, long term, SnapshotSource source, Runnable onFinished) {
     List<URI> urls = network.callUrls(memberId);
     if (closed || urls == null) {
-      ended.run();
+      onFinished.run();
       return;
     }
     // Any earlier request is from an earlier term, or the member no longer needs that snapshot.
     cancel(memberId, "superseded by a newer snapshot");
-    waiting.add(new Request(memberId, term, urls, source, ended));
-    startWaiting();
+    waiting.add(new Request(memberId, term, urls, source, onFinished));
+    startQueuedTransfers();
   }
 
   /**
@@ -108,7 +108,7 @@ final class SnapshotSender {
     removed.removeAll(members);
     backoffs.keySet().retainAll(members);
     removed.forEach(memberId -> cancel(memberId, "the member was removed"));
-    startWaiting();
+    startQueuedTransfers();
   }
 
   /** Cancels all transfers without running their callbacks, since Raft no longer waits for them. */
@@ -134,8 +134,8 @@ final class SnapshotSender {
     }
   }
 
-  private void startWaiting() {
-    while (!closed && running.size() < MAX_RUNNING && !waiting.isEmpty()) {
+  private void startQueuedTransfers() {
+    while (!closed && running.size() < MAX_CONCURRENT_TRANSFERS && !waiting.isEmpty()) {
       Request request = waiting.remove();
       Transfer transfer = new Transfer(request);
       running.put(request.memberId, transfer);
@@ -143,23 +143,23 @@ final class SnapshotSender {
     }
   }
 
-  private void transferEnded(Request request, boolean installed) {
+  private void onTransferEnded(Request request, boolean installed) {
     long memberId = request.memberId;
     running.remove(memberId);
     if (installed) {
       backoffs.remove(memberId);
-      request.ended.run();
+      request.onFinished.run();
     } else {
       failed.put(memberId, request);
       long delayNs = backoffs.computeIfAbsent(memberId, id -> newBackoff()).nextDelayNs();
       loop.timer(delayNs, () -> reportFailed(request));
     }
-    startWaiting();
+    startQueuedTransfers();
   }
 
   private void reportFailed(Request request) {
     if (failed.remove(request.memberId, request)) {
-      request.ended.run();
+      request.onFinished.run();
     }
   }
 
@@ -176,7 +176,7 @@ final class SnapshotSender {
   private final class Transfer {
 
     private final Request request;
-    private final String name;
+    private final String memberName;
     private final PeerMeter.SnapshotMeter meter;
     private final long id = network.random().nextLong();
     private final ChunkWindow window = new ChunkWindow();
@@ -198,20 +198,20 @@ final class SnapshotSender {
 
     Transfer(Request request) {
       this.request = request;
-      this.name = network.name(request.memberId);
+      this.memberName = network.name(request.memberId);
       this.meter = network.meter(request.memberId).snapshotsSent;
     }
 
     void start() {
       startedNs = loop.nowNs();
-      meter.started();
+      meter.recordStart();
       tick();
     }
 
     /** Stops the transfer without running its completion callback. */
     void cancel(String reason) {
       if (!ended) {
-        LOG.warn("stopped sending a Raft snapshot to member {}: {}", name, reason);
+        LOG.warn("stopped sending a Raft snapshot to member {}: {}", memberName, reason);
         end(false);
       }
     }
@@ -241,7 +241,7 @@ final class SnapshotSender {
       return request
           .source
           .open(loop)
-          .onFailure(this::readFailed)
+          .onFailure(this::onReadFailed)
           .onSuccess(
               opened -> {
                 if (ended) {
@@ -258,10 +258,10 @@ final class SnapshotSender {
         return;
       }
       reading = true;
-      from.next().onFailure(this::readFailed).onSuccess(this::read);
+      from.next().onFailure(this::onReadFailed).onSuccess(this::onChunkRead);
     }
 
-    private void read(byte @Nullable [] chunk) {
+    private void onChunkRead(byte @Nullable [] chunk) {
       reading = false;
       stallTimer.reset();
       if (chunk == null) {
@@ -275,27 +275,27 @@ final class SnapshotSender {
       }
     }
 
-    private void readFailed(Throwable cause) {
+    private void onReadFailed(Throwable cause) {
       fail("failed to read this member's state: " + cause.getMessage());
     }
 
-    private void installed() {
-      LOG.info("member {} installed the Raft snapshot ({} bytes)", name, sentBytes);
+    private void onInstalled() {
+      LOG.info("member {} installed the Raft snapshot ({} bytes)", memberName, sentBytes);
       end(true);
-      transferEnded(request, true);
+      onTransferEnded(request, true);
     }
 
     private void fail(@Nullable String reason) {
       if (!ended) {
-        LOG.warn("member {} did not install the Raft snapshot: {}", name, reason);
+        LOG.warn("member {} did not install the Raft snapshot: {}", memberName, reason);
         end(false);
-        transferEnded(request, false);
+        onTransferEnded(request, false);
       }
     }
 
     private void end(boolean installed) {
       ended = true;
-      meter.ended(installed, loop.nowNs() - startedNs);
+      meter.recordEnd(installed, loop.nowNs() - startedNs);
       closeSnapshot();
       if (connection != null) {
         connection.close();
@@ -317,7 +317,7 @@ final class SnapshotSender {
       private final LivenessTimer liveness =
           new LivenessTimer(config.streamTimeoutNs(), config.pingIntervalNs());
 
-      private @Nullable GrpcClientRequest<TransferFrame, TransferAnswer> stream;
+      private @Nullable GrpcClientRequest<TransferFrame, TransferResponse> stream;
       private boolean headerSent;
       private boolean endSent;
       private boolean delivered;
@@ -329,33 +329,34 @@ final class SnapshotSender {
         connect(urls, 0)
             .onFailure(
                 cause ->
-                    broken("it cannot be reached at " + urls + ": " + ConnectFailure.reason(cause)))
-            .onSuccess(this::connected);
+                    onConnectionFailed(
+                        "it cannot be reached at " + urls + ": " + ConnectFailure.reason(cause)))
+            .onSuccess(this::onConnected);
       }
 
       /** Connects to the first URL that accepts the connection. */
-      private Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connect(
+      private Future<GrpcClientRequest<TransferFrame, TransferResponse>> connect(
           List<URI> urls, int urlIndex) {
-        Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connecting =
-            client.request(urls.get(urlIndex), PeerGrpc.client(PeerGrpc.TRANSFER));
+        Future<GrpcClientRequest<TransferFrame, TransferResponse>> connecting =
+            client.request(urls.get(urlIndex), PeerGrpc.clientMethod(PeerGrpc.TRANSFER));
         return urlIndex + 1 < urls.size()
             ? connecting.recover(cause -> connect(urls, urlIndex + 1))
             : connecting;
       }
 
-      private void connected(GrpcClientRequest<TransferFrame, TransferAnswer> call) {
+      private void onConnected(GrpcClientRequest<TransferFrame, TransferResponse> call) {
         if (isClosed()) {
           call.cancel();
           return;
         }
         stream = call;
         call.setWriteQueueMaxSize(STREAM_QUEUE_BYTES);
-        call.exceptionHandler(cause -> broken(cause.getMessage()));
+        call.exceptionHandler(cause -> onConnectionFailed(cause.getMessage()));
         openSnapshot().onSuccess(opened -> sendHeader(call, opened));
       }
 
       private void sendHeader(
-          GrpcClientRequest<TransferFrame, TransferAnswer> call, SnapshotSource.Outgoing opened) {
+          GrpcClientRequest<TransferFrame, TransferResponse> call, SnapshotSource.Outgoing opened) {
         if (isClosed()) {
           return;
         }
@@ -363,15 +364,15 @@ final class SnapshotSender {
         LOG.info(
             "sending the Raft snapshot at {} to member {}, starting with chunk {}",
             opened.metadata().last(),
-            name,
+            memberName,
             firstChunk);
         call.response()
-            .onFailure(cause -> broken(cause.getMessage()))
+            .onFailure(cause -> onConnectionFailed(cause.getMessage()))
             .onSuccess(
                 response -> {
-                  response.handler(this::responded);
-                  response.exceptionHandler(cause -> broken(cause.getMessage()));
-                  response.endHandler(end -> broken("it closed the stream"));
+                  response.handler(this::onResponse);
+                  response.exceptionHandler(cause -> onConnectionFailed(cause.getMessage()));
+                  response.endHandler(end -> onConnectionFailed("it closed the stream"));
                 });
         PeerIdentity self = network.self();
         Message message =
@@ -381,7 +382,7 @@ final class SnapshotSender {
             TransferHeader.newBuilder()
                 .setGreeting(network.streamGreeting(request.memberId))
                 .setSnapshot(MessageCodec.encode(message))
-                .setLeastBytes(opened.minBytes())
+                .setMinBytes(opened.minBytes())
                 .setTransferId(id)
                 .setFirstChunk(firstChunk);
         write(call, TransferFrame.newBuilder().setHeader(header));
@@ -396,7 +397,7 @@ final class SnapshotSender {
        * Sends the window's chunks until the connection is full, or reads another if none is left.
        */
       void sendChunks() {
-        GrpcClientRequest<TransferFrame, TransferAnswer> call = stream;
+        GrpcClientRequest<TransferFrame, TransferResponse> call = stream;
         while (call != null && headerSent && !endSent && !isClosed() && !call.writeQueueFull()) {
           byte[] chunk = window.poll();
           if (chunk != null) {
@@ -417,11 +418,11 @@ final class SnapshotSender {
       }
 
       private Future<Void> write(
-          GrpcClientRequest<TransferFrame, TransferAnswer> call, TransferFrame.Builder frame) {
-        return call.write(frame.build()).onFailure(cause -> broken(cause.getMessage()));
+          GrpcClientRequest<TransferFrame, TransferResponse> call, TransferFrame.Builder frame) {
+        return call.write(frame.build()).onFailure(cause -> onConnectionFailed(cause.getMessage()));
       }
 
-      private void responded(TransferAnswer answer) {
+      private void onResponse(TransferResponse answer) {
         if (isClosed()) {
           return;
         }
@@ -430,9 +431,9 @@ final class SnapshotSender {
           stallTimer.reset();
           sendChunks();
         } else if (answer.getInstalled()) {
-          installed();
+          onInstalled();
         } else {
-          request.source.rejected();
+          request.source.onRejected();
           fail("it responded: " + answer.getText());
         }
       }
@@ -454,14 +455,14 @@ final class SnapshotSender {
           return;
         }
         if (liveness.tick()) {
-          broken("it is not responding");
+          onConnectionFailed("it is not responding");
         } else {
           Buffer payload = Buffer.buffer(new byte[PING_BYTES]);
           stream.connection().ping(payload).onSuccess(pong -> liveness.reset());
         }
       }
 
-      private void broken(@Nullable String reason) {
+      private void onConnectionFailed(@Nullable String reason) {
         if (isClosed()) {
           return;
         }
@@ -472,7 +473,7 @@ final class SnapshotSender {
         if (headerSent) {
           LOG.warn(
               "the Raft snapshot transfer to member {} was interrupted and will be resumed: {}",
-              name,
+              memberName,
               reason);
         }
         close();

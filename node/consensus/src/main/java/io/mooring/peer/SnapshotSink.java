@@ -40,7 +40,7 @@ public interface SnapshotSink {
      * @return completes once the chunk is loaded, with true if it was the last; fails if the
      *     snapshot is corrupt or does not fit on the disk
      */
-    Future<Boolean> chunk(byte[] bytes);
+    Future<Boolean> loadChunk(byte[] bytes);
 
     /**
      * Installs the snapshot after its last chunk has been loaded.

@@ -16,7 +16,7 @@ public interface SnapshotSource {
   Future<Outgoing> open(Loop caller);
 
   /** Called when a peer rejects a snapshot, possibly because it found corruption. */
-  default void rejected() {}
+  default void onRejected() {}
 
   /** An outgoing snapshot. It uses heap and disk space on this member until it is closed. */
   interface Outgoing extends AutoCloseable {

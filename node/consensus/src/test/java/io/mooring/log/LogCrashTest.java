@@ -54,12 +54,12 @@ class LogCrashTest {
       h.fill(3);
       h.store.crashAtCall = h.store.calls() + 1 + seed % 8;
       try {
-        h.log.restart(installed, new HardState(installed.term(), 0));
+        h.log.resetToSnapshot(installed, new HardState(installed.term(), 0));
       } catch (SimCrash killed) {
         h.store = h.store.kill();
-        if (SegmentLog.lastRestartPoint(h.store, h.config).equals(installed)) {
+        if (SegmentLog.lastResetPoint(h.store, h.config).equals(installed)) {
           seen++;
-          assertThat(SegmentLog.lastRestartPoint(h.store.crash(), h.config))
+          assertThat(SegmentLog.lastResetPoint(h.store.crash(), h.config))
               .as("seed %d", seed)
               .isEqualTo(installed);
         }

@@ -118,7 +118,7 @@ public final class LogFixture {
   }
 
   void restart(EntryId installed, HardState state) {
-    log.restart(installed, state);
+    log.resetToSnapshot(installed, state);
     restarted(installed, state);
   }
 

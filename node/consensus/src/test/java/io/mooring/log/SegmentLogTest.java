@@ -96,7 +96,7 @@ class SegmentLogTest {
   void repeatsAFailedDeletionBeforeThoseBehindIt() {
     LogFixture h = new LogFixture(19).create().fill(300);
     List<String> before = h.segmentNames();
-    h.store.failDeletions = 2;
+    h.store.deletionsToFail = 2;
     h.log.truncateBefore(150);
     h.scheduler.runReady();
     assertThat(h.segmentNames()).as("an older segment must not outlive a newer").isEqualTo(before);
@@ -104,7 +104,7 @@ class SegmentLogTest {
     h.scheduler.runReady();
     assertThat(h.segmentNames()).isEqualTo(before);
     assertThat(h.log.meter().undeletedSegments()).isGreaterThan(2);
-    h.scheduler.advance(3 * SegmentPreallocator.RETRY_NS);
+    h.scheduler.advance(3 * SegmentPreallocator.RETRY_DELAY_NS);
     assertThat(h.log.meter().undeletedSegments()).isZero();
     assertThat(h.log.previous().index()).isPositive();
     h.log.close(false);
@@ -120,7 +120,7 @@ class SegmentLogTest {
     int before = h.segmentNames().size();
     h.store.failAtSync = h.store.syncs() + 1;
     h.log.truncateBefore(250);
-    h.scheduler.advance(3 * SegmentPreallocator.RETRY_NS);
+    h.scheduler.advance(3 * SegmentPreallocator.RETRY_DELAY_NS);
     assertThat(h.segmentNames()).hasSize(before - 1);
     assertThat(h.log.meter().undeletedSegments()).isPositive();
   }
@@ -172,9 +172,9 @@ class SegmentLogTest {
     h.create();
     h.scheduler.runReady();
     assertThat(h.store.list()).noneMatch(name -> name.startsWith("prepared-"));
-    assertThat(h.log.meter().lacksSpace()).as("nothing has failed").isFalse();
+    assertThat(h.log.meter().isDiskFull()).as("nothing has failed").isFalse();
     h.store.capacityBytes = Long.MAX_VALUE;
-    h.scheduler.advance(SegmentPreallocator.RETRY_NS);
+    h.scheduler.advance(SegmentPreallocator.RETRY_DELAY_NS);
     assertThat(h.store.list()).anyMatch(name -> name.startsWith("prepared-"));
   }
 
@@ -186,11 +186,11 @@ class SegmentLogTest {
     h.create();
     h.scheduler.runReady();
     assertThat(h.store.list()).noneMatch(name -> name.startsWith("prepared-"));
-    assertThat(h.log.meter().lacksSpace()).isTrue();
+    assertThat(h.log.meter().isDiskFull()).isTrue();
     h.store.capacityBytes = Long.MAX_VALUE;
-    h.scheduler.advance(SegmentPreallocator.RETRY_NS);
+    h.scheduler.advance(SegmentPreallocator.RETRY_DELAY_NS);
     assertThat(h.store.list()).anyMatch(name -> name.startsWith("prepared-"));
-    assertThat(h.log.meter().lacksSpace()).isFalse();
+    assertThat(h.log.meter().isDiskFull()).isFalse();
   }
 
   @Test

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.ForwardedRequest;
+import io.mooring.api.internalpb.ForwardedResponse;
+import io.mooring.api.internalpb.GreetingResponse;
+import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerBatch;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.CapturedLog;
@@ -100,11 +100,11 @@ class BadPeersTest {
     }
 
     /** Reads until the member refuses the stream. */
-    PeerWelcome refusal() throws IOException {
-      PeerWelcome welcome;
+    GreetingResponse refusal() throws IOException {
+      GreetingResponse welcome;
       do {
-        welcome = read().getWelcome();
-      } while (welcome.getRefusal() == Refusal.NONE);
+        welcome = read().getGreetingResponse();
+      } while (welcome.getRejection() == Rejection.NONE);
       return welcome;
     }
 
@@ -118,7 +118,7 @@ class BadPeersTest {
     return UpgradedSocket.framed(frame.toByteArray());
   }
 
-  private PeerWelcome refusalOf(PeerFrame... frames) throws IOException {
+  private GreetingResponse refusalOf(PeerFrame... frames) throws IOException {
     try (Stream stream = new Stream()) {
       for (PeerFrame frame : frames) {
         stream.write(bytes(frame));
@@ -131,7 +131,7 @@ class BadPeersTest {
   void requestsBeforeTheHandshakeAreRejected() throws IOException {
     PeerFrame request =
         PeerFrame.newBuilder().setRequest(RenewalRequest.getDefaultInstance()).build();
-    assertThat(refusalOf(request).getRefusal()).isEqualTo(Refusal.MALFORMED);
+    assertThat(refusalOf(request).getRejection()).isEqualTo(Rejection.MALFORMED);
     assertThat(cluster.answers.onStream).isEmpty();
   }
 
@@ -146,14 +146,14 @@ class BadPeersTest {
   @Test
   @Covers("B89")
   void aRefusalStatesItsReason() throws IOException {
-    PeerWelcome wrongCluster = refusalOf(frame(greeting().setClusterId(0xC2)));
-    assertThat(wrongCluster.getRefusal()).isEqualTo(Refusal.WRONG_CLUSTER);
+    GreetingResponse wrongCluster = refusalOf(frame(greeting().setClusterId(0xC2)));
+    assertThat(wrongCluster.getRejection()).isEqualTo(Rejection.WRONG_CLUSTER);
     assertThat(wrongCluster.getText()).isEqualTo("cluster ID mismatch: this is c1, not c2");
-    PeerWelcome recipient = refusalOf(frame(greeting().setTo(7)));
-    assertThat(recipient.getRefusal()).isEqualTo(Refusal.WRONG_RECIPIENT);
+    GreetingResponse recipient = refusalOf(frame(greeting().setTo(7)));
+    assertThat(recipient.getRejection()).isEqualTo(Rejection.WRONG_RECIPIENT);
     assertThat(recipient.getText()).isEqualTo("this is member 2, not 7");
-    PeerWelcome itself = refusalOf(frame(greeting().setFrom(2)));
-    assertThat(itself.getRefusal()).isEqualTo(Refusal.WRONG_RECIPIENT);
+    GreetingResponse itself = refusalOf(frame(greeting().setFrom(2)));
+    assertThat(itself.getRejection()).isEqualTo(Rejection.WRONG_RECIPIENT);
     assertTwoStillWorks();
   }
 
@@ -191,14 +191,14 @@ class BadPeersTest {
   @Test
   @Covers("B96")
   void aRefusalNamesBothRangesOfProtocols() throws IOException {
-    PeerWelcome newer = refusalOf(frame(greeting().setOldestProtocol(5).setNewestProtocol(6)));
-    assertThat(newer.getRefusal()).isEqualTo(Refusal.NO_COMMON_PROTOCOL);
+    GreetingResponse newer = refusalOf(frame(greeting().setOldestProtocol(5).setNewestProtocol(6)));
+    assertThat(newer.getRejection()).isEqualTo(Rejection.NO_COMMON_PROTOCOL);
     assertThat(newer.getText())
         .isEqualTo(
             "member 3 (9.9.9) supports peer protocol versions 5 to 6, but this member (test)"
                 + " supports 1 to 2");
-    PeerWelcome older = refusalOf(frame(greeting().setOldestProtocol(0).setNewestProtocol(0)));
-    assertThat(older.getRefusal()).isEqualTo(Refusal.NO_COMMON_PROTOCOL);
+    GreetingResponse older = refusalOf(frame(greeting().setOldestProtocol(0).setNewestProtocol(0)));
+    assertThat(older.getRejection()).isEqualTo(Rejection.NO_COMMON_PROTOCOL);
     assertTwoStillWorks();
   }
 
@@ -213,17 +213,18 @@ class BadPeersTest {
   @Test
   @Covers("B91")
   void aRequestAboveTheLimitFails() {
-    LeaderAsk ask =
-        LeaderAsk.newBuilder()
+    ForwardedRequest ask =
+        ForwardedRequest.newBuilder()
             .setGreeting(greeting())
             .setRenewLeases(
-                LeaderAsk.RenewLeases.newBuilder().addAllIds(Collections.nCopies(1_000_000, -1L)))
+                ForwardedRequest.RenewLeases.newBuilder()
+                    .addAllIds(Collections.nCopies(1_000_000, -1L)))
             .build();
     assertThat(ask.getSerializedSize()).isGreaterThan(PeerCluster.STEADY.maxFrameBytes());
     PeerClient client = one.network.newClient(new PeerWarnings(one.loop));
-    Future<LeaderAnswer> answer =
+    Future<ForwardedResponse> answer =
         client
-            .request(two.url(), PeerGrpc.client(PeerCluster.ASK))
+            .request(two.url(), PeerGrpc.clientMethod(PeerCluster.ASK))
             .compose(request -> request.send(ask))
             .compose(GrpcClientResponse::last);
     await().until(answer::isComplete);
@@ -261,7 +262,7 @@ class BadPeersTest {
   void aFrameThatArrivesSlowlyIsAnsweredWithSignsOfLife() throws IOException {
     try (Stream stream = new Stream()) {
       stream.write(bytes(frame(greeting())));
-      assertThat(stream.read().hasWelcome()).isTrue();
+      assertThat(stream.read().hasGreetingResponse()).isTrue();
       byte[] ping = bytes(PeerFrame.newBuilder().setPing(7).build());
       for (int i = 0; i < ping.length - 1; i++) {
         stream.write(new byte[] {ping[i]});

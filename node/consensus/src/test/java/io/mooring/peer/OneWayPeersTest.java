@@ -3,7 +3,7 @@ package io.mooring.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.ForwardedRequest;
 import io.mooring.base.CapturedLog;
 import io.mooring.net.tls.TlsSupport;
 import io.mooring.peer.PeerCluster.Peer;
@@ -85,11 +85,13 @@ class OneWayPeersTest {
     two.acceptsReverseStreams = false;
     list(NOWHERE, two, one);
     assertMessagesTravel(one, two);
-    LeaderAsk ask =
-        LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
+    ForwardedRequest ask =
+        ForwardedRequest.newBuilder()
+            .setLeaseTtlQuery(ForwardedRequest.LeaseTtlQuery.newBuilder().setId(77))
+            .build();
     assertThat(
             PeerCluster.await(two.network.call(two.loop, 1, PeerCluster.ASK, ask, 20_000_000_000L))
-                .getRest()
+                .getRemainingTtl()
                 .getRemainingNs())
         .isEqualTo(77);
   }
@@ -171,12 +173,12 @@ class OneWayPeersTest {
   private void assertRefusedForItsCertificate(Peer one, Peer two) {
     awaitWarning("from member 1: it presented no certificate for a host in its peer URLs");
     awaitWarning("member 2 cannot reach this member");
-    long dropped = two.network.meters().get(1L).sentFailures.sum();
+    long dropped = two.network.meters().get(1L).sendFailures.sum();
     await()
         .until(
             () -> {
               two.send(new Message.TimeoutNow(2, 1, 3));
-              return two.network.meters().get(1L).sentFailures.sum() > dropped;
+              return two.network.meters().get(1L).sendFailures.sum() > dropped;
             });
     assertThat(two.network.connectedForNs(1)).isNegative();
     assertThat(one.received).isEmpty();

@@ -36,7 +36,7 @@ final class PeerCertificates {
       PemFile trusted = new PemFile("peer-trusted-ca-file", own.resolve("ca.crt"));
       ca.issue("member", List.of(host), Use.PEER, Instant.now(), VALIDITY)
           .write(certificate.path(), key.path());
-      Files.writeString(trusted.path(), CertifiedKey.pem(ca.key().certificate()));
+      Files.writeString(trusted.path(), CertifiedKey.toPem(ca.key().certificate()));
       return new TlsSupport(
           new TlsConfig(
               new TlsConfig.KeyFiles(certificate, key),

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DirectoryIds;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.ForwardedRequest;
+import io.mooring.api.internalpb.ForwardedResponse;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.net.dial.TestHosts;
@@ -64,14 +64,14 @@ public final class PeerCluster implements AutoCloseable {
           .build();
 
   /** A method with its greeting in the request. */
-  static final PeerMethod<LeaderAsk, LeaderAnswer> ASK =
+  static final PeerMethod<ForwardedRequest, ForwardedResponse> ASK =
       PeerMethod.of(
               "Ask",
               Access.MEMBER,
-              LeaderAsk.getDefaultInstance(),
-              LeaderAnswer.getDefaultInstance())
+              ForwardedRequest.getDefaultInstance(),
+              ForwardedResponse.getDefaultInstance())
           .withGreetingField(
-              LeaderAsk::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
+              ForwardedRequest::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
 
   static final PeerMethod<StringValue, StringValue> ECHO = textMethod("Echo", Access.MEMBER);
   static final PeerMethod<StringValue, StringValue> SECRET =
@@ -148,17 +148,17 @@ public final class PeerCluster implements AutoCloseable {
     }
 
     @Override
-    public void changed(DirectoryIds ids) {
+    public void onBindingsChanged(DirectoryIds ids) {
       storedDirectories = ids;
     }
 
     @Override
-    public void dataLost(long witnessId) {
+    public void onDataLost(long witnessId) {
       excludedBy.add(witnessId);
     }
 
     @Override
-    public void historyMismatch(List<Long> voterIds) {
+    public void onHistoryMismatch(List<Long> voterIds) {
       excludedBy.addAll(voterIds);
     }
 
@@ -220,27 +220,27 @@ public final class PeerCluster implements AutoCloseable {
     }
 
     @Override
-    public boolean received(List<Message> messages, long bytes) {
+    public boolean onMessages(List<Message> messages, long bytes) {
       return !full.get() && received.addAll(messages);
     }
 
     @Override
-    public void unreachable(long memberId) {
+    public void onUnreachable(long memberId) {
       unreachable.add(memberId);
     }
 
     @Override
-    public void seemsDown(long memberId) {
+    public void onSeemsDown(long memberId) {
       down.add(memberId);
     }
 
     @Override
-    public void removed() {
+    public void onRemoved() {
       removed.set(true);
     }
 
     @Override
-    public void rejectedAsDuplicate(long witnessId) {
+    public void onRejectedAsDuplicate(long witnessId) {
       excludedBy.add(witnessId);
     }
   }
@@ -267,11 +267,13 @@ public final class PeerCluster implements AutoCloseable {
           });
     }
 
-    private Future<LeaderAnswer> answer(LeaderAsk ask, PeerMethod.Call call) {
+    private Future<ForwardedResponse> answer(ForwardedRequest ask, PeerMethod.Call call) {
       deadlineNs = call.deadlineNs();
       return Future.succeededFuture(
-          LeaderAnswer.newBuilder()
-              .setRest(LeaderAnswer.Rest.newBuilder().setRemainingNs(ask.getRestOfLease().getId()))
+          ForwardedResponse.newBuilder()
+              .setRemainingTtl(
+                  ForwardedResponse.RemainingTtl.newBuilder()
+                      .setRemainingNs(ask.getLeaseTtlQuery().getId()))
               .build());
     }
   }

@@ -3,8 +3,8 @@ package io.mooring.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.ForwardedRequest;
+import io.mooring.api.internalpb.ForwardedResponse;
 import io.mooring.base.CapturedLog;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.simulated.ConfigBuilder;
@@ -134,7 +134,7 @@ class PeerNamesTest {
           cluster.member(2, issuer.verifying(issuer == certificates ? "kv_3" : name), null);
       URI url = list(one, "https://" + name, wrong.url());
       awaitWarning("TLS connection to " + url);
-      Future<LeaderAnswer> answer = ask(one, 20 * SECOND_NS);
+      Future<ForwardedResponse> answer = ask(one, 20 * SECOND_NS);
       await().until(answer::isComplete);
       assertThat(answer.cause()).isInstanceOf(SSLException.class);
       assertThat(one.network.connectedForNs(2)).isNegative();
@@ -177,9 +177,9 @@ class PeerNamesTest {
                 .build());
   }
 
-  private static Future<LeaderAnswer> ask(Peer one, long timeoutNs) {
+  private static Future<ForwardedResponse> ask(Peer one, long timeoutNs) {
     return one.network.call(
-        one.loop, 2, PeerCluster.ASK, LeaderAsk.getDefaultInstance(), timeoutNs);
+        one.loop, 2, PeerCluster.ASK, ForwardedRequest.getDefaultInstance(), timeoutNs);
   }
 
   private static URI list(Peer one, String schemeAndHost, URI listener) {

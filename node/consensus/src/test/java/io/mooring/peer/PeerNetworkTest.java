@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.ClusterDescription;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.ForwardedRequest;
+import io.mooring.api.internalpb.ForwardedResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.vertx.VertxContext;
@@ -139,11 +139,13 @@ class PeerNetworkTest {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
     one.network.update(new PeerAddresses(Map.of(2L, List.of(NOWHERE, two.url())), NONE));
-    LeaderAsk ask =
-        LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
-    LeaderAnswer answer =
+    ForwardedRequest ask =
+        ForwardedRequest.newBuilder()
+            .setLeaseTtlQuery(ForwardedRequest.LeaseTtlQuery.newBuilder().setId(77))
+            .build();
+    ForwardedResponse answer =
         PeerCluster.await(one.network.call(one.loop, 2, PeerCluster.ASK, ask, 20 * SECOND_NS));
-    assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
+    assertThat(answer.getRemainingTtl().getRemainingNs()).isEqualTo(77);
   }
 
   @Test
@@ -152,15 +154,17 @@ class PeerNetworkTest {
     Peer two = cluster.member(2);
     one.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), NONE));
     VertxLoop client = new VertxLoop(VertxContext.newEventLoopContext(cluster.vertx));
-    LeaderAsk ask =
-        LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
+    ForwardedRequest ask =
+        ForwardedRequest.newBuilder()
+            .setLeaseTtlQuery(ForwardedRequest.LeaseTtlQuery.newBuilder().setId(77))
+            .build();
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     one.loop.execute(over::join);
     two.loop.execute(over::join);
     try {
-      LeaderAnswer answer =
+      ForwardedResponse answer =
           PeerCluster.await(one.network.call(client, 2, PeerCluster.ASK, ask, 10 * SECOND_NS));
-      assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
+      assertThat(answer.getRemainingTtl().getRemainingNs()).isEqualTo(77);
     } finally {
       over.complete(true);
     }
@@ -196,11 +200,13 @@ class PeerNetworkTest {
     Peer two = cluster.member(2);
     Peer stranger = cluster.member(0xC2, 3);
     cluster.connect(one, two, stranger);
-    LeaderAsk ask =
-        LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
-    LeaderAnswer answer =
+    ForwardedRequest ask =
+        ForwardedRequest.newBuilder()
+            .setLeaseTtlQuery(ForwardedRequest.LeaseTtlQuery.newBuilder().setId(77))
+            .build();
+    ForwardedResponse answer =
         PeerCluster.await(one.network.call(one.loop, 2, PeerCluster.ASK, ask, 10 * SECOND_NS));
-    assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
+    assertThat(answer.getRemainingTtl().getRemainingNs()).isEqualTo(77);
     assertThat(failed(stranger.network.call(stranger.loop, 2, PeerCluster.ASK, ask, SECOND_NS)))
         .isTrue();
     StringValue text = StringValue.of("é");
@@ -252,7 +258,7 @@ class PeerNetworkTest {
     for (List<URI> urls : List.of(List.of(NOWHERE, two.url()), List.of(two.url(), NOWHERE))) {
       one.network.update(new PeerAddresses(Map.of(2L, urls), Set.of()));
       for (int i = 0; i < 3; i++) {
-        LeaderAsk ask = LeaderAsk.getDefaultInstance();
+        ForwardedRequest ask = ForwardedRequest.getDefaultInstance();
         long beganNs = one.loop.nowNs();
         PeerCluster.await(one.network.call(one.loop, 2, PeerCluster.ASK, ask, 20 * SECOND_NS));
         // The deadline of the request applies, not the receiver's default of seven seconds.
@@ -263,7 +269,11 @@ class PeerNetworkTest {
     assertThat(
             failed(
                 one.network.call(
-                    one.loop, 2, PeerCluster.ASK, LeaderAsk.getDefaultInstance(), SECOND_NS)))
+                    one.loop,
+                    2,
+                    PeerCluster.ASK,
+                    ForwardedRequest.getDefaultInstance(),
+                    SECOND_NS)))
         .isTrue();
   }
 

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.UnknownFieldSet;
+import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.base.CapturedLog;
 import io.mooring.base.Version;
 import io.mooring.peer.PeerCluster.Peer;
@@ -53,13 +53,14 @@ class ReleaseCheckTest {
           UnknownFieldSet.parseFrom(first).toBuilder()
               .clearField(PeerFrame.RESPONSE_FIELD_NUMBER)
               .build();
-      PeerWelcome tooOld = PeerFrame.parseFrom(withoutResponse.toByteString()).getWelcome();
-      assertThat(tooOld.getRefusal()).isEqualTo(PeerWelcome.Refusal.NO_COMMON_PROTOCOL);
+      GreetingResponse tooOld =
+          PeerFrame.parseFrom(withoutResponse.toByteString()).getGreetingResponse();
+      assertThat(tooOld.getRejection()).isEqualTo(GreetingResponse.Rejection.NO_COMMON_PROTOCOL);
       assertThat(tooOld.getText()).contains(ADVICE);
 
       assertThat(PeerFrame.parseFrom(first).getBodyCase()).isEqualTo(PeerFrame.BodyCase.RESPONSE);
-      PeerWelcome supported = PeerFrame.parseFrom(read(socket)).getWelcome();
-      assertThat(supported.getRefusal()).isEqualTo(PeerWelcome.Refusal.NONE);
+      GreetingResponse supported = PeerFrame.parseFrom(read(socket)).getGreetingResponse();
+      assertThat(supported.getRejection()).isEqualTo(GreetingResponse.Rejection.NONE);
       assertThat(supported.getAcceptsRequests()).isTrue();
     }
   }
@@ -73,7 +74,10 @@ class ReleaseCheckTest {
       try (Socket socket = acceptUpgrade(older)) {
         assertThat(PeerFrame.parseFrom(read(socket)).hasGreeting()).isTrue();
         member.send(new Message.TimeoutNow(member.id, 2, 3));
-        write(socket, PeerFrame.newBuilder().setWelcome(PeerWelcome.newBuilder().setProtocol(1)));
+        write(
+            socket,
+            PeerFrame.newBuilder()
+                .setGreetingResponse(GreetingResponse.newBuilder().setProtocol(1)));
         assertThat(socket.getInputStream().read()).as("the end of the stream").isEqualTo(-1);
       }
       assertThat(log.take())

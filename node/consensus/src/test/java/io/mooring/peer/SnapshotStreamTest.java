@@ -231,7 +231,7 @@ class SnapshotStreamTest {
   /** Lets the second member receive snapshots, of which it refuses the first ones. */
   private StuckSink receive(int refused) {
     StuckSink sink = new StuckSink(refused);
-    two.network.receiveSnapshots(sink);
+    two.network.setSnapshotSink(sink);
     return sink;
   }
 
@@ -244,7 +244,7 @@ class SnapshotStreamTest {
     volatile boolean refused;
 
     @Override
-    public void rejected() {
+    public void onRejected() {
       refused = true;
     }
 
@@ -290,7 +290,7 @@ class SnapshotStreamTest {
     }
 
     @Override
-    public Future<Boolean> chunk(byte[] bytes) {
+    public Future<Boolean> loadChunk(byte[] bytes) {
       return chunks.incrementAndGet() <= loadedChunks
           ? Future.succeededFuture(false)
           : Future.future(never -> {});

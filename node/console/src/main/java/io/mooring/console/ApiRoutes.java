@@ -27,7 +27,7 @@ class ApiRoutes extends JsonApi {
 
   private final String prefix;
 
-  ApiRoutes(String name, String prefix, HttpPipeline.Parts pipeline) {
+  ApiRoutes(String name, String prefix, HttpPipeline.Components pipeline) {
     super(name, pipeline.uncounted());
     this.prefix = prefix;
   }
@@ -79,7 +79,7 @@ class ApiRoutes extends JsonApi {
   }
 
   @Override
-  public WireError tooLarge(int maxBytes) {
+  public WireError bodyTooLargeError(int maxBytes) {
     return HttpErrors.of(Code.INVALID_ARGUMENT, "the request is too large");
   }
 }

@@ -48,7 +48,7 @@ public final class Assets {
           "reactive-element", "lit__reactive-element/2.1.1/",
           "uplot", "uplot/1.6.30/dist/");
 
-  private static final Map<String, String> TYPES =
+  private static final Map<String, String> CONTENT_TYPES =
       Map.of(
           "html", "text/html; charset=utf-8",
           "js", "text/javascript; charset=utf-8",
@@ -150,7 +150,7 @@ public final class Assets {
       Asset asset =
           new Asset(
               Buffer.buffer(content),
-              Check.present(TYPES.get(matcher.group(3)), "unknown file type"),
+              Check.present(CONTENT_TYPES.get(matcher.group(3)), "unknown file type"),
               '"' + sha256(content) + '"',
               name.equals(INDEX)
                   ? CONTENT_SECURITY_POLICY.formatted(sha256(importMap(content)))

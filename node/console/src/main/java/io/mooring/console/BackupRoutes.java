@@ -27,7 +27,7 @@ import io.vertx.core.json.JsonObject;
  */
 final class BackupRoutes {
 
-  private static final WireError NO_TICKET =
+  private static final WireError INVALID_TICKET =
       new TransportError(
           Code.PERMISSION_DENIED,
           "mooring: the download link has expired, was already used, or was issued by another"
@@ -39,12 +39,12 @@ final class BackupRoutes {
    */
   private static final int DIGEST_BYTES = 32;
 
-  private final Console.Parts parts;
+  private final Console.Dependencies dependencies;
   private final BackupTickets tickets;
 
-  BackupRoutes(Console.Parts parts) {
-    this.parts = parts;
-    this.tickets = parts.cluster().tickets();
+  BackupRoutes(Console.Dependencies dependencies) {
+    this.dependencies = dependencies;
+    this.tickets = dependencies.cluster().tickets();
   }
 
   void addTo(ApiRoutes api) {
@@ -56,22 +56,22 @@ final class BackupRoutes {
                 new JsonObject()
                     .put(
                         "ticket",
-                        tickets.issue(call.context().credentials(), parts.loop().nowNs()))));
+                        tickets.issue(call.context().credentials(), dependencies.loop().nowNs()))));
     // A link carries no token, so the service authorizes the ticket's user instead.
     api.add("GET", "backup", call -> download(api, call));
   }
 
   private Future<HttpReply> download(ApiRoutes api, ApiCall call) {
     Credentials credentials =
-        tickets.redeem(call.arguments().required("ticket"), parts.loop().nowNs());
+        tickets.redeem(call.arguments().required("ticket"), dependencies.loop().nowNs());
     if (credentials == null) {
-      throw NO_TICKET.exception();
+      throw INVALID_TICKET.exception();
     }
     // The service opens its read view in this same event loop task, so the backup is at this
     // revision or
     // a later one.
-    String name = "mooring-revision-" + parts.consensus().view().revision() + ".db";
-    parts
+    String name = "mooring-revision-" + dependencies.consensus().view().revision() + ".db";
+    dependencies
         .services()
         .maintenance()
         .snapshot(
@@ -156,7 +156,7 @@ final class BackupRoutes {
     }
 
     @Override
-    public boolean full() {
+    public boolean isFull() {
       return !closed && response.writeQueueFull();
     }
 

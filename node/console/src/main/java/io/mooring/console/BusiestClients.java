@@ -33,7 +33,7 @@ public final class BusiestClients {
 
   private static final String TOPIC = "clients";
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
-  private static final int DEFAULT_CLIENTS = 20;
+  private static final int DEFAULT_LIMIT = 20;
 
   /** The maximum number of clients in a member's report and in a response. */
   private static final int MAX_CLIENTS = 1_000;
@@ -123,16 +123,16 @@ public final class BusiestClients {
     peerQueries.register(
         TOPIC,
         Privilege.ROOT,
-        (context, query) -> ofMember(context.loop(), query.getString("sort")));
+        (context, query) -> buildLocalReport(context.loop(), query.getString("sort")));
   }
 
   /**
    * Returns the busiest {@code clients}, and the members that are {@code missing} from the sums.
    */
-  Future<JsonObject> ofCluster(CallContext call, Arguments arguments, List<Member> members) {
+  Future<JsonObject> queryCluster(CallContext call, Arguments arguments, List<Member> members) {
     String sort = arguments.text("sort", "bytes");
-    Comparator<Map.Entry<Client, Load>> order = order(sort);
-    long limit = arguments.number("limit", 1, MAX_CLIENTS, DEFAULT_CLIENTS);
+    Comparator<Map.Entry<Client, Load>> order = comparatorFor(sort);
+    long limit = arguments.number("limit", 1, MAX_CLIENTS, DEFAULT_LIMIT);
     CallContext context = call.derive(call.loop().nowNs() + TIMEOUT_NS, call.credentials());
     List<Future<JsonObject>> reports =
         members.stream()
@@ -146,16 +146,16 @@ public final class BusiestClients {
               JsonArray missing = new JsonArray();
               for (int i = 0; i < members.size(); i++) {
                 if (reports.get(i).succeeded()) {
-                  add(reports.get(i).result(), loads);
+                  mergeReport(reports.get(i).result(), loads);
                 } else {
-                  missing.add(missing(members.get(i), reports.get(i).cause()));
+                  missing.add(describeMissing(members.get(i), reports.get(i).cause()));
                 }
               }
               return busiest(loads, order, limit).put("missing", missing);
             });
   }
 
-  private static void add(JsonObject report, Map<Client, Load> loads) {
+  private static void mergeReport(JsonObject report, Map<Client, Load> loads) {
     JsonArray rows = report.getJsonArray("clients");
     for (int i = 0; i < rows.size(); i++) {
       JsonObject row = rows.getJsonObject(i);
@@ -164,7 +164,7 @@ public final class BusiestClients {
     }
   }
 
-  private static JsonObject missing(Member member, Throwable cause) {
+  private static JsonObject describeMissing(Member member, Throwable cause) {
     Code code =
         cause instanceof EtcdException etcdException ? etcdException.error().code() : Code.UNKNOWN;
     String reason =
@@ -178,8 +178,8 @@ public final class BusiestClients {
         "member", member.getName().isEmpty() ? id : member.getName(), "reason", reason);
   }
 
-  private Future<JsonObject> ofMember(Loop loop, String sort) {
-    Comparator<Map.Entry<Client, Load>> order = order(sort);
+  private Future<JsonObject> buildLocalReport(Loop loop, String sort) {
+    Comparator<Map.Entry<Client, Load>> order = comparatorFor(sort);
     List<Future<Map<Client, Load>>> watchers =
         hubs.stream().map(hub -> watchersOf(hub, loop)).toList();
     return Future.all(watchers)
@@ -220,7 +220,7 @@ public final class BusiestClients {
     return loads;
   }
 
-  private static Comparator<Map.Entry<Client, Load>> order(String sort) {
+  private static Comparator<Map.Entry<Client, Load>> comparatorFor(String sort) {
     ToDoubleFunction<Load> key = SORT_KEYS.get(sort);
     if (key == null) {
       throw Arguments.invalid("sort must be bytes, requests, watchers or rejections");

@@ -28,7 +28,7 @@ public final class Console {
    *
    * @param services the same service instances that handle that event loop's RPCs
    */
-  public record Parts(
+  public record Dependencies(
       Loop loop,
       MemberInfo member,
       Consensus consensus,
@@ -47,8 +47,8 @@ public final class Console {
     }
   }
 
-  private final Parts parts;
-  private final HttpPipeline.Parts pipeline;
+  private final Dependencies dependencies;
+  private final HttpPipeline.Components pipeline;
   private final Assets assets;
   private @Nullable ApiRoutes api;
 
@@ -57,8 +57,8 @@ public final class Console {
    *
    * @param assets shared by all event loops of the member
    */
-  public Console(Parts parts, HttpPipeline.Parts pipeline, Assets assets) {
-    this.parts = parts;
+  public Console(Dependencies dependencies, HttpPipeline.Components pipeline, Assets assets) {
+    this.dependencies = dependencies;
     this.pipeline = pipeline;
     this.assets = assets;
   }
@@ -73,23 +73,27 @@ public final class Console {
     router.route(PATH + "*").useNormalizedPath(false).handler(this::handle);
   }
 
-  private ApiRoutes routes() {
+  private ApiRoutes createRoutes() {
     ApiRoutes routes = new ApiRoutes("console", ApiRoutes.PREFIX, pipeline);
-    parts.diagnostics().addTo(routes);
-    new ConsoleSessionRoutes(parts).addTo(routes);
-    new MemberRoutes(parts).addTo(routes);
-    new LeaderRoutes(parts).addTo(routes);
-    new BackupRoutes(parts).addTo(routes);
-    parts.dns().addTo(routes);
+    dependencies.diagnostics().addTo(routes);
+    new ConsoleSessionRoutes(dependencies).addTo(routes);
+    new MemberRoutes(dependencies).addTo(routes);
+    new LeaderRoutes(dependencies).addTo(routes);
+    new BackupRoutes(dependencies).addTo(routes);
+    dependencies.dns().addTo(routes);
     routes
-        .add("POST", "instances/create", call -> parts.catalogueRoutes().create(call.exchange()))
+        .add(
+            "POST",
+            "instances/create",
+            call -> dependencies.catalogueRoutes().create(call.exchange()))
         .body(CatalogueRoutes.MAX_BODY_BYTES)
         .needs(Privilege.USER);
-    parts.cluster().watchers().addTo(routes, parts);
-    DocumentRoutes.addTo(routes, parts);
-    ReadableKeys.Factory keys = new ReadableKeys.Factory(parts.access(), parts.readers());
+    dependencies.cluster().watchers().addTo(routes, dependencies);
+    DocumentRoutes.addTo(routes, dependencies);
+    ReadableKeys.Factory keys =
+        new ReadableKeys.Factory(dependencies.access(), dependencies.readers());
     new KeyRoutes(keys).addTo(routes);
-    new LeaseRoutes(keys, parts.cluster().expiries()).addTo(routes);
+    new LeaseRoutes(keys, dependencies.cluster().expiries()).addTo(routes);
     return routes;
   }
 
@@ -103,11 +107,11 @@ public final class Console {
         .putHeader("X-Content-Type-Options", "nosniff");
     if (path.startsWith(ApiRoutes.PREFIX)) {
       if (api == null) {
-        api = routes();
+        api = createRoutes();
       }
       api.handle(context);
     } else if (path.startsWith(PATH)) {
-      assets.serve(context, parts.loop(), path.substring(PATH.length()));
+      assets.serve(context, dependencies.loop(), path.substring(PATH.length()));
     } else if (PATH.equals(path + "/")) {
       redirect(response);
     } else {

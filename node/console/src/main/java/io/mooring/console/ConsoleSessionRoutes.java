@@ -22,32 +22,32 @@ import java.util.zip.CRC32;
  */
 final class ConsoleSessionRoutes {
 
-  private final Console.Parts parts;
+  private final Console.Dependencies dependencies;
 
-  ConsoleSessionRoutes(Console.Parts parts) {
-    this.parts = parts;
+  ConsoleSessionRoutes(Console.Dependencies dependencies) {
+    this.dependencies = dependencies;
   }
 
   void addTo(ApiRoutes api) {
     api.get(
         "session",
         Privilege.NOTHING,
-        call -> parts.access().authenticate(call.context()).map(this::session));
+        call -> dependencies.access().authenticate(call.context()).map(this::describeSession));
   }
 
   /**
    * If authentication is enabled, an anonymous caller learns only that fact, as with the AuthStatus
    * RPC.
    */
-  private JsonObject session(Caller caller) {
-    View view = parts.consensus().view();
+  private JsonObject describeSession(Caller caller) {
+    View view = dependencies.consensus().view();
     boolean authEnabled = view.auth().enabled();
     JsonObject session =
         new JsonObject().put("authEnabled", authEnabled).put("user", caller.user());
     if (authEnabled && caller.user().isEmpty()) {
       return session;
     }
-    MemberInfo member = parts.member();
+    MemberInfo member = dependencies.member();
     String name =
         view.members().list().stream()
             .filter(listed -> listed.getID() == member.memberId())
@@ -66,7 +66,7 @@ final class ConsoleSessionRoutes {
                 .put("cluster", Long.toHexString(member.clusterId()))
                 .put("version", member.ownVersion())
                 .put("learner", view.members().isLearner(member.memberId()))
-                .put("hasLeader", parts.consensus().status().leaderId() != 0));
+                .put("hasLeader", dependencies.consensus().status().leaderId() != 0));
   }
 
   /**
@@ -90,7 +90,7 @@ final class ConsoleSessionRoutes {
   private JsonArray otherConsoles(View view) {
     JsonArray others = new JsonArray();
     for (Member other : view.members().list()) {
-      if (other.getID() != parts.member().memberId() && !other.getIsLearner()) {
+      if (other.getID() != dependencies.member().memberId() && !other.getIsLearner()) {
         other.getClientURLsList().stream()
             .filter(url -> url.startsWith("http://") || url.startsWith("https://"))
             .findFirst()

@@ -20,7 +20,7 @@ public final class ConsoleUrl {
    */
   public static Optional<String> of(NodeConfig config) {
     NodeConfig.Urls urls = config.urls();
-    return firstOnTcp(urls.listenHttp().isEmpty() ? urls.listenClient() : urls.listenHttp())
+    return firstTcpUrl(urls.listenHttp().isEmpty() ? urls.listenClient() : urls.listenHttp())
         .filter(url -> config.http().console() && MemberUrl.port(url) != 0)
         .map(
             url ->
@@ -36,7 +36,7 @@ public final class ConsoleUrl {
     String host = MemberUrl.host(listening);
     if (WILDCARDS.contains(host)) {
       host =
-          firstOnTcp(urls.advertiseClient())
+          firstTcpUrl(urls.advertiseClient())
               .map(MemberUrl::host)
               .filter(advertised -> !WILDCARDS.contains(advertised))
               .orElse("localhost");
@@ -44,7 +44,7 @@ public final class ConsoleUrl {
     return host.contains(":") ? "[" + host + "]" : host;
   }
 
-  private static Optional<URI> firstOnTcp(List<URI> urls) {
+  private static Optional<URI> firstTcpUrl(List<URI> urls) {
     return urls.stream().filter(url -> MemberUrl.socketPath(url) == null).findFirst();
   }
 }

@@ -39,7 +39,7 @@ public final class Diagnostics {
   }
 
   /** Adds the routes for the CLI. */
-  public void addTo(Router router, HttpPipeline.Parts pipeline) {
+  public void addTo(Router router, HttpPipeline.Components pipeline) {
     ApiRoutes api =
         new ApiRoutes("diagnostics API", PREFIX, pipeline) {
           @Override
@@ -69,6 +69,6 @@ public final class Diagnostics {
             cluster
                 .get()
                 .clients()
-                .ofCluster(call.context(), call.arguments(), consensus.view().members().list()));
+                .queryCluster(call.context(), call.arguments(), consensus.view().members().list()));
   }
 }

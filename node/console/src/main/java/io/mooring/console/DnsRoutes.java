@@ -37,10 +37,10 @@ public final class DnsRoutes {
   }
 
   void addTo(ApiRoutes api) {
-    api.get("dns", Privilege.USER, this::name);
+    api.get("dns", Privilege.USER, this::describeDnsName);
   }
 
-  private Future<JsonObject> name(ApiCall call) {
+  private Future<JsonObject> describeDnsName(ApiCall call) {
     ServiceName name = call.arguments().service();
     DnsServer server = dns;
     if (server == null) {

@@ -15,7 +15,7 @@ final class DocumentRoutes {
 
   private DocumentRoutes() {}
 
-  static void addTo(ApiRoutes api, Console.Parts parts) {
+  static void addTo(ApiRoutes api, Console.Dependencies dependencies) {
     api.post(
         "documents/check",
         Privilege.USER,
@@ -23,10 +23,10 @@ final class DocumentRoutes {
           boolean yaml = call.arguments().required("format").equals("yaml");
           String text = call.arguments().required("text");
           call.exchange().reserve(estimateParsedBytes(text));
-          return parts
+          return dependencies
               .readers()
               .submit(
-                  parts.loop(),
+                  dependencies.loop(),
                   () ->
                       JsonObject.of(
                           "problem",

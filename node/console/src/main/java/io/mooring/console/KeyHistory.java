@@ -90,8 +90,10 @@ final class KeyHistory {
     boolean complete = true;
     // Cursors only move forward, so scan windows of doubling size, starting with the newest
     // revisions.
-    for (long to = newest, step = 16; to >= from && complete; to -= step, step *= 2) {
-      complete = collect(keys, range, Math.max(from, to - step + 1), to, latestChanges);
+    for (long to = newest, windowSize = 16;
+        to >= from && complete;
+        to -= windowSize, windowSize *= 2) {
+      complete = collect(keys, range, Math.max(from, to - windowSize + 1), to, latestChanges);
     }
     // If the page's revision is ahead of the store's, the history that the page saw has been lost.
     boolean gap = !complete || (after > 0 && from > after + 1) || after > newest;

@@ -14,7 +14,7 @@ final class KeyRows {
   /** The length of the value preview in a list. */
   private static final int PREVIEW_BYTES = 160;
 
-  private static final int MAX_KEY_BYTES = 256 << 10;
+  private static final int MAX_TOTAL_KEY_BYTES = 256 << 10;
 
   private final JsonArray rows = new JsonArray();
   private final int limit;
@@ -33,7 +33,7 @@ final class KeyRows {
   }
 
   boolean isFull() {
-    return rows.size() >= limit || keyBytes >= MAX_KEY_BYTES;
+    return rows.size() >= limit || keyBytes >= MAX_TOTAL_KEY_BYTES;
   }
 
   JsonArray json() {

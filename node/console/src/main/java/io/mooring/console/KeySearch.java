@@ -55,13 +55,13 @@ record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
 
   private void addIfMatches(VersionCursor cursor, byte[] needle, KeyRows rows) {
     ByteBuffer key = cursor.key();
-    boolean byName = contains(key, needle);
-    if (!byName && !inValues) {
+    boolean keyMatches = contains(key, needle);
+    if (!keyMatches && !inValues) {
       return;
     }
     ByteString name = ByteString.copyFrom(key);
     ByteString value = KeyValueCodec.parse(cursor.payload()).getValue();
-    if (byName || contains(value.asReadOnlyByteBuffer(), needle)) {
+    if (keyMatches || contains(value.asReadOnlyByteBuffer(), needle)) {
       KeyRows.putValuePreview(rows.add(name), value)
           .put("revision", Long.toString(cursor.modRevision()))
           .put("lease", Long.toString(cursor.leaseId()));

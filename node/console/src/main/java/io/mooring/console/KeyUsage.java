@@ -45,10 +45,10 @@ final class KeyUsage {
   private static final int MAX_NAME_BYTES = 256;
 
   /** The maximum heap usage of a scan. */
-  static final long HEAP_BYTES = 4L * KEPT_CHILDREN * (MAX_NAME_BYTES + 160);
+  static final long MAX_HEAP_BYTES = 4L * KEPT_CHILDREN * (MAX_NAME_BYTES + 160);
 
-  private static final int STEP_RECORDS = 2_000;
-  private static final long STEP_NS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final int MAX_STEP_RECORDS = 2_000;
+  private static final long MAX_STEP_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private enum Pass {
     HISTORY,
@@ -237,7 +237,7 @@ final class KeyUsage {
    * or a disk read.
    */
   private static boolean shouldEndStep(ReadableKeys keys, int records) {
-    return records == STEP_RECORDS || (records > 0 && keys.elapsedNs() > STEP_NS);
+    return records == MAX_STEP_RECORDS || (records > 0 && keys.elapsedNs() > MAX_STEP_NS);
   }
 
   /** Sorts the candidates, and evicts all but the first {@code kept}. */

@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
  */
 public final class LastContactTracker {
 
-  private static final long SAMPLE_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SAMPLE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   private final Consensus consensus;
   private final MemberLinks links;
@@ -34,7 +34,7 @@ public final class LastContactTracker {
   public void startSampling(Loop loop) {
     var unused =
         loop.alignedTimer(
-            SAMPLE_NS,
+            SAMPLE_INTERVAL_NS,
             () -> {
               sample();
               startSampling(loop);
@@ -45,7 +45,7 @@ public final class LastContactTracker {
    * Returns the time since a member was last connected; empty if it has not been connected since
    * startup.
    */
-  OptionalLong sinceNs(long memberId) {
+  OptionalLong sinceLastContactNs(long memberId) {
     Long atNs = connectedAtNs.get(memberId);
     return atNs == null ? OptionalLong.empty() : OptionalLong.of(clockNs.getAsLong() - atNs);
   }

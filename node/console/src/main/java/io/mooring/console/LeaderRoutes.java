@@ -21,10 +21,10 @@ final class LeaderRoutes {
 
   private static final String TOPIC = "moveLeader";
 
-  private final Console.Parts parts;
+  private final Console.Dependencies dependencies;
 
-  LeaderRoutes(Console.Parts parts) {
-    this.parts = parts;
+  LeaderRoutes(Console.Dependencies dependencies) {
+    this.dependencies = dependencies;
   }
 
   /**
@@ -48,29 +48,29 @@ final class LeaderRoutes {
   }
 
   void addTo(ApiRoutes api) {
-    api.post("leader", Privilege.ROOT, this::move);
+    api.post("leader", Privilege.ROOT, this::transferLeadership);
   }
 
-  private Future<JsonObject> move(ApiCall call) {
+  private Future<JsonObject> transferLeadership(ApiCall call) {
     long to;
     try {
       to = Long.parseUnsignedLong(call.arguments().required("to"), 16);
     } catch (NumberFormatException e) {
       throw Arguments.invalid("\"to\" must be a hexadecimal member ID");
     }
-    long leaderId = parts.consensus().status().leaderId();
+    long leaderId = dependencies.consensus().status().leaderId();
     if (leaderId == 0) {
       throw EtcdError.NO_LEADER.exception();
     }
     Supplier<Future<JsonObject>> sendQuery =
         () ->
-            parts
+            dependencies
                 .cluster()
                 .peerQueries()
                 .query(call.context(), leaderId, TOPIC, JsonObject.of("to", to));
-    Auditor auditor = parts.services().auditor();
+    Auditor auditor = dependencies.services().auditor();
     return auditor == null
         ? sendQuery.get()
-        : auditor.administer(call.context(), AuditChanges.ofMember("move-leader", to), sendQuery);
+        : auditor.runAdminCall(call.context(), AuditChanges.ofMember("move-leader", to), sendQuery);
   }
 }

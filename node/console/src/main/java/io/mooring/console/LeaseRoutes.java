@@ -30,9 +30,9 @@ final class LeaseRoutes {
   /** The maximum number of lease IDs in one query to the leader. */
   private static final int MAX_CANDIDATES = 20_000;
 
-  private static final int LIST_COUNTED_KEYS = 1_000;
-  private static final int DETAIL_KEYS = 200;
-  private static final int DETAIL_COUNTED_KEYS = 100_000;
+  private static final int MAX_LIST_COUNTED_KEYS = 1_000;
+  private static final int MAX_DETAIL_KEYS = 200;
+  private static final int MAX_DETAIL_COUNTED_KEYS = 100_000;
 
   /**
    * The leases from which a list is selected.
@@ -53,8 +53,8 @@ final class LeaseRoutes {
   void addTo(ApiRoutes api) {
     api.post("leases/list", Privilege.USER, this::list);
     api.post("leases/one", Privilege.USER, this::leaseDetail);
-    api.post("locks/list", Privilege.USER, this::locks);
-    api.post("locks/one", Privilege.USER, this::lock);
+    api.post("locks/list", Privilege.USER, this::listLocks);
+    api.post("locks/one", Privilege.USER, this::lockDetail);
   }
 
   /**
@@ -108,7 +108,7 @@ final class LeaseRoutes {
       if (rows.size() == MAX_ROWS) {
         break;
       } else if (lease != null) {
-        rows.add(LeasedKeys.describe(row(lease, remainingMs), keys, id, 1, LIST_COUNTED_KEYS));
+        rows.add(LeasedKeys.describe(row(lease, remainingMs), keys, id, 1, MAX_LIST_COUNTED_KEYS));
       }
     }
     return new JsonObject()
@@ -132,7 +132,8 @@ final class LeaseRoutes {
     if (lease == null) {
       throw EtcdError.LEASE_NOT_FOUND.exception();
     }
-    return LeasedKeys.describe(row(lease, remainingMs), keys, id, DETAIL_KEYS, DETAIL_COUNTED_KEYS)
+    return LeasedKeys.describe(
+            row(lease, remainingMs), keys, id, MAX_DETAIL_KEYS, MAX_DETAIL_COUNTED_KEYS)
         .put("revocable", keys.mayRevoke(id));
   }
 
@@ -143,7 +144,7 @@ final class LeaseRoutes {
         .put("remainingMs", remainingMs.get(lease.id()));
   }
 
-  private Future<JsonObject> locks(ApiCall call) {
+  private Future<JsonObject> listLocks(ApiCall call) {
     ByteString prefix = call.arguments().bytes("prefix");
     boolean numbered = call.arguments().number("numbered", 1) != 0;
     return withLeaseTimes(
@@ -152,9 +153,9 @@ final class LeaseRoutes {
         list -> objects(list.getJsonArray("rows")));
   }
 
-  private Future<JsonObject> lock(ApiCall call) {
+  private Future<JsonObject> lockDetail(ApiCall call) {
     ByteString name = call.arguments().bytes("name");
-    return withLeaseTimes(call.context(), keys -> LockQueues.one(keys, name), List::of);
+    return withLeaseTimes(call.context(), keys -> LockQueues.detail(keys, name), List::of);
   }
 
   /**

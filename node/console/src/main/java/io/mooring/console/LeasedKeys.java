@@ -22,10 +22,10 @@ final class LeasedKeys {
    * Scanning this many rows takes about 0.2 s on a reader thread. A row limit, unlike a time limit,
    * keeps the page's content stable.
    */
-  private static final int MAX_SCANNED = 500_000;
+  private static final int MAX_SCANNED_ROWS = 500_000;
 
   /** A prefix with more keys is not worth sorting by lease. */
-  private static final int MAX_SORTED = 10_000;
+  private static final int MAX_SORTED_KEYS = 10_000;
 
   /** The keys are sorted on the heap, and a single one can be as large as a request. */
   private static final int MAX_SORTED_BYTES = 2 << 20;
@@ -47,7 +47,7 @@ final class LeasedKeys {
     KeyRange range = KeyRange.ofPrefix(prefix);
     boolean fewerKeysThanLeases =
         keys.count(range, keys.newestRevision())
-            < Math.min(MAX_SORTED, keys.view().leases().size());
+            < Math.min(MAX_SORTED_KEYS, keys.view().leases().size());
     List<Attachment> sorted = fewerKeysThanLeases ? sortByLease(keys, range) : null;
     return sorted == null
         ? scanLeases(keys, prefix, visitor)
@@ -81,7 +81,7 @@ final class LeasedKeys {
     byte[] start = prefix.toByteArray();
     try (TableCursor rows = keys.snapshot().tableScan(Table.LEASE_KEY, new byte[0], null)) {
       for (int scanned = 0; rows.next(); scanned++) {
-        if (scanned == MAX_SCANNED) {
+        if (scanned == MAX_SCANNED_ROWS) {
           return false;
         }
         byte[] key = LeaseRows.attachedKey(rows.key());

@@ -35,9 +35,9 @@ final class LockQueues {
   private static final int MAX_KEY_BYTES = 1024;
 
   /** The number of requests shown per queue in the list, and on the queue's detail page. */
-  private static final int LIST_REQUESTS = 4;
+  private static final int MAX_LIST_REQUESTS = 4;
 
-  private static final int DETAIL_REQUESTS = 200;
+  private static final int MAX_DETAIL_REQUESTS = 200;
 
   /** The maximum number of keys that one response scans to sort its queues. */
   private static final int MAX_SORTED_KEYS = 200_000;
@@ -81,11 +81,12 @@ final class LockQueues {
     JsonArray rows = new JsonArray();
     int budget = MAX_SORTED_KEYS;
     for (ByteString name :
-        first(lengths.entrySet(), MAX_QUEUES, longestFirst).stream()
+        topN(lengths.entrySet(), MAX_QUEUES, longestFirst).stream()
             .map(Map.Entry::getKey)
             .toList()) {
       JsonObject queue =
-          queue(keys, name, LIST_REQUESTS, Math.max(budget, MAX_SORTED_KEYS / MAX_QUEUES));
+          describeQueue(
+              keys, name, MAX_LIST_REQUESTS, Math.max(budget, MAX_SORTED_KEYS / MAX_QUEUES));
       budget -= queue.getInteger("length");
       rows.add(queue);
     }
@@ -97,8 +98,8 @@ final class LockQueues {
   }
 
   /** Describes one queue, which may be empty. */
-  static JsonObject one(ReadableKeys keys, ByteString name) {
-    return queue(keys, name, DETAIL_REQUESTS, MAX_SORTED_KEYS);
+  static JsonObject detail(ReadableKeys keys, ByteString name) {
+    return describeQueue(keys, name, MAX_DETAIL_REQUESTS, MAX_SORTED_KEYS);
   }
 
   /**
@@ -142,7 +143,7 @@ final class LockQueues {
    * Lists a queue's oldest requests. If the result is marked {@code partial}, unlisted requests may
    * be ahead of them.
    */
-  private static JsonObject queue(
+  private static JsonObject describeQueue(
       ReadableKeys keys, ByteString name, int maxListed, int maxScanned) {
     KeyRange queueRange = KeyRange.ofPrefix(name.concat(ByteString.copyFromUtf8("/")));
     long revision = keys.newestRevision();
@@ -180,7 +181,7 @@ final class LockQueues {
         .put("lease", Long.toString(request.leaseId));
   }
 
-  private static <T> List<T> first(Iterable<T> all, int count, Comparator<T> order) {
+  private static <T> List<T> topN(Iterable<T> all, int count, Comparator<T> order) {
     PriorityQueue<T> lastFirst = new PriorityQueue<>(order.reversed());
     for (T one : all) {
       if (lastFirst.size() < count || order.compare(one, lastFirst.element()) < 0) {

@@ -63,7 +63,7 @@ public final class MemberActivity {
   }
 
   /** Registers the peer query handler. */
-  void addTo(PeerQueries peerQueries) {
+  void registerQueryHandler(PeerQueries peerQueries) {
     peerQueries.register(
         TOPIC,
         Privilege.ROOT,
@@ -113,7 +113,7 @@ public final class MemberActivity {
                         .flatMap(hubResult -> hubResult.result().stream())
                         .sorted(LaggingStream.WORST_FIRST)
                         .limit(MAX_STREAMS)
-                        .map(MemberActivity::json)
+                        .map(MemberActivity::toJson)
                         .toList()));
   }
 
@@ -131,7 +131,7 @@ public final class MemberActivity {
     return found.future();
   }
 
-  private static JsonObject json(LaggingStream stream) {
+  private static JsonObject toJson(LaggingStream stream) {
     KeyRange range = stream.range();
     byte[] end = range.to();
     boolean prefix = Arrays.equals(end, KeyRange.ofPrefix(ByteString.copyFrom(range.from())).to());

@@ -50,17 +50,17 @@ final class MemberRoutes {
   /** Statistics older than this are not shown. */
   private static final long MAX_AGE_NS = TimeUnit.SECONDS.toNanos(5);
 
-  private final Console.Parts parts;
+  private final Console.Dependencies dependencies;
   private final Loop loop;
   private final MemberLinks links;
   private final PeerQueries peerQueries;
   private final Map<Long, CachedStats> statsByMember = new HashMap<>();
 
-  MemberRoutes(Console.Parts parts) {
-    this.parts = parts;
-    this.loop = parts.loop();
-    this.links = parts.cluster().links();
-    this.peerQueries = parts.cluster().peerQueries();
+  MemberRoutes(Console.Dependencies dependencies) {
+    this.dependencies = dependencies;
+    this.loop = dependencies.loop();
+    this.links = dependencies.cluster().links();
+    this.peerQueries = dependencies.cluster().peerQueries();
   }
 
   void addTo(ApiRoutes api) {
@@ -116,7 +116,10 @@ final class MemberRoutes {
     JsonObject read() {
       if (!isConnected(memberId)) {
         JsonObject down = new JsonObject().put("state", "down");
-        parts.contacts().sinceNs(memberId).ifPresent(ns -> down.put("downSeconds", ns / 1e9));
+        dependencies
+            .contacts()
+            .sinceLastContactNs(memberId)
+            .ifPresent(ns -> down.put("downSeconds", ns / 1e9));
         return down;
       }
       if (latest == null || latest.failed() || loop.nowNs() - latestNs > MAX_AGE_NS) {
@@ -127,7 +130,7 @@ final class MemberRoutes {
   }
 
   private Future<JsonObject> members() {
-    View view = parts.consensus().view();
+    View view = dependencies.consensus().view();
     statsByMember.keySet().removeIf(id -> view.members().get(id) == null);
     List<Member> members = new ArrayList<>(view.members().list());
     members.sort(Comparator.comparing(Member::getName));
@@ -144,7 +147,7 @@ final class MemberRoutes {
   }
 
   private JsonObject describe(View view, List<Member> members, List<JsonObject> rows) {
-    RaftStatus raft = parts.consensus().status();
+    RaftStatus raft = dependencies.consensus().status();
     JsonObject leader = new JsonObject();
     for (int i = 0; i < rows.size(); i++) {
       Member member = members.get(i);
@@ -153,7 +156,7 @@ final class MemberRoutes {
           .put("name", member.getName())
           .put("learner", member.getIsLearner())
           .put("leader", member.getID() == raft.leaderId())
-          .put("self", member.getID() == parts.member().memberId())
+          .put("self", member.getID() == dependencies.member().memberId())
           .put("reachable", !row.getString("state").equals("down"))
           .put("clientUrls", new JsonArray(List.copyOf(member.getClientURLsList())))
           .put("peerUrls", new JsonArray(List.copyOf(member.getPeerURLsList())));
@@ -170,15 +173,16 @@ final class MemberRoutes {
               .put("type", AlarmTable.typeName(alarm)));
     }
     return new JsonObject()
-        .put("clusterId", hex(parts.member().clusterId()))
+        .put("clusterId", hex(dependencies.member().clusterId()))
         .put("leader", raft.leaderId() == 0 ? null : hex(raft.leaderId()))
-        .put("leaderlessSeconds", parts.consensus().leaderlessNs() / 1e9)
+        .put("leaderlessSeconds", dependencies.consensus().leaderlessNs() / 1e9)
         .put("term", raft.term())
-        .put("terms", new JsonArray(links.terms().stream().map(MemberRoutes::json).toList()))
+        .put("terms", new JsonArray(links.terms().stream().map(MemberRoutes::toJson).toList()))
         .put("alarms", alarms)
         .put(
             "tolerance",
-            json(FailureTolerance.seenBy(parts.member().memberId(), view.members(), links)))
+            toJson(
+                FailureTolerance.seenBy(dependencies.member().memberId(), view.members(), links)))
         .put("members", new JsonArray(rows));
   }
 
@@ -204,7 +208,7 @@ final class MemberRoutes {
     }
   }
 
-  private static JsonObject json(FailureTolerance tolerance) {
+  private static JsonObject toJson(FailureTolerance tolerance) {
     return new JsonObject()
         .put("voters", tolerance.voters())
         .put("up", tolerance.votersUp())
@@ -212,7 +216,7 @@ final class MemberRoutes {
         .put("text", tolerance.describe());
   }
 
-  private static JsonObject json(TermHistory.Term term) {
+  private static JsonObject toJson(TermHistory.Term term) {
     return new JsonObject()
         .put("term", term.term())
         .put("leader", hex(term.leaderId()))
@@ -222,15 +226,19 @@ final class MemberRoutes {
 
   /** Returns the responses that arrive in time, keyed by member ID. */
   private Future<JsonObject> queryAllMembers(ApiCall call, String topic, long timeoutNs) {
-    return parts
+    return dependencies
         .cluster()
         .queryAllMembers(
-            call.context(), parts.consensus().view().members(), topic, new JsonObject(), timeoutNs)
+            call.context(),
+            dependencies.consensus().view().members(),
+            topic,
+            new JsonObject(),
+            timeoutNs)
         .map(responses -> JsonObject.of("members", new JsonObject(new TreeMap<>(responses))));
   }
 
   private boolean isConnected(long memberId) {
-    return memberId == parts.member().memberId() || links.connectedNs(memberId) >= 0;
+    return memberId == dependencies.member().memberId() || links.connectedNs(memberId) >= 0;
   }
 
   private CallContext context(Credentials credentials) {

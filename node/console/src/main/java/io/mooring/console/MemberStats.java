@@ -55,7 +55,7 @@ public record MemberStats(
       Histogram engineWritesNs) {}
 
   /** Registers the peer query handlers. Like the metrics, they require no authentication. */
-  void addTo(PeerQueries peerQueries) {
+  void registerQueryHandlers(PeerQueries peerQueries) {
     peerQueries.register(
         TOPIC, Privilege.NOTHING, (context, arguments) -> Future.succeededFuture(read()));
     peerQueries.register(
@@ -93,7 +93,7 @@ public record MemberStats(
     stats
         .put("engine", member.engine())
         .put("keys", store.keyCount())
-        .put("dataSize", StoreStats.liveBytes(view))
+        .put("dataSize", StoreStats.logicalBytes(view))
         .put("dbSize", store.allocatedBytes())
         .put("dbSizeInUse", store.inUseBytes())
         .put("engineFiles", engine.diskBytes())

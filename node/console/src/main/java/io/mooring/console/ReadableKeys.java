@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class ReadableKeys {
 
   /** How long one request may occupy a reader thread. These threads also serve client reads. */
-  private static final long SLICE_NS = TimeUnit.MILLISECONDS.toNanos(150);
+  private static final long TIME_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(150);
 
   /** Creates a {@link ReadableKeys} for each request. One instance per client event loop. */
   record Factory(AccessControl access, ReaderPool readers) {
@@ -78,7 +78,7 @@ final class ReadableKeys {
   private final View view;
   private final Caller caller;
   private final List<KeyRange> ranges;
-  private final KeyRangeSet union;
+  private final KeyRangeSet readableSet;
   private final Snapshot snapshot;
   private final long startNs;
 
@@ -88,7 +88,7 @@ final class ReadableKeys {
     this.view = view;
     this.caller = caller;
     this.ranges = ranges;
-    this.union = KeyRangeSet.of(ranges);
+    this.readableSet = KeyRangeSet.of(ranges);
     this.snapshot = snapshot;
     this.startNs = clock.nowNs();
   }
@@ -110,7 +110,7 @@ final class ReadableKeys {
    * continue.
    */
   boolean isOutOfTime() {
-    return elapsedNs() > SLICE_NS;
+    return elapsedNs() > TIME_SLICE_NS;
   }
 
   long elapsedNs() {
@@ -188,11 +188,11 @@ final class ReadableKeys {
   }
 
   boolean contains(ByteBuffer key) {
-    return union.contains(key);
+    return readableSet.contains(key);
   }
 
   boolean covers(KeyRange range) {
-    return union.covers(range);
+    return readableSet.covers(range);
   }
 
   /**
@@ -218,7 +218,7 @@ final class ReadableKeys {
   }
 
   private boolean allows(Access access) {
-    Authorizer.AttachedKeys keys = (id, test) -> LeaseRows.allAttached(snapshot, id, test);
+    Authorizer.AttachedKeys keys = (id, test) -> LeaseRows.allAttachedMatch(snapshot, id, test);
     return Authorizer.check(view.auth(), caller, access, keys) == null;
   }
 }

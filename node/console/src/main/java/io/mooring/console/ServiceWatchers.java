@@ -72,32 +72,32 @@ public final class ServiceWatchers {
                 Namespace.of(arguments.getString("namespace")),
                 arguments.getString("service"),
                 arguments.getJsonArray("prefixes").stream()
-                    .map(text -> prefix(text.toString()))
+                    .map(text -> prefixRange(text.toString()))
                     .toList()));
   }
 
-  private static KeyRange prefix(String prefix) {
+  private static KeyRange prefixRange(String prefix) {
     return KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix));
   }
 
   private Future<JsonObject> localWatchers(
       Loop caller, Namespace namespace, String service, List<KeyRange> keys) {
-    KeyRange overrideKeys = prefix(namespace.keys().overrides());
-    List<Future<List<WatchingStream>>> parts = new ArrayList<>();
+    KeyRange overrideKeys = prefixRange(namespace.keys().overrides());
+    List<Future<List<WatchingStream>>> perHub = new ArrayList<>();
     for (WatchHub hub : hubs) {
       Promise<List<WatchingStream>> found = caller.promise();
-      parts.add(found.future());
+      perHub.add(found.future());
       hub.loop()
           .execute(
               () ->
                   found.complete(
                       WatchingStream.of(hub, keys, range -> overrideKeys.contains(range.from()))));
     }
-    return Future.all(parts)
+    return Future.all(perHub)
         .map(
             done -> {
               List<WatchingStream> all =
-                  parts.stream().flatMap(hubResult -> hubResult.result().stream()).toList();
+                  perHub.stream().flatMap(hubResult -> hubResult.result().stream()).toList();
               List<HttpTraffic.Watcher> overHttp =
                   httpWatchers(new ServiceName(namespace, service));
               List<JsonObject> rows =
@@ -157,19 +157,19 @@ public final class ServiceWatchers {
   }
 
   /** Adds the route, which requires read access to the service's keys. */
-  void addTo(ApiRoutes api, Console.Parts parts) {
+  void addTo(ApiRoutes api, Console.Dependencies dependencies) {
     api.get(
         "watchers",
         Privilege.USER,
         call ->
-            parts
+            dependencies
                 .catalogue()
                 .authenticateReader(call.context())
-                .compose(reader -> queryAllMembers(call, parts, reader)));
+                .compose(reader -> queryAllMembers(call, dependencies, reader)));
   }
 
   private Future<JsonObject> queryAllMembers(
-      ApiCall call, Console.Parts parts, CatalogueService.AuthorizedCaller reader) {
+      ApiCall call, Console.Dependencies dependencies, CatalogueService.AuthorizedCaller reader) {
     ServiceName service = call.arguments().service();
     List<String> prefixes =
         sources.stream()
@@ -178,7 +178,7 @@ public final class ServiceWatchers {
                     source.isFollowedIn(service.namespace().keys())
                         && source.layout() != Layout.SKYDNS)
             .map(service::prefixIn)
-            .filter(text -> reader.mayRead(prefix(text)))
+            .filter(text -> reader.mayRead(prefixRange(text)))
             .toList();
     if (prefixes.isEmpty()) {
       throw EtcdError.PERMISSION_DENIED.exception();
@@ -191,7 +191,7 @@ public final class ServiceWatchers {
             service.name(),
             "prefixes",
             new JsonArray(prefixes));
-    return parts
+    return dependencies
         .cluster()
         .queryAllMembers(call.context(), reader.view().members(), TOPIC, queryArguments, TIMEOUT_NS)
         .map(
@@ -220,7 +220,8 @@ public final class ServiceWatchers {
             .filter(
                 name ->
                     reader.mayRead(
-                        prefix(NamespaceKeys.prefix(namespace.keys().serving(), name.toString()))))
+                        prefixRange(
+                            NamespaceKeys.prefix(namespace.keys().serving(), name.toString()))))
             .toList();
     boolean root =
         Authorizer.isRoot(

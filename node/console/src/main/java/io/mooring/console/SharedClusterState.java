@@ -51,8 +51,8 @@ public final class SharedClusterState {
     this.clients = clients;
     this.links = stats.links();
     this.heldLeases = new HeldLeasesQuery(peerQueries, consensus, leases);
-    stats.addTo(peerQueries);
-    activity.addTo(peerQueries);
+    stats.registerQueryHandlers(peerQueries);
+    activity.registerQueryHandler(peerQueries);
     watchers.addTo(peerQueries);
     clients.registerQueryHandler();
     LeaderRoutes.registerQueryHandler(peerQueries, maintenance);

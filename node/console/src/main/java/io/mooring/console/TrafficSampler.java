@@ -29,8 +29,8 @@ public final class TrafficSampler {
 
   static final String TOPIC = "traffic";
 
-  private static final long SAMPLE_NS = TimeUnit.SECONDS.toNanos(5);
-  private static final int SAMPLES = 60;
+  private static final long SAMPLE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
+  private static final int MAX_SAMPLES = 60;
 
   private record Sample(long uptimeNs, String traffic) {}
 
@@ -64,10 +64,10 @@ public final class TrafficSampler {
   public void startSampling(Loop loop) {
     var unused =
         loop.alignedTimer(
-            SAMPLE_NS,
+            SAMPLE_INTERVAL_NS,
             () -> {
               samples.add(new Sample(uptimeNs.getAsLong(), read().encode()));
-              if (samples.size() > SAMPLES) {
+              if (samples.size() > MAX_SAMPLES) {
                 samples.remove();
               }
               startSampling(loop);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class UsageStream implements HttpReply.Pages {
 
   private static final int DEFAULT_LIMIT = 20;
-  private static final long LOGIN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(15);
+  private static final long STEP_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(15);
 
   private final ReadableKeys.Factory keysFactory;
   private final CallContext call;
@@ -35,7 +35,7 @@ final class UsageStream implements HttpReply.Pages {
   static HttpReply open(ReadableKeys.Factory keysFactory, ApiCall call) {
     int limit = (int) call.arguments().number("limit", 1, KeyUsage.MAX_LIMIT, DEFAULT_LIMIT);
     KeyUsage usage = new KeyUsage(call.arguments().bytes("prefix"), limit);
-    call.exchange().reserve(KeyUsage.HEAP_BYTES);
+    call.exchange().reserve(KeyUsage.MAX_HEAP_BYTES);
     return HttpReply.of(200, "application/x-ndjson", List.of())
         .with("X-Accel-Buffering", "no")
         .followedBy(new UsageStream(keysFactory, call.context(), usage));
@@ -47,7 +47,7 @@ final class UsageStream implements HttpReply.Pages {
       return Future.succeededFuture();
     }
     // The scan may outlast the request's own deadline.
-    CallContext step = call.derive(call.loop().nowNs() + LOGIN_TIMEOUT_NS, call.credentials());
+    CallContext step = call.derive(call.loop().nowNs() + STEP_TIMEOUT_NS, call.credentials());
     return keysFactory
         .read(step, usage::step)
         .andThen(line -> ended = line.failed() || !line.result().containsKey("progress"))

@@ -56,13 +56,13 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /**
    * The maximum number of revisions to process before publishing a view, even if more are queued.
    */
-  private static final int REVISIONS_PER_BATCH = 1_000;
+  private static final int MAX_REVISIONS_PER_BATCH = 1_000;
 
   private static final int MAX_LARGE_DELETES = 16;
 
-  private static final long IDLE_SECONDS = 10;
+  private static final long THREAD_KEEP_ALIVE_SECONDS = 10;
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
-  private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RETRY_DELAY_NS = TimeUnit.SECONDS.toNanos(1);
 
   /**
    * An incomplete catalog spends at most 1/20 of its time looking for omitted instances that now
@@ -96,7 +96,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /** A caller of {@link #current}, which waits until all earlier work in the queue is done. */
   private record Waiter(Promise<CatalogueView> promise) implements Work {}
 
-  private final List<Source> configured;
+  private final List<Source> configuredSources;
   private final Sources sources;
   private final long maxBytes;
   private final long orphanRetentionNs;
@@ -126,10 +126,10 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   // Confined to the catalog thread.
   private final CatalogueIndex index;
   private long revision;
-  private long reloadNs;
+  private long lastReloadDurationNs;
   private boolean refillDue;
   private final CoalescingTask nextRefill =
-      new CoalescingTask(this::afterRefillPause, this::requestRefill);
+      new CoalescingTask(this::scheduleAfterRefillPause, this::requestRefill);
 
   /**
    * Creates a catalog that is idle until it is {@link #start started}.
@@ -144,8 +144,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       Supplier<View> store,
       LongSupplier unixMs,
       String threadName) {
-    this.configured = settings.sources();
-    this.sources = new Sources(Stream.concat(configured.stream(), Nodes.SOURCES.stream()).toList());
+    this.configuredSources = settings.sources();
+    this.sources =
+        new Sources(Stream.concat(configuredSources.stream(), Nodes.SOURCES.stream()).toList());
     this.maxBytes = settings.maxBytes();
     this.orphanRetentionNs = settings.orphanRetentionNs();
     this.queueMemory = eventMemory.subaccount(Math.min(Limits.CATALOGUE_QUEUE_BYTES, maxBytes / 4));
@@ -155,7 +156,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
         new CatalogueIndex(
             sources, maxBytes, unixMs, key -> Reloader.newestVersion(store.get(), key));
     this.thread = new ScheduledThreadPoolExecutor(1, task -> Threads.daemon(threadName, task));
-    thread.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+    thread.setKeepAliveTime(THREAD_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
     thread.allowCoreThreadTimeOut(true);
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
@@ -233,7 +234,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
 
   /** Returns the configured layouts and their prefixes. */
   public List<Source> sources() {
-    return configured;
+    return configuredSources;
   }
 
   /** Returns the limit on the catalog's heap usage. */
@@ -323,7 +324,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private void processBatch() {
     // Dequeue before reading reloadRequested, so that the reload covers any gap in these events.
     List<Work> workItems = new ArrayList<>();
-    for (Work next; workItems.size() < REVISIONS_PER_BATCH && (next = queue.poll()) != null; ) {
+    for (Work next; workItems.size() < MAX_REVISIONS_PER_BATCH && (next = queue.poll()) != null; ) {
       workItems.add(next);
       queueMemory.release(next instanceof Events events ? events.bytes() : 0);
     }
@@ -411,7 +412,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
             revision,
             maxBytes / SORT_MEMORY_DIVISOR,
             largeDeletes));
-    reloadNs = System.nanoTime() - startNs;
+    lastReloadDurationNs = System.nanoTime() - startNs;
   }
 
   private void apply(ChangeEvent event, DeleteCause cause) {
@@ -423,8 +424,8 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     }
   }
 
-  private void afterRefillPause(Runnable task) {
-    schedule(task, Math.max(RETRY_NS, REFILL_PAUSE_FACTOR * reloadNs));
+  private void scheduleAfterRefillPause(Runnable task) {
+    schedule(task, Math.max(RETRY_DELAY_NS, REFILL_PAUSE_FACTOR * lastReloadDurationNs));
   }
 
   private void requestRefill() {
@@ -444,7 +445,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
             maxBytes);
       }
     }
-    if (!wasIncomplete.isEmpty() && !view.incomplete()) {
+    if (!wasIncomplete.isEmpty() && !view.hasIncompleteNamespace()) {
       LOG.info("the service catalog is complete again");
     }
     listeners.forEach(Runnable::run);
@@ -463,7 +464,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     }
     workItems.stream().filter(Waiter.class::isInstance).forEach(queue::add);
     reloadRequested.set(true);
-    schedule(this::processBatch, engineReplaced ? RETRY_NS / 50 : RETRY_NS);
+    schedule(this::processBatch, engineReplaced ? RETRY_DELAY_NS / 50 : RETRY_DELAY_NS);
   }
 
   /**

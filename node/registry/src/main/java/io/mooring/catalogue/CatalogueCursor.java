@@ -31,7 +31,7 @@ public final class CatalogueCursor {
     void reset(CatalogueView view);
 
     /** Applies the next change. */
-    void changed(Change change);
+    void applyChange(Change change);
 
     /** Returns true to defer the remaining changes to a later delivery. */
     default boolean isFull() {
@@ -59,7 +59,7 @@ public final class CatalogueCursor {
   }
 
   /** Returns a new unpositioned cursor that follows {@link Nodes} instead of instances. */
-  public CatalogueCursor ofNodes() {
+  public CatalogueCursor newNodeCursor() {
     return new CatalogueCursor(catalogue, view -> view.nodes().history());
   }
 
@@ -88,7 +88,7 @@ public final class CatalogueCursor {
     }
     // The consumer may rewind or move the cursor while it applies a change.
     while (next >= history.start() && next < history.end() && !consumer.isFull()) {
-      consumer.changed(history.get(next++));
+      consumer.applyChange(history.get(next++));
     }
   }
 
@@ -200,7 +200,7 @@ public final class CatalogueCursor {
     }
 
     @Override
-    public void changed(Change change) {
+    public void applyChange(Change change) {
       foundRelevant = relevant == null || relevant.test(change);
     }
 

@@ -115,12 +115,12 @@ public final class CatalogueIndex {
         return;
       }
       String text = new String(value, UTF_8);
-      if (source.equals(Source.CONTROL)) {
+      if (source.equals(Source.OVERRIDES)) {
         InstanceOverride override = Decoders.decodeOverride(service, key, text, modRevision);
         checkSize(override.sizeBytes());
         setOverride(service, key, override, revision);
       } else {
-        Decoded decoded = Decoders.instance(source, key, text);
+        Decoded decoded = Decoders.decodeInstance(source, key, text);
         Instance instance =
             decoded == null ? null : new Instance(key, source, leaseId, modRevision, decoded);
         checkSize(instance == null ? 0 : instance.sizeBytes());
@@ -169,7 +169,7 @@ public final class CatalogueIndex {
     }
     skipped.remove(key);
     ServiceName service = serviceOf(source, key);
-    if (service != null && source.equals(Source.CONTROL)) {
+    if (service != null && source.equals(Source.OVERRIDES)) {
       setOverride(service, key, null, revision);
     } else if (service != null) {
       setInstance(service, key, null, revision, deletion);
@@ -208,7 +208,7 @@ public final class CatalogueIndex {
   /** Returns whether a key could contain an instance, but the index has no instance for it. */
   boolean isMissingInstance(byte[] key) {
     Source source = sources.of(key);
-    if (source == null || source.equals(Source.ALIVE) || source.equals(Source.CONTROL)) {
+    if (source == null || source.equals(Source.ALIVE) || source.equals(Source.OVERRIDES)) {
       return false;
     }
     ServiceName service = serviceOf(source, key);
@@ -371,20 +371,20 @@ public final class CatalogueIndex {
     shares.add(service.namespace(), growthBytes(service, before, after));
     ServiceEditor editor =
         edited.computeIfAbsent(service, name -> new ServiceEditor(name, published.service(name)));
-    int counted = service.ofNodes() ? 0 : 1;
+    int countDelta = service.containsNodes() ? 0 : 1;
     if (before != null) {
       editor.remove(before);
-      instanceCount -= counted;
+      instanceCount -= countDelta;
     }
     if (after != null) {
       editor.add(after);
-      instanceCount += counted;
+      instanceCount += countDelta;
     }
     if (before != null && after != null && before.sameAs(after)) {
       return;
     }
-    editor.changedAt(revision);
-    if (service.ofNodes()) {
+    editor.setRevision(revision);
+    if (service.containsNodes()) {
       nodesRevision = revision;
     }
     // Instances found by the initial load are not arrivals.
@@ -398,7 +398,7 @@ public final class CatalogueIndex {
               revision,
               unixMs.getAsLong(),
               after == null ? cause : null);
-      if (service.ofNodes()) {
+      if (service.containsNodes()) {
         nodeHistory.add(change);
       } else {
         addToHistory(change, deletion);
@@ -467,7 +467,7 @@ public final class CatalogueIndex {
     for (ServiceEditor editor : edited.values()) {
       byte[] name = editor.name().key();
       Service service = editor.freeze();
-      TreeEditor<Service> tree = editor.name().ofNodes() ? nodes : services;
+      TreeEditor<Service> tree = editor.name().containsNodes() ? nodes : services;
       if (service == null) {
         tree.remove(name);
       } else {

@@ -68,7 +68,7 @@ public record CatalogueView(
           NamespaceShares.Snapshot.UNLIMITED);
 
   /** Returns whether any namespace {@linkplain #isIncomplete is incomplete}. */
-  public boolean incomplete() {
+  public boolean hasIncompleteNamespace() {
     return !shares.incomplete().isEmpty();
   }
 
@@ -109,7 +109,7 @@ public record CatalogueView(
 
   /** Returns the service with exactly this name, or null. */
   public @Nullable Service service(ServiceName name) {
-    return (name.ofNodes() ? nodes.services() : services).get(name.key());
+    return (name.containsNodes() ? nodes.services() : services).get(name.key());
   }
 
   /** Returns the services of all namespaces, grouped by namespace. */

@@ -22,7 +22,9 @@ public record Change(
 
   /** Returns the instance's new state, or its last state for a departure. */
   public Instance instance() {
-    return after != null ? after : Check.present(before, "change has neither an old nor a new instance");
+    return after != null
+        ? after
+        : Check.present(before, "change has neither an old nor a new instance");
   }
 
   /** Estimates the retained heap size. */

@@ -87,7 +87,10 @@ public record ChangeHistory(PersistentTree<Change> changes, long end, long compl
         bytes += change.sizeBytes();
       }
       while (changes.size() > Limits.CATALOGUE_CHANGES || bytes > maxBytes) {
-        Change oldest = Check.present(changes.remove(key(end - changes.size())), "the oldest change is missing from the history");
+        Change oldest =
+            Check.present(
+                changes.remove(key(end - changes.size())),
+                "the oldest change is missing from the history");
         bytes -= oldest.sizeBytes();
         markIncompleteUpTo(oldest.revision());
       }
@@ -128,8 +131,8 @@ public record ChangeHistory(PersistentTree<Change> changes, long end, long compl
     }
 
     /** Records that changes up to a revision may be missing. */
-    void markIncompleteUpTo(long missed) {
-      completeAfter = Math.max(completeAfter, missed);
+    void markIncompleteUpTo(long missedRevision) {
+      completeAfter = Math.max(completeAfter, missedRevision);
     }
 
     long bytes() {

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Decoders {
 
-  private static final int KITEX_WEIGHT = 10;
-  private static final int SKYDNS_PRIORITY = 10;
+  private static final int KITEX_DEFAULT_WEIGHT = 10;
+  private static final int SKYDNS_DEFAULT_PRIORITY = 10;
 
   private Decoders() {}
 
@@ -37,18 +37,18 @@ final class Decoders {
    * Decodes an instance. Returns null if the value is well-formed but does not describe an
    * instance.
    */
-  static @Nullable Decoded instance(Source source, byte[] key, String value)
+  static @Nullable Decoded decodeInstance(Source source, byte[] key, String value)
       throws MalformedException {
     Decoded found =
         switch (source.layout()) {
-          case MOORING -> decodeSharedLayout(object(value), isStandby(source));
-          case KRATOS -> kratos(Layout.KRATOS, InstanceRecord.of(object(value), true));
-          case GO_MICRO -> goMicro(object(value));
-          case KITEX, HERTZ -> kitex(source.layout(), object(value));
-          case DUBBO -> DubboDecoder.provider(KeyNames.lastSegment(key));
-          case SKYDNS -> skyDns(object(value));
-          case GO_ZERO -> goZero(value);
-          case GRPC -> grpc(InstanceRecord.of(object(value), true));
+          case MOORING -> decodeSharedLayout(parseObject(value), isStandby(source));
+          case KRATOS -> decodeKratos(Layout.KRATOS, InstanceRecord.of(parseObject(value), true));
+          case GO_MICRO -> decodeGoMicro(parseObject(value));
+          case KITEX, HERTZ -> decodeKitex(source.layout(), parseObject(value));
+          case DUBBO -> DubboDecoder.decodeProvider(KeyNames.lastSegment(key));
+          case SKYDNS -> decodeSkyDns(parseObject(value));
+          case GO_ZERO -> decodeGoZero(value);
+          case GRPC -> decodeGrpc(InstanceRecord.of(parseObject(value), true));
         };
     if (found != null && Endpoint.parse(found.urls().get(0)) == null) {
       throw new MalformedException("the address is neither HOST:PORT nor a URL with a host");
@@ -68,21 +68,22 @@ final class Decoders {
       throws MalformedException {
     InstanceRecord record = InstanceRecord.of(json, !standby);
     if (record.hasClientLayout()) {
-      return kratos(Layout.MOORING, record).withChecksAndOrigin(record);
+      return decodeKratos(Layout.MOORING, record).withChecksAndOrigin(record);
     }
     if (record.hasEndpoints()) {
-      return kratos(Layout.KRATOS, record);
+      return decodeKratos(Layout.KRATOS, record);
     }
     if (record.hasAddress()) {
-      return grpc(record);
+      return decodeGrpc(record);
     }
     if (field(json, "serviceName") != null && !standby) {
-      return DubboDecoder.application(json);
+      return DubboDecoder.decodeApplication(json);
     }
     throw new MalformedException("the value has neither \"endpoints\" nor \"Addr\"");
   }
 
-  private static Decoded kratos(Layout layout, InstanceRecord record) throws MalformedException {
+  private static Decoded decodeKratos(Layout layout, InstanceRecord record)
+      throws MalformedException {
     if (!record.hasEndpoints()) {
       throw new MalformedException("the value has no \"endpoints\"");
     }
@@ -90,26 +91,29 @@ final class Decoders {
     // Kratos picks an endpoint by scheme, so an endpoint without a host must not invalidate the
     // others.
     urls.sort(Comparator.comparing(url -> Endpoint.parse(url) == null));
-    return weighted(layout, urls, record.version(), record.metadata(), Status.of(record.status()));
+    return withWeightFromMetadata(
+        layout, urls, record.version(), record.metadata(), Status.of(record.status()));
   }
 
-  private static Decoded grpc(InstanceRecord record) throws MalformedException {
+  private static Decoded decodeGrpc(InstanceRecord record) throws MalformedException {
     if (record.address().isEmpty()) {
       throw new MalformedException("the value has no \"Addr\"");
     }
     List<String> urls = List.of(url("grpc", record.address()));
-    return weighted(Layout.GRPC, urls, "", record.metadata(), Status.of(record.status()));
+    return withWeightFromMetadata(
+        Layout.GRPC, urls, "", record.metadata(), Status.of(record.status()));
   }
 
-  private static Decoded goZero(String value) {
-    return weighted(Layout.GO_ZERO, List.of(url("grpc", value.strip())), "", Map.of(), Status.UP);
+  private static Decoded decodeGoZero(String value) {
+    return withWeightFromMetadata(
+        Layout.GO_ZERO, List.of(url("grpc", value.strip())), "", Map.of(), Status.UP);
   }
 
   /**
    * Each go-micro key contains one node. Its {@code endpoints} field describes RPC methods, not
    * addresses.
    */
-  private static Decoded goMicro(JsonObject json) throws MalformedException {
+  private static Decoded decodeGoMicro(JsonObject json) throws MalformedException {
     if (!(field(json, "nodes") instanceof JsonArray nodes
         && !nodes.isEmpty()
         && nodes.getValue(0) instanceof JsonObject node)) {
@@ -121,23 +125,24 @@ final class Decoders {
     int port = intAtLeast(1, field(node, "port"), 0);
     String address = required(node, "address");
     List<String> urls = List.of(port == 0 ? address : new Endpoint("", address, port).address());
-    return weighted(Layout.GO_MICRO, urls, text(json, "version"), metadata, Status.UP);
+    return withWeightFromMetadata(
+        Layout.GO_MICRO, urls, text(json, "version"), metadata, Status.UP);
   }
 
-  private static Decoded kitex(Layout layout, JsonObject json) throws MalformedException {
+  private static Decoded decodeKitex(Layout layout, JsonObject json) throws MalformedException {
     String address = required(json, "address");
     return new Decoded(
         layout,
         List.of(layout == Layout.HERTZ ? url("http", address) : address),
         "",
         strings(json, "tags"),
-        intAtLeast(1, field(json, "weight"), KITEX_WEIGHT),
+        intAtLeast(1, field(json, "weight"), KITEX_DEFAULT_WEIGHT),
         0,
         Status.UP);
   }
 
   /** Returns null for text-only records and mail server records, which are not instances. */
-  private static @Nullable Decoded skyDns(JsonObject json) throws MalformedException {
+  private static @Nullable Decoded decodeSkyDns(JsonObject json) throws MalformedException {
     if (Boolean.TRUE.equals(field(json, "mail"))
         || (text(json, "host").isEmpty() && !text(json, "text").isEmpty())) {
       return null;
@@ -154,7 +159,8 @@ final class Decoders {
         "",
         metadata,
         intAtLeast(1, field(json, "weight"), DEFAULT_WEIGHT),
-        Math.min(Character.MAX_VALUE, intAtLeast(1, field(json, "priority"), SKYDNS_PRIORITY)),
+        Math.min(
+            Character.MAX_VALUE, intAtLeast(1, field(json, "priority"), SKYDNS_DEFAULT_PRIORITY)),
         Status.UP);
   }
 
@@ -170,7 +176,7 @@ final class Decoders {
     }
   }
 
-  private static Decoded weighted(
+  private static Decoded withWeightFromMetadata(
       Layout layout,
       List<String> urls,
       String version,
@@ -180,7 +186,7 @@ final class Decoders {
     return new Decoded(layout, urls, version, metadata, weight, 0, status);
   }
 
-  static JsonObject object(String value) throws MalformedException {
+  static JsonObject parseObject(String value) throws MalformedException {
     String problem = "the value is not a JSON object";
     // Fail fast, because a parser exception is much more expensive. A leading slash may start a
     // comment, which the parser allows.
@@ -189,7 +195,7 @@ final class Decoders {
       throw new MalformedException(problem);
     }
     try {
-      return JsonText.object(value);
+      return JsonText.parseObject(value);
     } catch (DecodeException e) {
       throw new MalformedException(problem);
     }

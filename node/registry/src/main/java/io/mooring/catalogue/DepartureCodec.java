@@ -52,7 +52,7 @@ public final class DepartureCodec {
   public static Change decode(JsonObject json) {
     Decoded registration =
         new Decoded(
-                layout(json.getString("layout")),
+                parseLayout(json.getString("layout")),
                 json.getJsonArray("urls").stream().map(String.class::cast).toList(),
                 json.getString("version"),
                 JsonFields.strings(json, "metadata"),
@@ -63,7 +63,7 @@ public final class DepartureCodec {
     Instance instance =
         new Instance(
             json.getBinary("key"),
-            new Source(layout(json.getString("prefixLayout")), json.getString("prefix")),
+            new Source(parseLayout(json.getString("prefixLayout")), json.getString("prefix")),
             json.getLong("lease"),
             json.getLong("modRevision"),
             registration);
@@ -81,7 +81,7 @@ public final class DepartureCodec {
         new DeleteCause(kind, json.getString("user")));
   }
 
-  private static Layout layout(String name) {
+  private static Layout parseLayout(String name) {
     Layout layout = Layout.named(name);
     if (layout == null) {
       throw new IllegalArgumentException("unknown layout");

@@ -32,7 +32,7 @@ import java.util.function.LongSupplier;
  */
 public final class DepartureLog {
 
-  private static final long PROTECTED_MS = TimeUnit.HOURS.toMillis(1);
+  private static final long PROTECTED_AGE_MS = TimeUnit.HOURS.toMillis(1);
 
   /** The heap overhead of an entry: its cause and its index entries. */
   private static final int ENTRY_BYTES = 128;
@@ -75,13 +75,13 @@ public final class DepartureLog {
 
   /**
    * Returns a page of departures starting at a position, oldest first. The page ends once its size
-   * reaches {@code pageBytes}.
+   * reaches {@code maxPageBytes}.
    */
-  public List<Change> from(byte[] position, long pageBytes) {
+  public List<Change> pageFrom(byte[] position, long maxPageBytes) {
     List<Change> page = new ArrayList<>();
     long usedBytes = 0;
     TreeCursor<Change> cursor = published.cursor(position, null);
-    while (usedBytes < pageBytes && cursor.next()) {
+    while (usedBytes < maxPageBytes && cursor.next()) {
       page.add(cursor.value());
       usedBytes += sizeBytes(cursor.value());
     }
@@ -101,7 +101,7 @@ public final class DepartureLog {
 
   /** Returns whether a departure happened in the last hour. */
   boolean isRecent(Change departure) {
-    return unixMs.getAsLong() - departure.unixMs() <= PROTECTED_MS;
+    return unixMs.getAsLong() - departure.unixMs() <= PROTECTED_AGE_MS;
   }
 
   /**
@@ -151,7 +151,8 @@ public final class DepartureLog {
     Change departure = Check.present(departures.remove(position), "no departure at this position");
     bytes -= sizeBytes(departure);
     NavigableSet<byte[]> positions =
-        Check.present(byService.get(departure.service()), "departure is missing from the per-service index");
+        Check.present(
+            byService.get(departure.service()), "departure is missing from the per-service index");
     largestFirst.remove(positions);
     positions.remove(position);
     if (positions.isEmpty()) {

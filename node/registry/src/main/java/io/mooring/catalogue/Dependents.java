@@ -122,7 +122,7 @@ public final class Dependents {
       if (instance != null && !checks.isEmpty()) {
         ServiceName service = owner.service();
         InstanceName node =
-            service.ofNodes() ? owner : format.nodeOf(service.namespace(), instance);
+            service.containsNodes() ? owner : format.nodeOf(service.namespace(), instance);
         if (node != null && checks.contains(new NodeCheck(node, checkId))) {
           return true;
         }
@@ -151,7 +151,7 @@ public final class Dependents {
       while (sessions.next()) {
         String value = KeyValueCodec.parse(sessions.payload()).getValue().toStringUtf8();
         try {
-          checks.addAll(format.checksOf(JsonText.object(value)));
+          checks.addAll(format.checksOf(JsonText.parseObject(value)));
         } catch (DecodeException malformed) {
           // A malformed session depends on no check.
         }

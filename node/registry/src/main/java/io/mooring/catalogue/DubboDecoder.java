@@ -26,7 +26,7 @@ final class DubboDecoder {
   /**
    * Decodes an interface provider. Its key ends with its URL, which contains all of its settings.
    */
-  static Decoded provider(String encodedUrl) throws MalformedException {
+  static Decoded decodeProvider(String encodedUrl) throws MalformedException {
     String[] url;
     try {
       url = URLDecoder.decode(encodedUrl, UTF_8).split("\\?", 2);
@@ -46,21 +46,20 @@ final class DubboDecoder {
     boolean disabled =
         setting(settings, "enabled").equalsIgnoreCase("false")
             || setting(settings, "disabled").equalsIgnoreCase("true");
-    return registration(List.of(url[0]), settings, weight(settings), disabled);
+    return toDecoded(List.of(url[0]), settings, weight(settings), disabled);
   }
 
   /**
    * Decodes an application instance. dubbo-go also writes an {@code Enable} field and a weight
    * field.
    */
-  static Decoded application(JsonObject json) throws MalformedException {
+  static Decoded decodeApplication(JsonObject json) throws MalformedException {
     Map<String, String> metadata = JsonFields.strings(json, "metadata");
     boolean disabled =
         Stream.of("enabled", "enable", "healthy")
             .anyMatch(name -> Boolean.FALSE.equals(field(json, name)));
     int weight = intAtLeast(1, field(json, "weight"), weight(metadata));
-    return registration(
-        urls(FrameworkFields.hostAndPort(json), metadata), metadata, weight, disabled);
+    return toDecoded(urls(FrameworkFields.hostAndPort(json), metadata), metadata, weight, disabled);
   }
 
   /**
@@ -68,7 +67,7 @@ final class DubboDecoder {
    * application's own port comes first.
    */
   private static List<String> urls(Endpoint main, Map<String, String> metadata) {
-    List<String> own = new ArrayList<>();
+    List<String> mainPortUrls = new ArrayList<>();
     List<String> others = new ArrayList<>();
     for (Object entry : protocols(metadata)) {
       if (entry instanceof JsonObject protocol) {
@@ -76,20 +75,20 @@ final class DubboDecoder {
         String address = new Endpoint("", main.host(), port).address();
         String url = JsonFields.text(protocol, "protocol") + "://" + address;
         if (port > 0 && Endpoint.parse(url) != null) {
-          (port == main.port() ? own : others).add(url);
+          (port == main.port() ? mainPortUrls : others).add(url);
         }
       }
     }
-    if (own.isEmpty()) {
-      own.add(main.address());
+    if (mainPortUrls.isEmpty()) {
+      mainPortUrls.add(main.address());
     }
-    own.addAll(others);
-    return own;
+    mainPortUrls.addAll(others);
+    return mainPortUrls;
   }
 
   private static JsonArray protocols(Map<String, String> metadata) {
     try {
-      return JsonText.value(metadata.getOrDefault("dubbo.endpoints", "[]"))
+      return JsonText.parseValue(metadata.getOrDefault("dubbo.endpoints", "[]"))
               instanceof JsonArray list
           ? list
           : new JsonArray();
@@ -98,7 +97,7 @@ final class DubboDecoder {
     }
   }
 
-  private static Decoded registration(
+  private static Decoded toDecoded(
       List<String> urls, Map<String, String> settings, int weight, boolean disabled) {
     String version = setting(settings, "version");
     Status status = disabled ? Status.DOWN : Status.UP;

@@ -26,20 +26,20 @@ final class FrameworkFields {
     return new Endpoint("", required(json, "host"), intAtLeast(1, field(json, "port"), 0));
   }
 
-  static long number(JsonObject json, String name, long otherwise) {
-    return json.getValue(name) instanceof Number number ? number.longValue() : otherwise;
+  static long number(JsonObject json, String name, long defaultValue) {
+    return json.getValue(name) instanceof Number number ? number.longValue() : defaultValue;
   }
 
   /**
-   * Reads an integer from a number or a string. Returns {@code otherwise} if it is absent,
+   * Reads an integer from a number or a string. Returns {@code defaultValue} if it is absent,
    * malformed or less than {@code min}.
    */
-  static int intAtLeast(int min, @Nullable Object value, int otherwise) {
+  static int intAtLeast(int min, @Nullable Object value, int defaultValue) {
     try {
-      int number = value == null ? otherwise : Integer.parseInt(value.toString());
-      return number >= min ? number : otherwise;
+      int number = value == null ? defaultValue : Integer.parseInt(value.toString());
+      return number >= min ? number : defaultValue;
     } catch (NumberFormatException e) {
-      return otherwise;
+      return defaultValue;
     }
   }
 }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *     This is the only way for the member that runs the timer to learn of the registration.
  * @param failedAtRevision a revision at which the check was failing before its last recovery; 0 for
  *     none. It lets a reader that has missed changes detect a brief failure. See {@link
- *     #lastFailure}.
+ *     #lastFailureRevision}.
  */
 public record HealthCheck(
     String id,
@@ -42,7 +42,7 @@ public record HealthCheck(
     long failedAtRevision) {
 
   static final int MAX_REASON_CHARS = 256;
-  private static final long MAX_SECONDS = TimeUnit.DAYS.toSeconds(365);
+  private static final long MAX_DURATION_SECONDS = TimeUnit.DAYS.toSeconds(365);
 
   /** The status of a check. */
   public enum State {
@@ -79,9 +79,9 @@ public record HealthCheck(
         probe == null || ttlSeconds == 0, "a check can have a URL or a TTL, but not both");
     Probe.require(
         ttlSeconds >= 0
-            && ttlSeconds <= MAX_SECONDS
+            && ttlSeconds <= MAX_DURATION_SECONDS
             && removeAfterMs >= 0
-            && removeAfterMs / 1_000 <= MAX_SECONDS,
+            && removeAfterMs / 1_000 <= MAX_DURATION_SECONDS,
         "check durations must not exceed 365 days");
     if (reason.length() > MAX_REASON_CHARS) {
       boolean splitsSurrogatePair = Character.isHighSurrogate(reason.charAt(MAX_REASON_CHARS - 1));
@@ -112,7 +112,7 @@ public record HealthCheck(
    *
    * @param modRevision the mod revision of the key that contains the check
    */
-  public long lastFailure(long modRevision) {
+  public long lastFailureRevision(long modRevision) {
     return failedAtRevision < modRevision ? failedAtRevision : 0;
   }
 
@@ -244,12 +244,12 @@ public record HealthCheck(
 
   /** Estimates the heap size. */
   int sizeBytes() {
-    int own = 160 + id.length() + reason.length();
+    int baseBytes = 160 + id.length() + reason.length();
     if (probe == null) {
-      return own;
+      return baseBytes;
     }
     Probe.Options options = probe.options();
-    return own
+    return baseBytes
         + 96
         + probe.url().length()
         + options.body().length()

@@ -28,7 +28,7 @@ public final class InstanceDraft {
   private final Set<String> renewingChecks = new HashSet<>();
   private final Set<String> registeredChecks = new HashSet<>();
   private long leaseId;
-  private long ownLeaseSeconds;
+  private long ownLeaseTtlSeconds;
 
   private InstanceDraft(InstanceName name, InstanceRecord record, boolean editable, long leaseId) {
     this.name = name;
@@ -50,7 +50,7 @@ public final class InstanceDraft {
         ServiceName.isValidSegment(name.service().name()) && ServiceName.isValidSegment(name.id()),
         "a service name or instance ID must not be empty or contain '/' or control characters");
     Probe.require(!endpoints.isEmpty(), "an instance needs an endpoint");
-    List<Endpoint> parsed = endpoints.stream().map(InstanceDraft::endpoint).toList();
+    List<Endpoint> parsed = endpoints.stream().map(InstanceDraft::parseEndpoint).toList();
     InstanceRecord record =
         InstanceRecord.of(
             name.service().name(),
@@ -66,7 +66,7 @@ public final class InstanceDraft {
    *
    * @throws IllegalArgumentException if it has no scheme or no host
    */
-  public static Endpoint endpoint(String url) {
+  public static Endpoint parseEndpoint(String url) {
     Endpoint parsed = Endpoint.parse(url);
     if (parsed == null || parsed.scheme().isEmpty()) {
       throw new IllegalArgumentException(
@@ -125,16 +125,16 @@ public final class InstanceDraft {
 
   /** Returns the main endpoint of an {@linkplain #isEditable editable} instance. */
   public Endpoint mainEndpoint() {
-    return endpoint(record.urls().get(0));
+    return parseEndpoint(record.urls().get(0));
   }
 
   /** Replaces all endpoints with the given one. */
   public InstanceDraft replaceEndpoints(String url) {
-    record.setEndpoint(url, endpoint(url).address());
+    record.setEndpoint(url, parseEndpoint(url).address());
     return this;
   }
 
-  public InstanceDraft version(String version) {
+  public InstanceDraft setVersion(String version) {
     record.setVersion(version);
     return this;
   }
@@ -142,7 +142,7 @@ public final class InstanceDraft {
   /**
    * Sets the instance's own status, which applies while its checks pass and no override drains it.
    */
-  public InstanceDraft status(Status status) {
+  public InstanceDraft setStatus(Status status) {
     record.setStatus(status.toStored());
     return this;
   }
@@ -157,7 +157,7 @@ public final class InstanceDraft {
   }
 
   /** Attaches the instance to a lease that someone else renews; 0 for none. */
-  public InstanceDraft lease(long id) {
+  public InstanceDraft setLease(long id) {
     leaseId = id;
     return this;
   }
@@ -167,13 +167,13 @@ public final class InstanceDraft {
    * renews that instead.
    */
   public InstanceDraft requestOwnLease(long ttlSeconds) {
-    ownLeaseSeconds = ttlSeconds;
+    ownLeaseTtlSeconds = ttlSeconds;
     return this;
   }
 
   /** Returns the TTL requested with {@link #requestOwnLease}, or 0. */
-  public long ownLeaseSeconds() {
-    return ownLeaseSeconds;
+  public long ownLeaseTtlSeconds() {
+    return ownLeaseTtlSeconds;
   }
 
   public List<HealthCheck> checks() {
@@ -190,7 +190,7 @@ public final class InstanceDraft {
    *
    * @throws IllegalArgumentException if the instance would have too many checks
    */
-  public InstanceDraft put(HealthCheck check) {
+  public InstanceDraft putCheck(HealthCheck check) {
     Map<String, HealthCheck> all = new LinkedHashMap<>();
     checks().forEach(other -> all.put(other.id(), other));
     Probe.require(
@@ -200,29 +200,29 @@ public final class InstanceDraft {
     return setChecks(all.values());
   }
 
-  /** Like {@link #put}, but for a TTL check, the write also restarts the TTL. */
-  public InstanceDraft renew(HealthCheck check) {
+  /** Like {@link #putCheck}, but for a TTL check, the write also restarts the TTL. */
+  public InstanceDraft renewCheck(HealthCheck check) {
     if (check.ttlSeconds() > 0) {
       renewingChecks.add(check.id());
     }
-    return put(check);
+    return putCheck(check);
   }
 
   /**
-   * Like {@link #put}, for a check that is being registered. The write restarts all of the check's
-   * timers.
+   * Like {@link #putCheck}, for a check that is being registered. The write restarts all of the
+   * check's timers.
    */
-  public InstanceDraft register(HealthCheck check) {
+  public InstanceDraft registerCheck(HealthCheck check) {
     registeredChecks.add(check.id());
-    return renew(check);
+    return renewCheck(check);
   }
 
-  /** Returns the checks that were passed to {@link #register}. */
+  /** Returns the checks that were passed to {@link #registerCheck}. */
   public List<HealthCheck> registeredChecks() {
     return checksIn(registeredChecks);
   }
 
-  /** Returns the TTL checks that were passed to {@link #renew} or {@link #register}. */
+  /** Returns the TTL checks that were passed to {@link #renewCheck} or {@link #registerCheck}. */
   public List<HealthCheck> renewingChecks() {
     return checksIn(renewingChecks);
   }

@@ -8,12 +8,12 @@ public record InstanceName(ServiceName service, String id) {
 
   /** Returns the key that stores the instance while it is up. */
   public String servingKey() {
-    return service.ofNodes() ? nodeKey(Nodes.UP) : keyIn(directories().serving());
+    return service.containsNodes() ? nodeKey(Nodes.UP) : keyIn(directories().serving());
   }
 
   /** Returns the key that stores the instance while it is not up. */
   public String standbyKey() {
-    return service.ofNodes() ? nodeKey(Nodes.DOWN) : keyIn(directories().standby());
+    return service.containsNodes() ? nodeKey(Nodes.DOWN) : keyIn(directories().standby());
   }
 
   public String overrideKey() {
@@ -40,6 +40,6 @@ public record InstanceName(ServiceName service, String id) {
 
   /** Nodes use an empty service name in these keys, which no real service can have. */
   private String keyIn(String directory) {
-    return NamespaceKeys.key(directory, service.ofNodes() ? "" : service.name(), id);
+    return NamespaceKeys.key(directory, service.containsNodes() ? "" : service.name(), id);
   }
 }

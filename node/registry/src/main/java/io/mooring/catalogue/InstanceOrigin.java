@@ -20,7 +20,7 @@ public final class InstanceOrigin {
   static final InstanceOrigin NONE = new InstanceOrigin("", new byte[0]);
 
   private static final int SUMMARY_BYTES = 32;
-  private static final Pattern WORD = Pattern.compile("[a-z]{1,16}");
+  private static final Pattern API_NAME = Pattern.compile("[a-z]{1,16}");
 
   private final String via;
 
@@ -36,7 +36,7 @@ public final class InstanceOrigin {
 
   static InstanceOrigin of(InstanceRecord record) {
     String via = record.via();
-    if (via.isEmpty() || !WORD.matcher(via).matches()) {
+    if (via.isEmpty() || !API_NAME.matcher(via).matches()) {
       return NONE;
     }
     byte[] details = record.encodeDetails();
@@ -54,7 +54,7 @@ public final class InstanceOrigin {
 
   /** Returns the API-specific details. They are parsed on every call. */
   public JsonObject details() {
-    return json.length == 0 ? new JsonObject() : JsonText.object(new String(json, UTF_8));
+    return json.length == 0 ? new JsonObject() : JsonText.parseObject(new String(json, UTF_8));
   }
 
   /** Returns a small, immutable summary of the {@link #details}, and caches it for later calls. */

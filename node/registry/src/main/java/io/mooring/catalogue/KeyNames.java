@@ -68,7 +68,7 @@ final class KeyNames {
 
   private static @Nullable String nameIn(Source source, String path) throws MalformedException {
     return switch (source.layout()) {
-      case MOORING -> source.equals(Source.CONTROL) ? directory(path) : serviceSegment(path);
+      case MOORING -> source.equals(Source.OVERRIDES) ? directory(path) : serviceSegment(path);
       case KRATOS, KITEX, HERTZ -> directory(path);
       case GO_MICRO -> withoutDomain(directory(path));
       case GO_ZERO, GRPC ->
@@ -157,7 +157,7 @@ final class KeyNames {
   }
 
   /** Returns the offset of a key's last segment. */
-  static int lastSegmentAt(byte[] key) {
+  static int lastSegmentOffset(byte[] key) {
     int start = key.length;
     while (start > 0 && key[start - 1] != '/') {
       start--;
@@ -166,7 +166,7 @@ final class KeyNames {
   }
 
   static String lastSegment(byte[] key) {
-    int start = lastSegmentAt(key);
+    int start = lastSegmentOffset(key);
     return new String(key, start, key.length - start, UTF_8);
   }
 }

@@ -37,7 +37,7 @@ public record Namespace(NamespaceKeys keys) {
 
   /** Returns whether the text is a valid namespace name. */
   public static boolean isValidName(String text) {
-    return NamespaceKeys.isName(text);
+    return NamespaceKeys.isValidName(text);
   }
 
   public String name() {

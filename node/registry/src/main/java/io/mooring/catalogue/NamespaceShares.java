@@ -35,10 +35,10 @@ public final class NamespaceShares {
     /** A listed instance grows. One namespace can use up to 4/5 of the reserve. */
     CHANGE(4);
 
-    private final int borrowedPerFreeByte;
+    private final int maxBorrowedPerFreeByte;
 
-    Growth(int borrowedPerFreeByte) {
-      this.borrowedPerFreeByte = borrowedPerFreeByte;
+    Growth(int maxBorrowedPerFreeByte) {
+      this.maxBorrowedPerFreeByte = maxBorrowedPerFreeByte;
     }
 
     private boolean fits(long bytes, long freeBytes, long reserveBytes, long borrowedBytes) {
@@ -47,7 +47,7 @@ public final class NamespaceShares {
         return true;
       }
       long borrowing = Math.min(bytes, reserveBytes - freeAfter);
-      return freeAfter >= 0 && borrowedBytes + borrowing <= borrowedPerFreeByte * freeAfter;
+      return freeAfter >= 0 && borrowedBytes + borrowing <= maxBorrowedPerFreeByte * freeAfter;
     }
   }
 
@@ -138,8 +138,9 @@ public final class NamespaceShares {
     unordered = false;
     borrowed.clear();
     if (excessBytes() > 0) {
-      double borrowedPart = (double) excessBytes() / usedBytes;
-      used.forEach((namespace, bytes) -> borrowed.put(namespace, (long) (bytes * borrowedPart)));
+      double borrowedFraction = (double) excessBytes() / usedBytes;
+      used.forEach(
+          (namespace, bytes) -> borrowed.put(namespace, (long) (bytes * borrowedFraction)));
     }
   }
 

@@ -57,15 +57,15 @@ final class PackedDetails {
   }
 
   static String version(byte[] packed) {
-    return new PackedDetails(packed).text();
+    return new PackedDetails(packed).readText();
   }
 
   static List<String> urls(byte[] packed) {
     PackedDetails in = new PackedDetails(packed);
     in.skipText();
     List<String> urls = new ArrayList<>();
-    for (int left = in.number(); left > 0; left--) {
-      urls.add(in.text());
+    for (int left = in.readVarint(); left > 0; left--) {
+      urls.add(in.readText());
     }
     return urls;
   }
@@ -73,7 +73,7 @@ final class PackedDetails {
   static Map<String, String> metadata(byte[] packed) {
     Map<String, String> metadata = new LinkedHashMap<>();
     for (PackedDetails in = atMetadata(packed); in.position < packed.length; ) {
-      metadata.put(in.text(), in.text());
+      metadata.put(in.readText(), in.readText());
     }
     return metadata;
   }
@@ -91,13 +91,13 @@ final class PackedDetails {
   /** Returns whether the version, a URL or a metadata value matches. Builds no list or map. */
   static boolean anyValueMatches(byte[] packed, Predicate<String> test) {
     PackedDetails in = new PackedDetails(packed);
-    boolean found = test.test(in.text());
-    for (int urls = in.number(); urls > 0 && !found; urls--) {
-      found = test.test(in.text());
+    boolean found = test.test(in.readText());
+    for (int urls = in.readVarint(); urls > 0 && !found; urls--) {
+      found = test.test(in.readText());
     }
     while (!found && in.position < packed.length) {
       in.skipText();
-      found = test.test(in.text());
+      found = test.test(in.readText());
     }
     return found;
   }
@@ -105,13 +105,13 @@ final class PackedDetails {
   private static PackedDetails atMetadata(byte[] packed) {
     PackedDetails in = new PackedDetails(packed);
     in.skipText();
-    for (int urls = in.number(); urls > 0; urls--) {
+    for (int urls = in.readVarint(); urls > 0; urls--) {
       in.skipText();
     }
     return in;
   }
 
-  private int number() {
+  private int readVarint() {
     int number = 0;
     for (int shift = 0; ; shift += 7) {
       byte next = bytes[position++];
@@ -124,12 +124,12 @@ final class PackedDetails {
 
   /** Skips a string, and returns the offset of its first byte. */
   private int skipText() {
-    int length = number();
+    int length = readVarint();
     position += length;
     return position - length;
   }
 
-  private String text() {
+  private String readText() {
     int start = skipText();
     return new String(bytes, start, position - start, UTF_8);
   }

@@ -16,11 +16,16 @@ import org.jspecify.annotations.Nullable;
  * The definition of a probe: how a member connects to an instance to check its health.
  *
  * @param url with the scheme http, https, tcp, grpc or grpcs; for gRPC, the path names the service
- * @param passes the number of consecutive passes after which the check is passing
- * @param failures the number of consecutive failures after which the check is critical
+ * @param passThreshold the number of consecutive passes after which the check is passing
+ * @param failureThreshold the number of consecutive failures after which the check is critical
  */
 public record Probe(
-    String url, long intervalMs, long timeoutMs, int passes, int failures, Options options) {
+    String url,
+    long intervalMs,
+    long timeoutMs,
+    int passThreshold,
+    int failureThreshold,
+    Options options) {
 
   public static final long DEFAULT_INTERVAL_MS = 10_000;
   public static final long DEFAULT_TIMEOUT_MS = 2_000;
@@ -31,7 +36,7 @@ public record Probe(
   private static final Pattern PRINTABLE = Pattern.compile("[ -~]*");
   private static final Set<String> FRAMING_HEADERS =
       Set.of("content-length", "transfer-encoding", "connection", "upgrade", "expect");
-  private static final int MAX_CONSECUTIVE = 100;
+  private static final int MAX_THRESHOLD = 100;
   private static final String HOST_HEADER = "Host";
 
   /** The names that a host uses to refer to itself. */
@@ -41,15 +46,16 @@ public record Probe(
   /**
    * The HTTP request and TLS options of a probe.
    *
-   * @param verify whether the certificate must be trusted by the JVM and match the host name
+   * @param verifyCertificate whether the certificate must be trusted by the JVM and match the host
+   *     name
    * @param serverName overrides the URL's host name for TLS; may be empty
    */
   public record Options(
       String method,
       Map<String, String> headers,
       String body,
-      boolean redirects,
-      boolean verify,
+      boolean followRedirects,
+      boolean verifyCertificate,
       String serverName) {
 
     public static final Options DEFAULT = new Options("GET", Map.of(), "", true, true, "");
@@ -95,8 +101,9 @@ public record Probe(
         timeoutMs > 0 && timeoutMs <= MAX_TIMEOUT_MS,
         "the check timeout must be between 1ms and " + Limits.PROBE_TIMEOUT_SECONDS + "s");
     require(
-        Math.min(passes, failures) >= 1 && Math.max(passes, failures) <= MAX_CONSECUTIVE,
-        "the number of consecutive passes or failures must be between 1 and " + MAX_CONSECUTIVE);
+        Math.min(passThreshold, failureThreshold) >= 1
+            && Math.max(passThreshold, failureThreshold) <= MAX_THRESHOLD,
+        "the number of consecutive passes or failures must be between 1 and " + MAX_THRESHOLD);
   }
 
   static void require(boolean condition, String rule) {
@@ -107,7 +114,7 @@ public record Probe(
 
   /** Returns a copy with a different URL and options. */
   public Probe withUrl(String other, Options otherOptions) {
-    return new Probe(other, intervalMs, timeoutMs, passes, failures, otherOptions);
+    return new Probe(other, intervalMs, timeoutMs, passThreshold, failureThreshold, otherOptions);
   }
 
   /**
@@ -132,7 +139,12 @@ public record Probe(
     return withUrl(
         urlWithHost(address),
         new Options(
-            options.method, headers, options.body, options.redirects, options.verify, serverName));
+            options.method,
+            headers,
+            options.body,
+            options.followRedirects,
+            options.verifyCertificate,
+            serverName));
   }
 
   /** Returns whether this probe was adapted by {@link #onBehalfOf}, based on its Host header. */
@@ -214,14 +226,14 @@ public record Probe(
   public JsonObject toJson() {
     JsonObject json = new JsonObject().put("url", url).put("intervalMs", intervalMs);
     putUnlessDefault(json, "timeoutMs", timeoutMs, DEFAULT_TIMEOUT_MS);
-    putUnlessDefault(json, "passes", passes, 1);
-    putUnlessDefault(json, "failures", failures, 1);
+    putUnlessDefault(json, "passes", passThreshold, 1);
+    putUnlessDefault(json, "failures", failureThreshold, 1);
     putUnlessDefault(json, "method", options.method, "GET");
     putUnlessDefault(
         json, "headers", new JsonObject(new TreeMap<>(options.headers)), new JsonObject());
     putUnlessDefault(json, "body", options.body, "");
-    putUnlessDefault(json, "redirects", options.redirects, true);
-    putUnlessDefault(json, "verify", options.verify, true);
+    putUnlessDefault(json, "redirects", options.followRedirects, true);
+    putUnlessDefault(json, "verify", options.verifyCertificate, true);
     putUnlessDefault(json, "serverName", options.serverName, "");
     return json;
   }

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Reloader {
 
-  private static final int SLICE_KEYS = 1_000;
+  private static final int KEYS_PER_SLICE = 1_000;
 
   /**
    * The approximate heap overhead of a key being sorted, or of an instance, excluding
@@ -144,7 +144,7 @@ final class Reloader {
 
   /** Removes indexed keys that no longer exist in the store. */
   private void removeAbsent() {
-    inSlices(
+    visitInSlices(
         index.keys(),
         (key, snapshot) -> {
           if (snapshot.get(key, Long.MAX_VALUE, false) == null) {
@@ -198,7 +198,7 @@ final class Reloader {
               oldest.offer(new AgedKey(cursor.createRevision(), key));
             }
           });
-      inSlices(
+      visitInSlices(
           oldest.keys(),
           (key, snapshot) -> {
             Version found = isFull.getAsBoolean() ? null : snapshot.get(key, Long.MAX_VALUE, true);
@@ -284,10 +284,10 @@ final class Reloader {
     return KeyValueCodec.parse(payload).getValue().toByteArray();
   }
 
-  private void inSlices(List<byte[]> keys, BiConsumer<byte[], Snapshot> visitor) {
-    for (int from = 0; from < keys.size() && !stopped.getAsBoolean(); from += SLICE_KEYS) {
+  private void visitInSlices(List<byte[]> keys, BiConsumer<byte[], Snapshot> visitor) {
+    for (int from = 0; from < keys.size() && !stopped.getAsBoolean(); from += KEYS_PER_SLICE) {
       try (Snapshot snapshot = store.get().engine().snapshot()) {
-        for (byte[] key : keys.subList(from, Math.min(keys.size(), from + SLICE_KEYS))) {
+        for (byte[] key : keys.subList(from, Math.min(keys.size(), from + KEYS_PER_SLICE))) {
           visitor.accept(key, snapshot);
         }
       }
@@ -315,7 +315,7 @@ final class Reloader {
           return null;
         }
         byte[] key = Buffers.toArray(cursor.key());
-        if (count == SLICE_KEYS) {
+        if (count == KEYS_PER_SLICE) {
           return key;
         }
         if (step == VersionCursor.Step.VERSION) {

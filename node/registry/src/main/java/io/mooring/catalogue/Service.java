@@ -70,8 +70,10 @@ public record Service(
     for (TreeCursor<Instance> rest = instances.cursor(from, null);
         rest.next();
         rest = instances.cursor(from, null)) {
-      ByteString directory = ByteString.copyFrom(rest.key(), 0, KeyNames.lastSegmentAt(rest.key()));
-      byte[] end = Check.present(KeyRange.ofPrefix(directory).to(), "instance key contains no slash");
+      ByteString directory =
+          ByteString.copyFrom(rest.key(), 0, KeyNames.lastSegmentOffset(rest.key()));
+      byte[] end =
+          Check.present(KeyRange.ofPrefix(directory).to(), "instance key contains no slash");
       if (rest.value().source().idIsAddress()) {
         addWithAddress(instances.cursor(from, end), id, found);
       } else {

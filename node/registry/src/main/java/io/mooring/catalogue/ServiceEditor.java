@@ -40,8 +40,8 @@ final class ServiceEditor {
     return instances;
   }
 
-  void changedAt(long changed) {
-    revision = changed;
+  void setRevision(long newRevision) {
+    revision = newRevision;
   }
 
   void add(Instance instance) {

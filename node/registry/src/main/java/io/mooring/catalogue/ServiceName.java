@@ -11,10 +11,10 @@ import java.util.Locale;
 /**
  * The namespace-qualified name of a service.
  *
- * @param ofNodes whether this is the pseudo-service whose instances are the namespace's {@link
- *     Nodes}
+ * @param containsNodes whether this is the pseudo-service whose instances are the namespace's
+ *     {@link Nodes}
  */
-public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
+public record ServiceName(Namespace namespace, String name, boolean containsNodes) {
 
   /**
    * Delimits the namespace in a {@link #key}. Names cannot contain control characters, so all keys
@@ -49,7 +49,7 @@ public record ServiceName(Namespace namespace, String name, boolean ofNodes) {
 
   /** Returns this name in lower case. */
   public ServiceName toLowerCase() {
-    return new ServiceName(namespace, name.toLowerCase(Locale.ROOT), ofNodes);
+    return new ServiceName(namespace, name.toLowerCase(Locale.ROOT), containsNodes);
   }
 
   /** Returns a tree key under which names that differ only in case are contiguous. */

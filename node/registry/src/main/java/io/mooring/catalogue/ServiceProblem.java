@@ -26,7 +26,7 @@ public record ServiceProblem(
    * How long a service without instances is reported as a problem. After that, it is considered
    * retired.
    */
-  private static final long VANISHED_MS = TimeUnit.MINUTES.toMillis(15);
+  private static final long MAX_VANISHED_AGE_MS = TimeUnit.MINUTES.toMillis(15);
 
   /** Ordered by severity, worst first. */
   public enum Kind {
@@ -60,7 +60,7 @@ public record ServiceProblem(
     }
     for (TreeCursor<Change> all = view.vanished().cursor(); all.next(); ) {
       Change lastDeparture = all.value();
-      if (nowMs - lastDeparture.unixMs() < VANISHED_MS
+      if (nowMs - lastDeparture.unixMs() < MAX_VANISHED_AGE_MS
           && filter.matches(lastDeparture.instance())) {
         problems.add(
             new ServiceProblem(

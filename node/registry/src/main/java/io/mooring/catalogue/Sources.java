@@ -47,9 +47,9 @@ final class Sources {
    * changed key.
    */
   @Nullable Source of(byte[] key) {
-    Source plain = sourceAt(key, 0);
-    int root = plain == null ? rootBytes(key) : 0;
-    return root == 0 ? plain : sourceAt(key, root);
+    Source topLevel = sourceAt(key, 0);
+    int root = topLevel == null ? rootLength(key) : 0;
+    return root == 0 ? topLevel : sourceAt(key, root);
   }
 
   /** Returns the namespace of a key, which must belong to a source. */
@@ -57,7 +57,7 @@ final class Sources {
     return sourceAt(key, 0) != null ? Namespace.DEFAULT : Namespace.ofKey(new String(key, UTF_8));
   }
 
-  private static int rootBytes(byte[] key) {
+  private static int rootLength(byte[] key) {
     return hasPrefixAt(key, 0, NAMESPACES)
         ? Namespace.ofKey(new String(key, UTF_8)).root().length()
         : 0;

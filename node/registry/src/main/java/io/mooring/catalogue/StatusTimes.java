@@ -9,7 +9,7 @@ import java.util.OptionalLong;
  */
 public final class StatusTimes {
 
-  private final Map<InstanceName, Long> unixMs = new HashMap<>();
+  private final Map<InstanceName, Long> sinceUnixMs = new HashMap<>();
 
   /** Scans the part of the history that has no gaps. */
   public StatusTimes(ChangeHistory history) {
@@ -19,9 +19,9 @@ public final class StatusTimes {
       Instance after = change.after();
       InstanceName name = new InstanceName(change.service(), change.instance().id());
       if (after == null || after.status() == Status.UP) {
-        unixMs.remove(name);
+        sinceUnixMs.remove(name);
       } else if (before == null || before.status() != after.status()) {
-        unixMs.put(name, change.unixMs());
+        sinceUnixMs.put(name, change.unixMs());
       }
     }
   }
@@ -30,8 +30,8 @@ public final class StatusTimes {
    * Returns when this member saw the instance enter its status, or empty if that predates the
    * history.
    */
-  public OptionalLong unixMs(ServiceName service, Instance instance) {
-    Long since = unixMs.get(new InstanceName(service, instance.id()));
+  public OptionalLong sinceUnixMs(ServiceName service, Instance instance) {
+    Long since = sinceUnixMs.get(new InstanceName(service, instance.id()));
     return since == null ? OptionalLong.empty() : OptionalLong.of(since);
   }
 }

@@ -44,7 +44,7 @@ public final class Subscriptions {
     this.catalogue = catalogue;
     this.subjects = subjects;
     this.instances = new CatalogueCursor(catalogue);
-    this.nodes = instances.ofNodes();
+    this.nodes = instances.newNodeCursor();
     instances.pause();
     instances.onChange(loop, coalesceNs, this::dispatch);
   }
@@ -154,9 +154,9 @@ public final class Subscriptions {
     }
 
     @Override
-    public void changed(Change change) {
+    public void applyChange(Change change) {
       Collection<?> affectedSubjects = subjects.of(change);
-      long position = change.service().ofNodes() ? start : instances.position() - 1;
+      long position = change.service().containsNodes() ? start : instances.position() - 1;
       (affectedSubjects == null ? bySubject.keySet() : affectedSubjects)
           .forEach(affectedSubject -> mark(affectedSubject, position));
     }

@@ -40,13 +40,13 @@ public final class DialectLoop {
       CatalogueReader catalogue,
       ReaderPool readers,
       HostResolver resolver,
-      TaskAssignment duties,
+      TaskAssignment assignment,
       DialectMeter meter) {}
 
   private final VertxLoop loop;
   private final boolean first;
   private final Shared shared;
-  private final List<Runnable> onStop = new ArrayList<>();
+  private final List<Runnable> stopTasks = new ArrayList<>();
 
   public DialectLoop(VertxLoop loop, boolean first, Shared shared) {
     this.loop = loop;
@@ -91,12 +91,12 @@ public final class DialectLoop {
    * requests.
    */
   public void onStop(Runnable task) {
-    onStop.add(task);
+    stopTasks.add(task);
   }
 
   void stop() {
-    onStop.forEach(Runnable::run);
-    onStop.clear();
+    stopTasks.forEach(Runnable::run);
+    stopTasks.clear();
   }
 
   // The catalog and leadership.
@@ -131,11 +131,11 @@ public final class DialectLoop {
    * member stops. The leader is responsible unless it does not offer those tasks; see {@link
    * TaskAssignment}. Call this while creating the API for the {@linkplain #isFirst first} loop.
    */
-  public LeaderTask scheduleLeaderTask(long periodNs, LeaderTask.Duty duty) {
-    shared.duties.offer(shared.name);
+  public LeaderTask scheduleLeaderTask(long periodNs, LeaderTask.Job job) {
+    shared.assignment.offer(shared.name);
     LeaderTask task =
         new LeaderTask(
-            loop, () -> shared.duties.termIfResponsible(shared.name), () -> periodNs, duty);
+            loop, () -> shared.assignment.termIfResponsible(shared.name), () -> periodNs, job);
     onStop(task::close);
     loop.execute(task::wake); // deferred so that the caller can finish constructing itself
     return task;
@@ -157,7 +157,7 @@ public final class DialectLoop {
   }
 
   /** Returns the host name of an IP address; see {@link HostResolver#reverseLookup}. */
-  public Future<String> hostName(String address) {
+  public Future<String> reverseLookup(String address) {
     return shared.resolver.reverseLookup(loop.context(), address);
   }
 

@@ -23,7 +23,7 @@ public final class DialectServer implements Handler<RoutingContext> {
   private final HttpPipeline pipeline;
   private final LogThrottle warnings = new LogThrottle(TimeUnit.SECONDS.toNanos(10));
 
-  public DialectServer(String name, DialectLoop loop, WebApi api, HttpPipeline.Parts parts) {
+  public DialectServer(String name, DialectLoop loop, WebApi api, HttpPipeline.Components parts) {
     this.name = name;
     this.loop = loop;
     this.pipeline = new HttpPipeline(name, parts, api, this::logIfRejected);
@@ -35,7 +35,7 @@ public final class DialectServer implements Handler<RoutingContext> {
   }
 
   /** Responds to waiting requests and stops all other work. Called when the member shuts down. */
-  public void drain() {
+  public void shutDown() {
     loop.stop();
   }
 

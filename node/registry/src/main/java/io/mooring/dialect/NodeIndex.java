@@ -44,7 +44,7 @@ public final class NodeIndex {
 
     /** Returns the nodes that a change affects, which are two if an instance has moved. */
     public Set<NodeName> nodesOf(Change change) {
-      Function<Instance, String> name = change.service().ofNodes() ? ofRecord : ofInstance;
+      Function<Instance, String> name = change.service().containsNodes() ? ofRecord : ofInstance;
       Set<NodeName> nodes = new HashSet<>(2);
       Namespace namespace = change.service().namespace();
       if (change.before() != null) {
@@ -155,8 +155,11 @@ public final class NodeIndex {
       }
       List<NamedInstance> instances = new ArrayList<>();
       for (TreeCursor<ServiceName> all = node.instances.cursor(); all.next(); ) {
-        Service service = Check.present(view.service(all.value()), "indexed service is missing from the view");
-        Instance instance = Check.present(service.instances().get(all.key()), "indexed instance is missing from its service");
+        Service service =
+            Check.present(view.service(all.value()), "indexed service is missing from the view");
+        Instance instance =
+            Check.present(
+                service.instances().get(all.key()), "indexed instance is missing from its service");
         instances.add(new NamedInstance(all.value(), instance));
       }
       return instances;
@@ -180,7 +183,7 @@ public final class NodeIndex {
   public NodeIndex(Naming naming, CatalogueCursor cursor, CatalogueView view) {
     this.naming = naming;
     this.instanceCursor = cursor;
-    this.nodeCursor = cursor.ofNodes();
+    this.nodeCursor = cursor.newNodeCursor();
     this.nodesRevision = view.nodes().revision();
     this.fallbackRevision = view.revision();
     instanceCursor.skipTo(view);
@@ -235,9 +238,9 @@ public final class NodeIndex {
     }
 
     @Override
-    public void changed(Change change) {
+    public void applyChange(Change change) {
       ServiceName service = change.service();
-      if (service.ofNodes()) {
+      if (service.containsNodes()) {
         naming.nodesOf(change).forEach(node -> onNodeRecordChanged(node, change.revision()));
       } else {
         if (change.before() != null) {
@@ -283,7 +286,7 @@ public final class NodeIndex {
   private void put(NodeName name, PersistentTree<ServiceName> instances, long revision) {
     byte[] key = name.key();
     Node old = nodes.get(key);
-    heapBytes += heapOf(key, instances) - (old == null ? 0 : heapOf(key, old.instances));
+    heapBytes += heapBytesOf(key, instances) - (old == null ? 0 : heapBytesOf(key, old.instances));
     if (instances.isEmpty()) {
       nodes = nodes.remove(key);
       fallbackRevision = Math.max(fallbackRevision, revision);
@@ -293,7 +296,7 @@ public final class NodeIndex {
     nodes = nodes.put(key, new Node(name, instances, newest));
   }
 
-  private static long heapOf(byte[] key, PersistentTree<ServiceName> instances) {
+  private static long heapBytesOf(byte[] key, PersistentTree<ServiceName> instances) {
     return instances.isEmpty()
         ? 0
         : NODE_BYTES + 2L * key.length + (long) INSTANCE_BYTES * instances.size();

@@ -85,7 +85,7 @@ public final class RegistryAccess {
     /**
      * Returns the change as the caller sees it in the namespace, or null if none of it is visible.
      */
-    public @Nullable Change visible(Change change, Namespace namespace) {
+    public @Nullable Change visibleChange(Change change, Namespace namespace) {
       return filter.filterChange(change, namespace, null);
     }
 

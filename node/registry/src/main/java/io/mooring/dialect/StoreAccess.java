@@ -72,7 +72,7 @@ public final class StoreAccess {
    * leader.
    */
   public Future<?> requireWrite(Requester requester, Keys keys) {
-    if (!access.enabled()) {
+    if (!access.isAuthEnabled()) {
       return Future.succeededFuture();
     }
     // Linearizable, so that a lagging member does not honor a revoked permission.
@@ -81,7 +81,7 @@ public final class StoreAccess {
 
   /** Like {@link #requireWrite}, but permission for any one of the keys is enough. */
   public Future<?> requireWriteOfAny(Requester requester, Keys keys) {
-    if (!access.enabled()) {
+    if (!access.isAuthEnabled()) {
       return Future.succeededFuture();
     }
     Supplier<Access> anyUser = () -> Access.need(Access.Privilege.USER);

@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
 final class CheckSchedule {
 
   /** The delay between attempts to remove an instance. */
-  private static final long REMOVAL_RETRY_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long REMOVAL_RETRY_DELAY_NS = TimeUnit.SECONDS.toNanos(1);
 
   private final CatalogueCursor cursor;
   private final CatalogueCursor nodeCursor;
-  private final boolean probing;
+  private final boolean probesEnabled;
   private final RandomGenerator random;
-  private final Consumer<CheckTask> onRemoval;
+  private final Consumer<CheckTask> onTaskRemoved;
   private final Map<InstanceName, List<CheckTask>> tasks = new HashMap<>();
 
   /**
@@ -56,19 +56,20 @@ final class CheckSchedule {
   /**
    * Creates an empty schedule.
    *
-   * @param probing whether probes are enabled on this member; if not, they are never scheduled
-   * @param onRemoval called for each task whose check is no longer in the catalog
+   * @param probesEnabled whether probes are enabled on this member; if not, they are never
+   *     scheduled
+   * @param onTaskRemoved called for each task whose check is no longer in the catalog
    */
   CheckSchedule(
       CatalogueCursor cursor,
       CatalogueCursor nodeCursor,
-      boolean probing,
+      boolean probesEnabled,
       RandomGenerator random,
-      Consumer<CheckTask> onRemoval) {
-    this.onRemoval = onRemoval;
+      Consumer<CheckTask> onTaskRemoved) {
+    this.onTaskRemoved = onTaskRemoved;
     this.cursor = cursor;
     this.nodeCursor = nodeCursor;
-    this.probing = probing;
+    this.probesEnabled = probesEnabled;
     this.random = random;
   }
 
@@ -89,7 +90,8 @@ final class CheckSchedule {
     return tasks.values().stream()
         .flatMap(List::stream)
         .map(task -> task.check.probe())
-        .mapToInt(probe -> probe == null ? 1 : Math.max(probe.passes(), probe.failures()))
+        .mapToInt(
+            probe -> probe == null ? 1 : Math.max(probe.passThreshold(), probe.failureThreshold()))
         .max()
         .orElse(1);
   }
@@ -108,7 +110,7 @@ final class CheckSchedule {
           }
 
           @Override
-          public void changed(Change change) {
+          public void applyChange(Change change) {
             if (isRelevant(change)) {
               changed.add(new InstanceName(change.service(), change.instance().id()));
             }
@@ -145,14 +147,14 @@ final class CheckSchedule {
     for (CheckTask removedTask : before) {
       removedTask.removed = true;
       scheduled.remove(removedTask);
-      onRemoval.accept(removedTask);
+      onTaskRemoved.accept(removedTask);
     }
     tasks.compute(name, (same, old) -> after.isEmpty() ? null : after);
   }
 
   private boolean needsTask(HealthCheck check) {
     if (check.probe() != null) {
-      return probing;
+      return probesEnabled;
     }
     return check.leadsToRemoval();
   }
@@ -192,7 +194,7 @@ final class CheckSchedule {
     task.resetResults(nowNs);
     task.jittered = false;
     if (task.check.probe() == null) {
-      add(task, task.removalNs());
+      add(task, task.removalDeadlineNs());
     } else if (task.check.state() == HealthCheck.State.PENDING) {
       add(task, nowNs);
     } else {
@@ -219,7 +221,7 @@ final class CheckSchedule {
   void scheduleNext(CheckTask task, long nowNs, long latestNs) {
     Probe probe = task.check.probe();
     if (probe == null) {
-      add(task, Math.max(task.removalNs(), nowNs + REMOVAL_RETRY_NS));
+      add(task, Math.max(task.removalDeadlineNs(), nowNs + REMOVAL_RETRY_DELAY_NS));
       return;
     }
     long intervalNs = task.intervalNs();

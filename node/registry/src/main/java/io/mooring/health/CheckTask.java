@@ -65,21 +65,22 @@ final class CheckTask {
 
   /** Returns the probe's interval. */
   long intervalNs() {
-    return TimeUnit.MILLISECONDS.toNanos(Check.present(check.probe(), "check has no probe").intervalMs());
+    return TimeUnit.MILLISECONDS.toNanos(
+        Check.present(check.probe(), "check has no probe").intervalMs());
   }
 
   /** Returns when the check will remove its instance if it stays critical. */
-  long removalNs() {
+  long removalDeadlineNs() {
     return criticalSinceNs + TimeUnit.MILLISECONDS.toNanos(check.removeAfterMs());
   }
 
   boolean isRemovalDue(long nowNs) {
-    return check.leadsToRemoval() && nowNs >= removalNs();
+    return check.leadsToRemoval() && nowNs >= removalDeadlineNs();
   }
 
   /** Returns whether one more failure would reach the probe's threshold of consecutive failures. */
   boolean nextFailureReachesThreshold(Probe probe) {
-    return consecutiveFailures + 1 >= probe.failures();
+    return consecutiveFailures + 1 >= probe.failureThreshold();
   }
 
   /**
@@ -89,12 +90,12 @@ final class CheckTask {
   boolean recordResult(ProbeResult result, Probe probe) {
     if (result.isCritical()) {
       consecutivePasses = 0;
-      consecutiveFailures = Math.min(probe.failures(), consecutiveFailures + 1);
-      return consecutiveFailures == probe.failures();
+      consecutiveFailures = Math.min(probe.failureThreshold(), consecutiveFailures + 1);
+      return consecutiveFailures == probe.failureThreshold();
     }
     consecutiveFailures = 0;
-    consecutivePasses = Math.min(probe.passes(), consecutivePasses + 1);
-    return consecutivePasses == probe.passes();
+    consecutivePasses = Math.min(probe.passThreshold(), consecutivePasses + 1);
+    return consecutivePasses == probe.passThreshold();
   }
 
   /** Discards the recorded results, which may have been superseded by another member's. */

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * restart or a leader change does not affect it. No timer runs while there are no checks. Confined
  * to one event loop.
  */
-final class HealthChecker implements LeaderTask.Duty {
+final class HealthChecker implements LeaderTask.Job {
 
   /**
    * Once a check is critical, additional failures have no effect until the instance is due for
@@ -63,7 +63,7 @@ final class HealthChecker implements LeaderTask.Duty {
   private static final long TICK_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** How often to check which member is responsible while no probe is due. */
-  private static final long IDLE_NS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long IDLE_TICK_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Loop loop;
   private final Clock clock;
@@ -74,39 +74,39 @@ final class HealthChecker implements LeaderTask.Duty {
   private final CheckMeter meter;
   private final IndirectProbes indirectProbes;
   private final UnresponsiveChecks unresponsive;
-  private final RegistryVerticle.GuardParts guardParts;
+  private final RegistryVerticle.GuardComponents guardComponents;
   private final CatalogueCursor cursor;
   private final CatalogueCursor nodeCursor;
   private final CheckSchedule schedule;
   private final ProbeQueue queue = new ProbeQueue(OpenFiles.MAX_PROBES);
-  private final LeaderTask leadership;
+  private final LeaderTask leaderTask;
   private final List<Promise<Void>> awaitingIdle = new ArrayList<>();
 
   HealthChecker(
       Loop loop,
-      RegistryVerticle.Parts parts,
+      RegistryVerticle.Components components,
       InstanceRegistrar registrar,
       Prober prober,
       UnresponsiveChecks unresponsive) {
     this.loop = loop;
-    this.clock = parts.clock();
-    this.catalogue = parts.catalogue();
+    this.clock = components.clock();
+    this.catalogue = components.catalogue();
     this.registrar = registrar;
-    this.policy = parts.policy();
+    this.policy = components.policy();
     this.prober = prober;
-    this.meter = parts.meter();
-    this.indirectProbes = new IndirectProbes(loop, parts.cluster());
+    this.meter = components.meter();
+    this.indirectProbes = new IndirectProbes(loop, components.cluster());
     this.unresponsive = unresponsive;
-    this.guardParts = parts.guardParts();
+    this.guardComponents = components.guardComponents();
     this.cursor = new CatalogueCursor(catalogue);
-    this.nodeCursor = cursor.ofNodes();
-    SplittableRandom random = new SplittableRandom(parts.cluster().memberId());
+    this.nodeCursor = cursor.newNodeCursor();
+    SplittableRandom random = new SplittableRandom(components.cluster().memberId());
     this.schedule =
         new CheckSchedule(cursor, nodeCursor, !policy.isDisabled(), random, unresponsive::forget);
-    TaskAssignment duties = parts.cluster().duties();
-    this.leadership =
+    TaskAssignment assignment = components.cluster().assignment();
+    this.leaderTask =
         new LeaderTask(
-            loop, () -> duties.termIfResponsible(TaskAssignment.PROBES), this::periodNs, this);
+            loop, () -> assignment.termIfResponsible(TaskAssignment.PROBES), this::periodNs, this);
   }
 
   /**
@@ -122,12 +122,12 @@ final class HealthChecker implements LeaderTask.Duty {
   void close() {
     cursor.pause();
     nodeCursor.pause();
-    leadership.close();
+    leaderTask.close();
   }
 
   private void wake() {
     schedule.catchUp(clock.nowNs());
-    leadership.wake();
+    leaderTask.wake();
     if (queue.isEmpty()) {
       List<Promise<Void>> idle = List.copyOf(awaitingIdle);
       awaitingIdle.clear();
@@ -135,7 +135,7 @@ final class HealthChecker implements LeaderTask.Duty {
     }
   }
 
-  // LeaderTask.Duty.
+  // LeaderTask.Job.
 
   @Override
   public void start() {
@@ -167,8 +167,8 @@ final class HealthChecker implements LeaderTask.Duty {
   }
 
   private long periodNs() {
-    boolean dueSoon = queue.hasWaiting() || schedule.hasDue(clock.nowNs() + IDLE_NS);
-    return leadership.isOnDuty() && dueSoon ? TICK_NS : IDLE_NS;
+    boolean dueSoon = queue.hasWaiting() || schedule.hasDue(clock.nowNs() + IDLE_TICK_NS);
+    return leaderTask.isRunning() && dueSoon ? TICK_NS : IDLE_TICK_NS;
   }
 
   // Running one task.
@@ -207,7 +207,7 @@ final class HealthChecker implements LeaderTask.Duty {
 
   private Future<Void> handleLocalResult(CheckTask task, Probe probe, ProbeResult localResult) {
     (localResult.isCritical() ? meter.failed : meter.passed).increment();
-    if (!leadership.isOnDuty()) {
+    if (!leaderTask.isRunning()) {
       return Future.succeededFuture(); // another member has taken over
     }
     trackResponsiveness(task, localResult);
@@ -256,7 +256,7 @@ final class HealthChecker implements LeaderTask.Duty {
 
   /** Records a pass or a confirmed failure, and applies any resulting status change or removal. */
   private Future<Void> applyResult(CheckTask task, Probe probe, ProbeResult result) {
-    if (!leadership.isOnDuty()) {
+    if (!leaderTask.isRunning()) {
       return Future.succeededFuture();
     }
     trackResponsiveness(task, result);
@@ -272,7 +272,7 @@ final class HealthChecker implements LeaderTask.Duty {
     return kindOf(task)
         .compose(
             kind ->
-                !leadership.isOnDuty() || unresponsive.shouldDefer(task, kind)
+                !leaderTask.isRunning() || unresponsive.shouldDefer(task, kind)
                     ? Future.succeededFuture()
                     : writeStatus(task, result));
   }
@@ -282,10 +282,11 @@ final class HealthChecker implements LeaderTask.Duty {
     String checkId = task.check.id();
     Supplier<DeferralPolicy.Kind> read =
         () ->
-            guardParts
+            guardComponents
                 .dependents()
-                .kindOfProbe(catalogue.view(), guardParts.engine().get(), task.instance, checkId);
-    return guardParts.readers().submit(loop, read, EtcdError.TOO_MANY_REQUESTS);
+                .kindOfProbe(
+                    catalogue.view(), guardComponents.engine().get(), task.instance, checkId);
+    return guardComponents.readers().submit(loop, read, EtcdError.TOO_MANY_REQUESTS);
   }
 
   private Future<Void> writeStatus(CheckTask task, ProbeResult result) {
@@ -294,7 +295,7 @@ final class HealthChecker implements LeaderTask.Duty {
         (stored, check) ->
             check.state() == result.state()
                 ? stored
-                : stored.put(check.withResult(result.state(), result.reason())));
+                : stored.putCheck(check.withResult(result.state(), result.reason())));
   }
 
   private Future<Void> removeIfDue(CheckTask task) {

@@ -88,7 +88,7 @@ final class IndirectProbes {
       if (remainingMembers.hasNext()) {
         pending++;
         hedgeTimer = loop.timer(HEDGE_DELAY_NS, this::askNext);
-        ask(remainingMembers.next(), probe).onComplete(response -> responded(response.result()));
+        ask(remainingMembers.next(), probe).onComplete(response -> onResponse(response.result()));
       } else if (pending == 0 && confirmedUnresponsive) {
         result.tryComplete(localResult);
       } else if (pending == 0) {
@@ -100,13 +100,13 @@ final class IndirectProbes {
     }
 
     /** Handles a member's result, which is null if that member did not provide one. */
-    private void responded(@Nullable ProbeResult verdict) {
+    private void onResponse(@Nullable ProbeResult probeResult) {
       pending--;
-      if (verdict != null && !verdict.isUnresponsive()) {
+      if (probeResult != null && !probeResult.isUnresponsive()) {
         result.tryComplete(
-            verdict.isCritical() && !localResult.isUnresponsive() ? localResult : verdict);
+            probeResult.isCritical() && !localResult.isUnresponsive() ? localResult : probeResult);
       } else if (!result.future().isComplete()) {
-        confirmedUnresponsive |= verdict != null;
+        confirmedUnresponsive |= probeResult != null;
         askNext();
       }
     }
@@ -129,13 +129,17 @@ final class IndirectProbes {
         .map(IndirectProbes::parseResult);
   }
 
-  static JsonObject toJson(ProbeResult verdict) {
-    return new JsonObject().put("status", verdict.state().text()).put("reason", verdict.reason());
+  static JsonObject toJson(ProbeResult probeResult) {
+    return new JsonObject()
+        .put("status", probeResult.state().text())
+        .put("reason", probeResult.reason());
   }
 
   private static ProbeResult parseResult(JsonObject response) {
     return new ProbeResult(
-        Check.present(HealthCheck.State.named(response.getString("status")), "unknown check status in the probe response"),
+        Check.present(
+            HealthCheck.State.named(response.getString("status")),
+            "unknown check status in the probe response"),
         response.getString("reason"));
   }
 }

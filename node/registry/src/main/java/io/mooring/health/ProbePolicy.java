@@ -50,8 +50,8 @@ public final class ProbePolicy {
   private final Supplier<MemberTable> members;
   private final HostResolver resolver;
   private final AtomicReference<@Nullable Members> cachedMembers = new AtomicReference<>();
-  private final LogThrottle warnings = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
-  private final LogThrottle rejections = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
+  private final LogThrottle warningThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
+  private final LogThrottle rejectionThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
 
   /** The hosts in a member table, and the ports that must not be probed on any of them. */
   private record Members(MemberTable table, Set<String> hosts, Set<Integer> ports) {}
@@ -99,14 +99,14 @@ public final class ProbePolicy {
   }
 
   private EtcdException reject(Throwable cause) {
-    warn(rejections, "rejected a registration: " + cause.getMessage());
+    warn(rejectionThrottle, "rejected a registration: " + cause.getMessage());
     return new TransportError(Code.FAILED_PRECONDITION, "mooring: " + cause.getMessage())
         .exception();
   }
 
   /** Logs at most once per minute, because one cause typically affects many instances. */
   void warn(String text) {
-    warn(warnings, text);
+    warn(warningThrottle, text);
   }
 
   private static void warn(LogThrottle throttle, String text) {
@@ -133,10 +133,10 @@ public final class ProbePolicy {
         .compose(
             resolved ->
                 memberAddressMatcher(context, target.port())
-                    .map(isMemberAddress -> allowed(target, resolved, isMemberAddress)));
+                    .map(isMemberAddress -> filterAllowed(target, resolved, isMemberAddress)));
   }
 
-  private List<InetAddress> allowed(
+  private List<InetAddress> filterAllowed(
       Endpoint target, List<InetAddress> resolved, Predicate<InetAddress> isMember) {
     List<InetAddress> allowed = new ArrayList<>(1);
     String firstReason = null;
@@ -157,7 +157,7 @@ public final class ProbePolicy {
 
   private @Nullable String rejectionReason(
       InetAddress resolvedAddress, Predicate<InetAddress> isMember) {
-    InetAddress address = unmapped(resolvedAddress);
+    InetAddress address = unmapIpv4(resolvedAddress);
     if (address.isLinkLocalAddress()
         || address.isAnyLocalAddress()
         || address.isMulticastAddress()
@@ -175,7 +175,7 @@ public final class ProbePolicy {
   }
 
   /** Unwraps an IPv4-mapped IPv6 address, which reaches the same host as the IPv4 address. */
-  private static InetAddress unmapped(InetAddress address) {
+  private static InetAddress unmapIpv4(InetAddress address) {
     try {
       return address instanceof Inet6Address
           ? InetAddress.getByAddress(address.getAddress())

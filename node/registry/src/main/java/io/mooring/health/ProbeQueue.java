@@ -16,16 +16,16 @@ import java.util.Set;
  *
  * <p>Each service has a lane, and lanes are served round-robin. That alone is not enough, because a
  * hanging probe keeps its slot for seconds, so some slots must always stay free. As with the
- * dynamic buffer thresholds in a network switch, a namespace may use up to {@link #FACTOR} × the
- * free slots, and a lane up to {@link #FACTOR} × its namespace's remaining allowance. Of 1,000
- * slots, one namespace gets at most 800, and one lane 762.
+ * dynamic buffer thresholds in a network switch, a namespace may use up to {@link #SHARE_FACTOR} ×
+ * the free slots, and a lane up to {@link #SHARE_FACTOR} × its namespace's remaining allowance. Of
+ * 1,000 slots, one namespace gets at most 800, and one lane 762.
  *
  * <p>A namespace's checks that are known to be unresponsive share one lane, regardless of service,
  * because their instances are already down. Confined to the health checks' event loop.
  */
 final class ProbeQueue {
 
-  private static final int FACTOR = 4;
+  private static final int SHARE_FACTOR = 4;
 
   /** The service name for the lane of unresponsive checks. No real service has an empty name. */
   private static final String UNRESPONSIVE_LANE = "";
@@ -42,7 +42,7 @@ final class ProbeQueue {
     }
   }
 
-  private final int slots;
+  private final int maxSlots;
 
   /** The lanes that have a waiting or running task. */
   private final Map<LaneName, Lane> lanes = new HashMap<>();
@@ -53,8 +53,8 @@ final class ProbeQueue {
   private final Map<CheckTask, Lane> running = new HashMap<>();
   private final Map<Namespace, Integer> runningByNamespace = new HashMap<>();
 
-  ProbeQueue(int slots) {
-    this.slots = slots;
+  ProbeQueue(int maxSlots) {
+    this.maxSlots = maxSlots;
   }
 
   /** Adds a task that is due. */
@@ -94,9 +94,10 @@ final class ProbeQueue {
   }
 
   private boolean hasSlot(Lane lane) {
-    int free = slots - running.size();
-    int freeForNamespace = FACTOR * free - runningByNamespace.getOrDefault(lane.name.namespace, 0);
-    return lane.running < FACTOR * freeForNamespace;
+    int free = maxSlots - running.size();
+    int freeForNamespace =
+        SHARE_FACTOR * free - runningByNamespace.getOrDefault(lane.name.namespace, 0);
+    return lane.running < SHARE_FACTOR * freeForNamespace;
   }
 
   /** Frees a task's slot. */

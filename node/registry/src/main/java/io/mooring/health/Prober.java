@@ -79,7 +79,7 @@ final class Prober {
   private static final int MAX_GRPC_BYTES = 1 << 10;
 
   /** After a pause this long, a lost connection may be this member's fault. */
-  private static final long NOTABLE_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long PAUSE_THRESHOLD_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final long DETECTOR_PERIOD_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -91,7 +91,7 @@ final class Prober {
   private final ProbePolicy policy;
   private final PauseDetector pauses;
   private final Map<ClientKind, HttpClientAgent> clients = new HashMap<>();
-  private @Nullable NetClient sockets;
+  private @Nullable NetClient netClient;
 
   /** The number of probes in flight. The pause detector runs only while this is positive. */
   private int inFlight;
@@ -152,7 +152,7 @@ final class Prober {
       pausedAtStartNs = pauses.pausedNs();
       redirects = 0;
       scheduleTimeout();
-      send(initialProbe).onComplete(result::tryComplete, this::failed);
+      send(initialProbe).onComplete(result::tryComplete, this::onFailure);
     }
 
     private long pausedNs() {
@@ -187,7 +187,7 @@ final class Prober {
      * Handles a failure. Exception messages may quote the server, so they never become part of the
      * result.
      */
-    private void failed(Throwable cause) {
+    private void onFailure(Throwable cause) {
       if (result.future().isComplete()) {
         return;
       }
@@ -203,7 +203,7 @@ final class Prober {
             new NotProbedException("the member has run out of sockets or DNS lookups for probes"));
       } else if (!retried
           && !ConnectFailure.isConnectionRefused(cause)
-          && pausedNs() >= NOTABLE_PAUSE_NS) {
+          && pausedNs() >= PAUSE_THRESHOLD_NS) {
         // Retry once, because Vert.x's and the server's timeouts don't account for the pause.
         retried = true;
         close();
@@ -226,30 +226,30 @@ final class Prober {
       }
       SocketAddress address =
           SocketAddress.inetSocketAddress(new InetSocketAddress(addresses.get(0), target.port()));
-      Future<ProbeResult> verdict =
+      Future<ProbeResult> outcome =
           switch (target.scheme()) {
-            case "tcp" -> tcp(address);
+            case "tcp" -> probeTcp(address);
             case "grpc", "grpcs" ->
                 connect(probe, target, address)
-                    .compose(httpConnection -> grpc(httpConnection, probe));
+                    .compose(httpConnection -> probeGrpc(httpConnection, probe));
             default ->
                 connect(probe, target, address)
-                    .compose(httpConnection -> http(httpConnection, probe));
+                    .compose(httpConnection -> probeHttp(httpConnection, probe));
           };
       return addresses.size() == 1
-          ? verdict
-          : verdict.recover(
+          ? outcome
+          : outcome.recover(
               cause ->
                   cause instanceof SocketException
                       ? send(probe, target, addresses.subList(1, addresses.size()))
                       : Future.failedFuture(cause));
     }
 
-    private Future<ProbeResult> tcp(SocketAddress address) {
-      if (sockets == null) {
-        sockets = vertx.createNetClient();
+    private Future<ProbeResult> probeTcp(SocketAddress address) {
+      if (netClient == null) {
+        netClient = vertx.createNetClient();
       }
-      return sockets
+      return netClient
           .connect(
               new ConnectOptions()
                   .setRemoteAddress(address)
@@ -265,7 +265,7 @@ final class Prober {
       String host = tls && !options.serverName().isEmpty() ? options.serverName() : target.host();
       return clients
           .computeIfAbsent(
-              new ClientKind(target.scheme().startsWith("grpc"), tls, options.verify()),
+              new ClientKind(target.scheme().startsWith("grpc"), tls, options.verifyCertificate()),
               this::newClient)
           .connect(
               new HttpConnectOptions()
@@ -301,7 +301,7 @@ final class Prober {
               .setVerifyHost(kind.verify));
     }
 
-    private Future<ProbeResult> http(HttpClientConnection httpConnection, Probe probe) {
+    private Future<ProbeResult> probeHttp(HttpClientConnection httpConnection, Probe probe) {
       Probe.Options options = probe.options();
       RequestOptions request =
           new RequestOptions()
@@ -320,7 +320,7 @@ final class Prober {
       int status = response.statusCode();
       String location = response.getHeader(HttpHeaders.LOCATION);
       response.exceptionHandler(lost -> {});
-      if (status / 100 == 3 && location != null && probe.options().redirects()) {
+      if (status / 100 == 3 && location != null && probe.options().followRedirects()) {
         close();
         Probe next = Redirects.follow(probe, location);
         return next == null || ++redirects > MAX_REDIRECTS
@@ -333,10 +333,10 @@ final class Prober {
               : new ProbeResult(
                   status == 429 ? HealthCheck.State.WARNING : HealthCheck.State.CRITICAL,
                   "HTTP " + status);
-      return body(response, 0).map(resultOnTimeout).otherwise(resultOnTimeout);
+      return readBody(response, 0).map(resultOnTimeout).otherwise(resultOnTimeout);
     }
 
-    private Future<ProbeResult> grpc(HttpClientConnection httpConnection, Probe probe) {
+    private Future<ProbeResult> probeGrpc(HttpClientConnection httpConnection, Probe probe) {
       byte[] message =
           HealthCheckRequest.newBuilder()
               .setService(probe.path().substring(1))
@@ -359,7 +359,8 @@ final class Prober {
                           .appendBytes(message)))
           .compose(
               response ->
-                  body(response, MAX_GRPC_BYTES).map(body -> evaluateGrpcResponse(response, body)));
+                  readBody(response, MAX_GRPC_BYTES)
+                      .map(body -> evaluateGrpcResponse(response, body)));
     }
   }
 
@@ -379,14 +380,14 @@ final class Prober {
     }
   }
 
-  /** Consumes the response body, and returns at most its first {@code keptBytes} bytes. */
-  private static Future<Buffer> body(HttpClientResponse response, int keptBytes) {
+  /** Consumes the response body, and returns at most its first {@code maxKeptBytes} bytes. */
+  private static Future<Buffer> readBody(HttpClientResponse response, int maxKeptBytes) {
     Buffer kept = Buffer.buffer(0);
     AtomicInteger receivedBytes = new AtomicInteger();
     Promise<Buffer> read = Promise.promise();
     response.handler(
         chunk -> {
-          kept.appendBuffer(chunk, 0, Math.min(chunk.length(), keptBytes - kept.length()));
+          kept.appendBuffer(chunk, 0, Math.min(chunk.length(), maxKeptBytes - kept.length()));
           if (receivedBytes.addAndGet(chunk.length()) > MAX_BODY_BYTES) {
             read.tryComplete(kept);
           }

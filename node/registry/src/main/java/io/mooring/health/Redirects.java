@@ -44,9 +44,9 @@ final class Redirects {
         return null;
       }
       // Headers may contain credentials, so they must not be sent to another server.
-      Probe.Options elsewhere =
-          new Probe.Options("GET", Map.of(), "", true, probe.options().verify(), "");
-      Probe next = probe.withUrl(url, elsewhere);
+      Probe.Options crossOriginOptions =
+          new Probe.Options("GET", Map.of(), "", true, probe.options().verifyCertificate(), "");
+      Probe next = probe.withUrl(url, crossOriginOptions);
       if (probe.isOnBehalfOfTarget()) {
         next =
             next.onBehalfOf(

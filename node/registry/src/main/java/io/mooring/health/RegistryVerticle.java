@@ -43,7 +43,7 @@ public final class RegistryVerticle extends VerticleBase {
    *
    * @param registrars creates the registrar for an event loop
    */
-  public record Parts(
+  public record Components(
       Clock clock,
       MemberSurvey.Cluster cluster,
       Catalogue catalogue,
@@ -51,7 +51,7 @@ public final class RegistryVerticle extends VerticleBase {
       Function<Loop, InstanceRegistrar> registrars,
       CheckMeter meter,
       RegistrySettings settings,
-      GuardParts guardParts,
+      GuardComponents guardComponents,
       HealthWarnings warnings) {}
 
   /**
@@ -60,14 +60,14 @@ public final class RegistryVerticle extends VerticleBase {
    * @param prefixes the expiry guard's prefixes; if there are none, no failure is deferred
    * @param engine supplies the live storage engine, which only reader threads may read
    */
-  public record GuardParts(
+  public record GuardComponents(
       List<GuardedPrefix> prefixes,
       OutageHistory outages,
       Dependents dependents,
       ReaderPool readers,
       Supplier<MvccEngine> engine) {}
 
-  private record Started(
+  private record RunningTasks(
       Loop loop,
       Reconciler reconciler,
       OrphanedOverrideSweeper orphans,
@@ -75,49 +75,51 @@ public final class RegistryVerticle extends VerticleBase {
       Prober prober,
       MemberSurvey survey) {}
 
-  private final Parts parts;
+  private final Components components;
   private final UnresponsiveChecks unresponsive;
-  private final HealthWarnings.HealthWarning settingsDiffer;
-  private volatile @Nullable Started started;
+  private final HealthWarnings.HealthWarning settingsMismatchWarning;
+  private volatile @Nullable RunningTasks runningTasks;
 
   /** The number of probes in flight on behalf of other members. */
   private int peerProbesInFlight;
 
-  public RegistryVerticle(Parts parts) {
-    this.parts = parts;
+  public RegistryVerticle(Components components) {
+    this.components = components;
     this.unresponsive =
-        new UnresponsiveChecks(parts.clock, parts.guardParts, parts.meter, parts.warnings);
-    this.settingsDiffer = MemberSurvey.declareWarning(parts.warnings);
-    if (!parts.policy.isDisabled()) {
-      parts.cluster.duties().offer(TaskAssignment.PROBES);
+        new UnresponsiveChecks(
+            components.clock, components.guardComponents, components.meter, components.warnings);
+    this.settingsMismatchWarning = MemberSurvey.declareWarning(components.warnings);
+    if (!components.policy.isDisabled()) {
+      components.cluster.assignment().offer(TaskAssignment.PROBES);
     }
   }
 
   @Override
   public Future<?> start() {
     VertxLoop loop = new VertxLoop(context);
-    InstanceRegistrar registrar = parts.registrars.apply(loop);
-    Prober prober = new Prober(loop, parts.policy);
-    Started tasks =
-        new Started(
+    InstanceRegistrar registrar = components.registrars.apply(loop);
+    Prober prober = new Prober(loop, components.policy);
+    RunningTasks tasks =
+        new RunningTasks(
             loop,
-            new Reconciler(loop, registrar, parts.catalogue.reconcileQueue()),
-            new OrphanedOverrideSweeper(loop, parts.clock, parts.catalogue, registrar),
-            new HealthChecker(loop, parts, registrar, prober, unresponsive),
+            new Reconciler(loop, registrar, components.catalogue.reconcileQueue()),
+            new OrphanedOverrideSweeper(loop, components.clock, components.catalogue, registrar),
+            new HealthChecker(loop, components, registrar, prober, unresponsive),
             prober,
-            new MemberSurvey(loop, parts.cluster, parts.settings, settingsDiffer));
+            new MemberSurvey(
+                loop, components.cluster, components.settings, settingsMismatchWarning));
     tasks.reconciler.start();
     tasks.orphans.start();
     tasks.checker.open();
     tasks.survey.start();
-    started = tasks;
+    runningTasks = tasks;
     return Future.succeededFuture();
   }
 
   @Override
   public Future<?> stop() {
-    Started tasks = started;
-    started = null;
+    RunningTasks tasks = runningTasks;
+    runningTasks = null;
     if (tasks != null) {
       tasks.orphans.stop();
       tasks.checker.close();
@@ -186,7 +188,7 @@ public final class RegistryVerticle extends VerticleBase {
     return onLoop(
         caller,
         tasks ->
-            parts
+            components
                 .catalogue
                 .current(tasks.loop)
                 .compose(view -> tasks.reconciler.whenIdle())
@@ -194,8 +196,8 @@ public final class RegistryVerticle extends VerticleBase {
                 .compose(swept -> tasks.checker.whenIdle()));
   }
 
-  private <T> Future<T> onLoop(Loop caller, Function<Started, Future<T>> work) {
-    Started tasks = started;
+  private <T> Future<T> onLoop(Loop caller, Function<RunningTasks, Future<T>> work) {
+    RunningTasks tasks = runningTasks;
     if (tasks == null) {
       return Future.failedFuture(EtcdError.STOPPED.exception());
     }

@@ -37,7 +37,7 @@ import java.util.concurrent.TimeUnit;
 final class UnresponsiveChecks {
 
   /** Minimum interval between recounts of a service, which avoids recounting on every probe. */
-  private static final long RECOUNT_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MIN_RECOUNT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** How long the mapping from nodes to instances is cached. */
   private static final long NODES_MAX_AGE_NS = TimeUnit.SECONDS.toNanos(10);
@@ -74,7 +74,7 @@ final class UnresponsiveChecks {
   private static final class Group {
     final FailureRatio failureRatio;
     final Map<InstanceName, AtRiskInstance> atRisk = new HashMap<>();
-    long countedNs;
+    long countedAtNs;
 
     Group(FailureRatio failureRatio) {
       this.failureRatio = failureRatio;
@@ -95,13 +95,13 @@ final class UnresponsiveChecks {
 
   UnresponsiveChecks(
       Clock clock,
-      RegistryVerticle.GuardParts guardParts,
+      RegistryVerticle.GuardComponents guardComponents,
       CheckMeter meter,
       HealthWarnings warnings) {
     this.clock = clock;
-    this.prefixes = guardParts.prefixes();
-    this.outages = guardParts.outages();
-    this.dependents = guardParts.dependents();
+    this.prefixes = guardComponents.prefixes();
+    this.outages = guardComponents.outages();
+    this.dependents = guardComponents.dependents();
     this.meter = meter;
     this.warning =
         warnings.declare(
@@ -159,7 +159,7 @@ final class UnresponsiveChecks {
 
   private List<InstanceName> instancesOf(CheckTask task, CatalogueView view, long nowNs) {
     ServiceName service = task.instance.service();
-    if (!service.ofNodes()) {
+    if (!service.containsNodes()) {
       return List.of(task.instance);
     }
     if (byNode.isEmpty() || nowNs - byNodeBuiltAtNs >= NODES_MAX_AGE_NS) {
@@ -182,7 +182,7 @@ final class UnresponsiveChecks {
       group = new Group(FailureRatio.ofProbes(describe(name.service()), percent));
       groups.put(name.service(), group);
       recount(name.service(), group, view, nowNs);
-    } else if (nowNs - group.countedNs >= RECOUNT_NS) {
+    } else if (nowNs - group.countedAtNs >= MIN_RECOUNT_INTERVAL_NS) {
       recount(name.service(), group, view, nowNs);
     }
     AtRiskInstance atRisk = group.atRisk.get(name);
@@ -231,7 +231,7 @@ final class UnresponsiveChecks {
       }
     }
     group.failureRatio.resize(size);
-    group.countedNs = nowNs;
+    group.countedAtNs = nowNs;
   }
 
   private static boolean isUp(CatalogueView view, InstanceName name) {

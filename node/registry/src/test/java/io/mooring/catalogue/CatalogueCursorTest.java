@@ -36,7 +36,7 @@ class CatalogueCursorTest implements CatalogueReader, CatalogueCursor.ChangeCons
   }
 
   @Override
-  public void changed(Change change) {
+  public void applyChange(Change change) {
     delivered.add(change.service().name());
   }
 

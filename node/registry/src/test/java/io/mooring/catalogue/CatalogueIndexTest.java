@@ -105,13 +105,13 @@ class CatalogueIndexTest {
     for (int i = 0; i < 500; i++) {
       keys.put("/services/junk/" + i, "?");
     }
-    assertThat(keys.view().incomplete()).isFalse();
+    assertThat(keys.view().hasIncompleteNamespace()).isFalse();
     for (int i = 0; i < 500; i++) {
       keys.register("pay", "h:" + i);
     }
     CatalogueView full = keys.put(Keys.control("pay", "h:0"), DRAIN).view();
 
-    assertThat(full.incomplete()).isTrue();
+    assertThat(full.hasIncompleteNamespace()).isTrue();
     assertThat(full.bytes()).isLessThanOrEqualTo(64 << 10);
     assertThat(instances(full)).hasSizeBetween(100, 300).contains("pay h:0 DRAINED");
 
@@ -191,10 +191,10 @@ class CatalogueIndexTest {
 
   @Test
   void editingAControlKeyKeepsItsWeight() {
-    String drained = OverrideValue.drained("{\"weight\":10}", "ana", "disk", "now");
-    assertThat(OverrideValue.undrained(drained)).isEqualTo("{\"weight\":10}");
-    assertThat(OverrideValue.undrained(OverrideValue.drained("junk", "", "", ""))).isEmpty();
-    assertThat(OverrideValue.undrained("junk")).isEqualTo("junk");
+    String drained = OverrideValue.withDrain("{\"weight\":10}", "ana", "disk", "now");
+    assertThat(OverrideValue.withoutDrain(drained)).isEqualTo("{\"weight\":10}");
+    assertThat(OverrideValue.withoutDrain(OverrideValue.withDrain("junk", "", "", ""))).isEmpty();
+    assertThat(OverrideValue.withoutDrain("junk")).isEqualTo("junk");
   }
 
   @Test

@@ -147,7 +147,7 @@ class CatalogueTest {
     long known = current().history().end();
     delete(leader, "/services/pay/leaves");
     delete(leader, "/services/pay/junk");
-    delete(leader, Source.CONTROL.prefix());
+    delete(leader, Source.OVERRIDES.prefix());
     register(leader, "arrives");
     leader.run();
 
@@ -273,7 +273,7 @@ class CatalogueTest {
     }
     register(store, "b");
     store.run();
-    assertThat(current().incomplete()).isTrue();
+    assertThat(current().hasIncompleteNamespace()).isTrue();
     long reloads = catalogue.reloads();
 
     // In parts, which the queue of events holds.
@@ -283,7 +283,7 @@ class CatalogueTest {
       current();
     }
 
-    await().until(() -> !catalogue.view().incomplete());
+    await().until(() -> !catalogue.view().hasIncompleteNamespace());
     assertThat(instances(catalogue.view())).containsExactly("pay b UP");
     assertThat(catalogue.reloads()).as("a reload would reset all followers").isEqualTo(reloads);
   }
@@ -297,7 +297,7 @@ class CatalogueTest {
     }
     register(store, "a");
     store.run();
-    assertThat(current().incomplete()).isFalse();
+    assertThat(current().hasIncompleteNamespace()).isFalse();
     assertThat(current().overrides().get(Keys.bytes(Keys.control("pay", "gone0")))).isNull();
 
     register(store, "gone0");

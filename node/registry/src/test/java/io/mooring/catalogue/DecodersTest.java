@@ -287,9 +287,9 @@ class DecodersTest {
             skipped(
                 "/services/a/b", "{'Addr':'h:1','Metadata':{'a':'" + "x".repeat(40_000) + "'}}"))
         .contains("too large");
-    assertThat(skipped(Source.CONTROL.prefix() + "a/b", "{'drain':'yes'}"))
+    assertThat(skipped(Source.OVERRIDES.prefix() + "a/b", "{'drain':'yes'}"))
         .contains("true or false");
-    assertThat(skipped(Source.CONTROL.prefix() + "a/b", "{'drain':true,'weight':0}"))
+    assertThat(skipped(Source.OVERRIDES.prefix() + "a/b", "{'drain':true,'weight':0}"))
         .contains("at least 1");
 
     Keys binary = keys();

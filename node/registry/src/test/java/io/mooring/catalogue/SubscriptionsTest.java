@@ -34,7 +34,7 @@ class SubscriptionsTest implements CatalogueCursor.ChangeConsumer {
   }
 
   @Override
-  public void changed(Change change) {
+  public void applyChange(Change change) {
     delivered.add(change.service().name());
   }
 

@@ -33,15 +33,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AuditChanges {
 
-  private final boolean leasedKeys;
+  private final boolean auditsLeasedKeys;
 
   /**
    * Creates an instance.
    *
-   * @param leasedKeys whether to record lease grants and revocations, and every put with a lease
+   * @param auditsLeasedKeys whether to record lease grants and revocations, and every put with a
+   *     lease
    */
-  AuditChanges(boolean leasedKeys) {
-    this.leasedKeys = leasedKeys;
+  AuditChanges(boolean auditsLeasedKeys) {
+    this.auditsLeasedKeys = auditsLeasedKeys;
   }
 
   /** Describes a change to the member with the given ID. */
@@ -54,7 +55,7 @@ public final class AuditChanges {
     return of(
         "member-add",
         new JsonObject()
-            .put("peer_urls", texts(peerUrls.stream().map(Secrets::safePrefix).toList()))
+            .put("peer_urls", escapeAll(peerUrls.stream().map(Secrets::safePrefix).toList()))
             .put("learner", learner));
   }
 
@@ -104,7 +105,7 @@ public final class AuditChanges {
     if (!member.getName().isEmpty()) {
       target.put("name", KeyEscaper.of(member.getName()));
     } else if (!target.containsKey("peer_urls")) {
-      target.put("peer_urls", texts(member.getPeerURLsList()));
+      target.put("peer_urls", escapeAll(member.getPeerURLsList()));
     }
   }
 
@@ -118,8 +119,7 @@ public final class AuditChanges {
    */
   @Nullable JsonObject describe(Command command, @Nullable Outcome applied, boolean rejected) {
     return switch (command.getBodyCase()) {
-      case PUT, DELETE_RANGE, TXN ->
-          ofKeys(command, applied, recordedLeasedPuts(applied, rejected));
+      case PUT, DELETE_RANGE, TXN -> ofKeys(command, applied, leasedPutFilter(applied, rejected));
       case COMPACTION ->
           of("compact", new JsonObject().put("revision", command.getCompaction().getRevision()));
       case LEASE_GRANT -> ofLease("lease-grant", command.getLeaseGrant().getID());
@@ -129,7 +129,7 @@ public final class AuditChanges {
           of(
               "member-add",
               member(command.getAddMember().getId())
-                  .put("peer_urls", texts(command.getAddMember().getPeerUrlsList()))
+                  .put("peer_urls", escapeAll(command.getAddMember().getPeerUrlsList()))
                   .put("learner", command.getAddMember().getLearner()));
       case REMOVE_MEMBER -> ofMember("member-remove", command.getRemoveMember().getId());
       case PROMOTE_MEMBER -> ofMember("member-promote", command.getPromoteMember().getId());
@@ -137,7 +137,7 @@ public final class AuditChanges {
           of(
               "member-update",
               member(command.getUpdateMember().getId())
-                  .put("peer_urls", texts(command.getUpdateMember().getPeerUrlsList())));
+                  .put("peer_urls", escapeAll(command.getUpdateMember().getPeerUrlsList())));
       case AUTH -> ofAuth(command.getAuth());
       case EXPIRE_LEASES,
           CHECKPOINT_LEASES,
@@ -154,8 +154,8 @@ public final class AuditChanges {
    * or may have had none. Such a put overwrites a permanent key, which is then deleted with the
    * lease.
    */
-  private Predicate<ByteString> recordedLeasedPuts(@Nullable Outcome applied, boolean rejected) {
-    if (leasedKeys) {
+  private Predicate<ByteString> leasedPutFilter(@Nullable Outcome applied, boolean rejected) {
+    if (auditsLeasedKeys) {
       return key -> true;
     }
     return applied == null ? key -> !rejected : applied.newlyLeased()::contains;
@@ -240,7 +240,7 @@ public final class AuditChanges {
       return;
     }
     JsonObject entry = new JsonObject().put("delete", KeyEscaper.of(delete.getKey()));
-    putEnd(entry, delete.getRangeEnd());
+    putRangeEnd(entry, delete.getRangeEnd());
     if (reply != null && !delete.getRangeEnd().isEmpty()) {
       entry.put("count", reply.getDeleted());
     }
@@ -248,7 +248,9 @@ public final class AuditChanges {
   }
 
   private @Nullable JsonObject ofLease(String action, long id) {
-    return leasedKeys ? of(action, new JsonObject().put("lease", Long.toHexString(id))) : null;
+    return auditsLeasedKeys
+        ? of(action, new JsonObject().put("lease", Long.toHexString(id)))
+        : null;
   }
 
   private static @Nullable JsonObject ofAlarm(AlarmRequest alarm) {
@@ -315,17 +317,17 @@ public final class AuditChanges {
 
   private static JsonObject permission(String role, ByteString key, ByteString end) {
     JsonObject permission = role(role).put("key", KeyEscaper.of(key));
-    putEnd(permission, end);
+    putRangeEnd(permission, end);
     return permission;
   }
 
-  private static void putEnd(JsonObject range, ByteString end) {
+  private static void putRangeEnd(JsonObject range, ByteString end) {
     if (!end.isEmpty()) {
       range.put("end", KeyEscaper.of(end));
     }
   }
 
-  private static JsonArray texts(List<String> texts) {
+  private static JsonArray escapeAll(List<String> texts) {
     return new JsonArray(texts.stream().map(KeyEscaper::of).toList());
   }
 }

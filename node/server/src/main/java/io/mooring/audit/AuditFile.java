@@ -47,7 +47,7 @@ public final class AuditFile implements AutoCloseable {
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
-  private static final int BATCH_BYTES = 256 << 10;
+  private static final int MAX_BATCH_BYTES = 256 << 10;
 
   /**
    * How long lines accumulate before a write, so that a busy member does not open the file for each
@@ -71,7 +71,7 @@ public final class AuditFile implements AutoCloseable {
   private volatile boolean closing;
 
   // Confined to the writer thread.
-  private long droppedAndReported;
+  private long reportedDrops;
   private boolean failing;
 
   /** Whether the file may end with a partial line, for example after a crash. */
@@ -161,7 +161,7 @@ public final class AuditFile implements AutoCloseable {
     while (!closing) {
       if (memory.usedBytes() > 0) {
         LockSupport.parkNanos(BATCH_DELAY_NS);
-      } else if (dropped.get() > droppedAndReported) {
+      } else if (dropped.get() > reportedDrops) {
         LockSupport.parkNanos(RETRY_NS);
       } else {
         LockSupport.park();
@@ -180,12 +180,12 @@ public final class AuditFile implements AutoCloseable {
 
   private void writeBatch() {
     ByteArrayOutputStream batch = new ByteArrayOutputStream();
-    long unreportedDrops = dropped.get() - droppedAndReported;
+    long unreportedDrops = dropped.get() - reportedDrops;
     if (unreportedDrops > 0) {
       batch.writeBytes(encode(newLine().put("dropped", unreportedDrops)));
     }
     int lineCount = 0;
-    while (batch.size() < BATCH_BYTES && !queue.isEmpty()) {
+    while (batch.size() < MAX_BATCH_BYTES && !queue.isEmpty()) {
       byte[] line = queue.remove();
       memory.release(line.length);
       batch.writeBytes(line);
@@ -205,7 +205,7 @@ public final class AuditFile implements AutoCloseable {
       return;
     }
     written.addAndGet(lineCount);
-    droppedAndReported += unreportedDrops;
+    reportedDrops += unreportedDrops;
     if (failing) {
       LOG.info("resumed writing to audit log {}; {} entries were dropped", path, unreportedDrops);
     }

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records who changed what. Every API makes its changes through the proposer, which reports each
- * one to {@link #proposed}. Each event loop that proposes has its own instance, confined to that
- * loop.
+ * one to {@link #recordProposal}. Each event loop that proposes has its own instance, confined to
+ * that loop.
  *
  * <p>With authentication enabled, calls without valid credentials are not recorded. They change
  * nothing, and unauthenticated clients could otherwise flood the queue to hide a change. Only wrong
@@ -81,7 +81,7 @@ public final class Auditor {
 
   /** Records a command once its outcome is known or the wait for it has failed. */
   @SuppressWarnings("ReferenceEquality") // CallOrigin.FORWARDED is a sentinel.
-  public void proposed(CallContext context, Command command, Future<Outcome> outcome) {
+  public void recordProposal(CallContext context, Command command, Future<Outcome> outcome) {
     CallOrigin origin = context.origin();
     if (origin == CallOrigin.FORWARDED) {
       return;
@@ -96,7 +96,7 @@ public final class Auditor {
    * Records a command that the member proposes without a client call, such as adding a joining
    * member.
    */
-  public void proposedByMember(Command command, Future<Outcome> outcome) {
+  public void recordMemberProposal(Command command, Future<Outcome> outcome) {
     record(
         new Author(null, Future.succeededFuture("")),
         command,
@@ -128,11 +128,12 @@ public final class Auditor {
    *
    * @param change the description from {@link AuditChanges} to record if there is no proposal
    */
-  public <T> Future<T> administer(
+  public <T> Future<T> runAdminCall(
       CallContext context, JsonObject change, Supplier<Future<T>> call) {
-    AdminCallOrigin adminOrigin = new AdminCallOrigin(Check.present(context.origin(), "missing call origin"));
+    AdminCallOrigin adminOrigin =
+        new AdminCallOrigin(Check.present(context.origin(), "missing call origin"));
     context.setOrigin(adminOrigin);
-    boolean authEnabled = access.enabled();
+    boolean authEnabled = access.isAuthEnabled();
     Future<String> user =
         access
             .authenticate(context)
@@ -157,7 +158,7 @@ public final class Auditor {
    *
    * @param failure why the login failed; overload and timeouts are not recorded
    */
-  public void loginFailed(Loop loop, CallOrigin origin, String name, Throwable failure) {
+  public void recordFailedLogin(Loop loop, CallOrigin origin, String name, Throwable failure) {
     boolean wrongPassword =
         EtcdException.is(failure, EtcdError.AUTH_FAILED)
             || EtcdException.is(failure, EtcdError.NO_PASSWORD_USER);
@@ -179,7 +180,7 @@ public final class Auditor {
       return Future.succeededFuture("");
     }
     String proposer = command.getUser();
-    if (proposer.isEmpty() && access.enabled()) {
+    if (proposer.isEmpty() && access.isAuthEnabled()) {
       return Future.failedFuture(EtcdError.USER_EMPTY.exception());
     }
     if (!proposer.equals(AuthTable.ROOT) || origin.credentials().equals(context.credentials())) {
@@ -262,8 +263,8 @@ public final class Auditor {
   }
 
   /**
-   * The origin of a call run by {@link #administer}. Tracks whether a proposal has already recorded
-   * the call.
+   * The origin of a call run by {@link #runAdminCall}. Tracks whether a proposal has already
+   * recorded the call.
    */
   private static final class AdminCallOrigin implements CallOrigin {
     private final CallOrigin call;
@@ -299,8 +300,8 @@ public final class Auditor {
     }
 
     @Override
-    public void authenticated(String user) {
-      call.authenticated(user);
+    public void onAuthenticated(String user) {
+      call.onAuthenticated(user);
     }
   }
 }

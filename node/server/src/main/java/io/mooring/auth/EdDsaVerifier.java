@@ -20,13 +20,13 @@ record EdDsaVerifier(Ed25519PublicKeyParameters key) implements JwtKeys.Verifier
   @Override
   public @Nullable JsonObject claimsOf(String token) {
     String[] parts = token.split("\\.", -1);
-    if (parts.length != 3 || !isSigned(parts[0] + "." + parts[1], parts[2])) {
+    if (parts.length != 3 || !hasValidSignature(parts[0] + "." + parts[1], parts[2])) {
       return null;
     }
-    return ALGORITHM.equals(json(parts[0]).getValue("alg")) ? json(parts[1]) : null;
+    return ALGORITHM.equals(decodeJson(parts[0]).getValue("alg")) ? decodeJson(parts[1]) : null;
   }
 
-  private boolean isSigned(String text, String signature) {
+  private boolean hasValidSignature(String text, String signature) {
     byte[] message = text.getBytes(StandardCharsets.UTF_8);
     Ed25519Signer signer = new Ed25519Signer();
     signer.init(false, key);
@@ -34,7 +34,7 @@ record EdDsaVerifier(Ed25519PublicKeyParameters key) implements JwtKeys.Verifier
     return signer.verifySignature(Base64.getUrlDecoder().decode(signature));
   }
 
-  private static JsonObject json(String part) {
+  private static JsonObject decodeJson(String part) {
     return new JsonObject(Buffer.buffer(Base64.getUrlDecoder().decode(part)));
   }
 }

@@ -111,7 +111,7 @@ public final class JwtKeys {
                     .setIgnoreExpiration(true));
     AsymmetricKeyParameter verificationKey = null;
     if (algorithm.startsWith("HS")) {
-      options.addPubSecKey(key(algorithm, secretIn(privateKey)));
+      options.addPubSecKey(keyOptions(algorithm, readSecret(privateKey)));
     } else {
       verificationKey = addKeyPair(options, algorithm, publicKey, privateKey);
     }
@@ -130,12 +130,12 @@ public final class JwtKeys {
     } catch (RuntimeException unusable) {
       Path file = privateKey == null ? publicKey : privateKey;
       throw invalidKey(
-          file, "cannot be used with " + algorithm + ": " + whyUnusable(verificationKey));
+          file, "cannot be used with " + algorithm + ": " + unusableReason(verificationKey));
     }
   }
 
   /** The provider's own message is not used, because it may quote the key. */
-  private static String whyUnusable(@Nullable AsymmetricKeyParameter key) {
+  private static String unusableReason(@Nullable AsymmetricKeyParameter key) {
     if (key instanceof RSAKeyParameters rsa && rsa.getModulus().bitLength() < SAFE_RSA_BITS) {
       return "the key is too short (%s bits); use at least %s"
           .formatted(rsa.getModulus().bitLength(), SAFE_RSA_BITS);
@@ -148,7 +148,7 @@ public final class JwtKeys {
     return user.failed() ? null : user.result().attributes().getJsonObject("accessToken");
   }
 
-  private static Buffer secretIn(@Nullable Path file) {
+  private static Buffer readSecret(@Nullable Path file) {
     if (file == null) {
       throw new IllegalArgumentException(
           "priv-key is required: set it to the file that contains the secret");
@@ -173,9 +173,9 @@ public final class JwtKeys {
       @Nullable Path publicFile,
       @Nullable Path privateFile) {
     AsymmetricKeyParameter verificationKey =
-        publicFile == null ? null : publicKeyIn(publicFile, algorithm);
+        publicFile == null ? null : readPublicKey(publicFile, algorithm);
     if (privateFile != null) {
-      PrivateKeyInfo signingKey = privateKeyIn(privateFile);
+      PrivateKeyInfo signingKey = readPrivateKey(privateFile);
       AsymmetricKeyParameter derivedPublicKey = publicKeyOf(signingKey, privateFile);
       checkKeyType(derivedPublicKey, algorithm, privateFile);
       if (verificationKey != null
@@ -184,24 +184,26 @@ public final class JwtKeys {
       }
       verificationKey = derivedPublicKey;
       options.addPubSecKey(
-          key(algorithm, CertifiedKey.pem("PRIVATE KEY", encode(signingKey, privateFile))));
+          keyOptions(
+              algorithm, CertifiedKey.toPem("PRIVATE KEY", encode(signingKey, privateFile))));
     }
     if (verificationKey == null) {
       throw new IllegalArgumentException("priv-key or pub-key must be set to a key file");
     }
-    options.addPubSecKey(key(algorithm, CertifiedKey.pem("PUBLIC KEY", encode(verificationKey))));
+    options.addPubSecKey(
+        keyOptions(algorithm, CertifiedKey.toPem("PUBLIC KEY", encode(verificationKey))));
     return verificationKey;
   }
 
-  private static PrivateKeyInfo privateKeyIn(Path file) {
-    if (firstKeyIn(file) instanceof PrivateKeyInfo key) {
+  private static PrivateKeyInfo readPrivateKey(Path file) {
+    if (readFirstKey(file) instanceof PrivateKeyInfo key) {
       return key;
     }
     throw invalidKey(file, "must contain an unencrypted private key in PEM format");
   }
 
-  private static AsymmetricKeyParameter publicKeyIn(Path file, String algorithm) {
-    if (!(firstKeyIn(file) instanceof SubjectPublicKeyInfo info)) {
+  private static AsymmetricKeyParameter readPublicKey(Path file, String algorithm) {
+    if (!(readFirstKey(file) instanceof SubjectPublicKeyInfo info)) {
       throw invalidKey(file, "must contain a public key or a certificate in PEM format");
     }
     AsymmetricKeyParameter key;
@@ -215,8 +217,8 @@ public final class JwtKeys {
   }
 
   /** Returns a {@link PrivateKeyInfo}, a {@link SubjectPublicKeyInfo}, or null. */
-  private static @Nullable Object firstKeyIn(Path file) {
-    String text = textIn(file);
+  private static @Nullable Object readFirstKey(Path file) {
+    String text = readText(file);
     try (PEMParser parser = new PEMParser(new StringReader(text))) {
       for (Object part = parser.readObject(); part != null; part = parser.readObject()) {
         if (part instanceof PEMKeyPair pair) {
@@ -234,7 +236,7 @@ public final class JwtKeys {
     }
   }
 
-  private static String textIn(Path file) {
+  private static String readText(Path file) {
     try {
       return new String(
           ByteOrderMark.remove(Files.readAllBytes(file)), StandardCharsets.ISO_8859_1);
@@ -314,11 +316,11 @@ public final class JwtKeys {
     }
   }
 
-  private static PubSecKeyOptions key(String algorithm, String pem) {
-    return key(algorithm, Buffer.buffer(pem));
+  private static PubSecKeyOptions keyOptions(String algorithm, String pem) {
+    return keyOptions(algorithm, Buffer.buffer(pem));
   }
 
-  private static PubSecKeyOptions key(String algorithm, Buffer key) {
+  private static PubSecKeyOptions keyOptions(String algorithm, Buffer key) {
     return new PubSecKeyOptions().setAlgorithm(algorithm).setBuffer(key);
   }
 

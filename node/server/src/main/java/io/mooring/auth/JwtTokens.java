@@ -41,7 +41,7 @@ public final class JwtTokens implements Tokens {
   private static final int MAX_CHARS = 16_384;
 
   /** Heap size of a token's hash and content, excluding the user name. */
-  private static final int SIGNED_BYTES = 128;
+  private static final int CACHE_ENTRY_BYTES = 128;
 
   private final JwtKeys keys;
   private final long ttlSeconds;
@@ -49,11 +49,11 @@ public final class JwtTokens implements Tokens {
   private final ReaderPool verifiers;
   private final LongSupplier epochMs;
 
-  /** Maps token hashes to their {@link Signed} content. */
+  /** Maps token hashes to their {@link VerifiedToken} content. */
   private final BoundedCache verified;
 
   /** The content of a token with a valid signature. */
-  private record Signed(Caller caller, double notBeforeSeconds, double expirySeconds) {}
+  private record VerifiedToken(Caller caller, double notBeforeSeconds, double expirySeconds) {}
 
   /** The content of a new token. Pending requests with equal claims share one signature. */
   private record Claims(String user, long revision, long expirySeconds) {}
@@ -84,7 +84,7 @@ public final class JwtTokens implements Tokens {
 
   @Override
   public @Nullable Caller verify(String token, View view) {
-    Signed signed = cached(SimpleTokens.digest(token));
+    VerifiedToken signed = cached(SimpleTokens.digest(token));
     return signed != null && isWithinValidityPeriod(signed) && !isOutdated(signed.caller, view)
         ? signed.caller
         : null;
@@ -106,7 +106,7 @@ public final class JwtTokens implements Tokens {
             });
   }
 
-  private boolean isWithinValidityPeriod(Signed signed) {
+  private boolean isWithinValidityPeriod(VerifiedToken signed) {
     double now = epochMs.getAsLong() / 1000.0;
     return signed.notBeforeSeconds <= now && now < signed.expirySeconds;
   }
@@ -119,20 +119,20 @@ public final class JwtTokens implements Tokens {
   }
 
   /** Verifies and caches a token. Returns null if it is malformed or its signature is invalid. */
-  private @Nullable Signed verifyAndCache(String token) {
+  private @Nullable VerifiedToken verifyAndCache(String token) {
     ByteString digest = SimpleTokens.digest(token);
-    Signed alreadyVerified = cached(digest); // A concurrent request may have verified it.
+    VerifiedToken alreadyVerified = cached(digest); // A concurrent request may have verified it.
     if (alreadyVerified != null) {
       return alreadyVerified;
     }
-    Signed signed = decode(token);
+    VerifiedToken signed = decode(token);
     if (signed != null) {
-      verified.put(digest, signed, SIGNED_BYTES + 2L * signed.caller.user().length());
+      verified.put(digest, signed, CACHE_ENTRY_BYTES + 2L * signed.caller.user().length());
     }
     return signed;
   }
 
-  private @Nullable Signed decode(String token) {
+  private @Nullable VerifiedToken decode(String token) {
     // The parts of a JWT have no Base64 padding.
     if (token.length() > MAX_CHARS || token.endsWith(".") || token.indexOf('=') >= 0) {
       return null;
@@ -146,13 +146,13 @@ public final class JwtTokens implements Tokens {
             && claims.getValue("revision") instanceof Number revision
             && claims.getValue("exp") instanceof Number expiry
             && notBefore instanceof Number start
-        ? new Signed(
+        ? new VerifiedToken(
             new Caller(name, revision.longValue()), start.doubleValue(), expiry.doubleValue())
         : null;
   }
 
-  private @Nullable Signed cached(ByteString digest) {
-    return (Signed) verified.get(digest);
+  private @Nullable VerifiedToken cached(ByteString digest) {
+    return (VerifiedToken) verified.get(digest);
   }
 
   @Override

@@ -62,22 +62,22 @@ public final class LoginPool implements AutoCloseable {
   private final ExecutorService threads;
 
   /** All fields below are confined to this loop. */
-  private final ThreadLoop queue;
+  private final ThreadLoop scheduler;
 
-  private final Map<String, Account> accounts = new HashMap<>();
+  private final Map<String, UserQueue> userQueues = new HashMap<>();
 
   /** The queues that have a waiting task and no running task, in round-robin order. */
-  private final Deque<Account> readyAccounts = new ArrayDeque<>();
+  private final Deque<UserQueue> readyQueues = new ArrayDeque<>();
 
   private int running;
 
   /** The tasks for one user name. The user need not exist. */
-  private static final class Account {
+  private static final class UserQueue {
     private final String user;
     private final Deque<Task> waiting = new ArrayDeque<>();
     private @Nullable Task running;
 
-    Account(String user) {
+    UserQueue(String user) {
       this.user = user;
     }
 
@@ -126,15 +126,15 @@ public final class LoginPool implements AutoCloseable {
   LoginPool(int threadCount, MemoryAccount memory, FatalHandler fatal) {
     this.threadCount = threadCount;
     this.memory = memory;
-    this.queue = new ThreadLoop("logins", fatal);
+    this.scheduler = new ThreadLoop("logins", fatal);
     AtomicInteger next = new AtomicInteger();
     this.threads =
         Executors.newFixedThreadPool(
-            threadCount, task -> thread("login-" + next.getAndIncrement(), task));
+            threadCount, task -> newThread("login-" + next.getAndIncrement(), task));
   }
 
   @SuppressWarnings("ThreadPriorityCheck") // Best effort; Linux mostly ignores it.
-  private static Thread thread(String name, Runnable task) {
+  private static Thread newThread(String name, Runnable task) {
     Thread thread = Threads.daemon(name, task);
     thread.setPriority(Thread.MIN_PRIORITY);
     return thread;
@@ -159,7 +159,7 @@ public final class LoginPool implements AutoCloseable {
     }
     Promise<T> promise = loop.promise();
     Caller caller = new Caller(loop, deadlineNs, (Promise<Object>) promise);
-    queue.execute(() -> add(user, new Task(key, work), caller));
+    scheduler.execute(() -> add(user, new Task(key, work), caller));
     return promise.future();
   }
 
@@ -169,41 +169,41 @@ public final class LoginPool implements AutoCloseable {
   }
 
   private void add(String user, Task task, Caller caller) {
-    Account account = accounts.computeIfAbsent(user, Account::new);
-    Task shared = account.find(task.key);
+    UserQueue userQueue = userQueues.computeIfAbsent(user, UserQueue::new);
+    Task shared = userQueue.find(task.key);
     if (shared != null) {
       shared.callers.add(caller);
       return;
     }
-    if (account.waiting.size() == Limits.PASSWORDS_PER_USER) {
+    if (userQueue.waiting.size() == Limits.PASSWORDS_PER_USER) {
       fail(caller, BackPressure.Reason.LOGINS.exception());
       return;
     }
     task.callers.add(caller);
-    account.waiting.add(task);
-    if (account.running == null && account.waiting.size() == 1) {
-      readyAccounts.add(account);
+    userQueue.waiting.add(task);
+    if (userQueue.running == null && userQueue.waiting.size() == 1) {
+      readyQueues.add(userQueue);
       startNext();
     }
   }
 
   private void startNext() {
-    while (running < threadCount && !readyAccounts.isEmpty()) {
-      Account account = readyAccounts.remove();
-      Task task = nextTask(account);
+    while (running < threadCount && !readyQueues.isEmpty()) {
+      UserQueue userQueue = readyQueues.remove();
+      Task task = nextTask(userQueue);
       if (task == null) {
-        accounts.remove(account.user);
+        userQueues.remove(userQueue.user);
       } else {
         running++;
-        account.running = task;
-        threads.execute(() -> compute(account, task));
+        userQueue.running = task;
+        threads.execute(() -> compute(userQueue, task));
       }
     }
   }
 
   /** Returns the next task that still has a caller, or null. */
-  private @Nullable Task nextTask(Account account) {
-    for (Task task = account.waiting.poll(); task != null; task = account.waiting.poll()) {
+  private @Nullable Task nextTask(UserQueue userQueue) {
+    for (Task task = userQueue.waiting.poll(); task != null; task = userQueue.waiting.poll()) {
       task.callers.removeIf(this::failIfExpired);
       if (!task.callers.isEmpty()) {
         return task;
@@ -226,7 +226,7 @@ public final class LoginPool implements AutoCloseable {
   }
 
   /** Runs on a pool thread. */
-  private void compute(Account account, Task task) {
+  private void compute(UserQueue userQueue, Task task) {
     Future<Object> result;
     try {
       result = Future.succeededFuture(task.work.get());
@@ -234,16 +234,16 @@ public final class LoginPool implements AutoCloseable {
       result = Future.failedFuture(e); // Including Errors, or clients would wait forever.
     }
     Future<Object> done = result;
-    queue.execute(() -> finish(account, task, done));
+    scheduler.execute(() -> finish(userQueue, task, done));
   }
 
-  private void finish(Account account, Task task, Future<Object> result) {
+  private void finish(UserQueue userQueue, Task task, Future<Object> result) {
     running--;
-    account.running = null;
-    if (account.waiting.isEmpty()) {
-      accounts.remove(account.user);
+    userQueue.running = null;
+    if (userQueue.waiting.isEmpty()) {
+      userQueues.remove(userQueue.user);
     } else {
-      readyAccounts.add(account);
+      readyQueues.add(userQueue);
     }
     startNext();
     memory.release((long) task.callers.size() * CALLER_BYTES);
@@ -277,7 +277,7 @@ public final class LoginPool implements AutoCloseable {
    */
   @Override
   public void close() {
-    queue.close();
+    scheduler.close();
     threads.shutdown();
   }
 }

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * forgets all tokens on restart. When it has too many tokens, it evicts the least recently used.
  * The affected clients get {@link EtcdError#INVALID_TOKEN} and reauthenticate automatically.
  *
- * <p>Thread-safe, except for {@link #issued}.
+ * <p>Thread-safe, except for {@link #onIssued}.
  */
 public final class SimpleTokens implements Tokens {
 
@@ -176,7 +176,7 @@ public final class SimpleTokens implements Tokens {
   }
 
   @Override
-  public void issued(long index, IssueToken token, long authRevision) {
+  public void onIssued(long index, IssueToken token, long authRevision) {
     long now = nowNs.getAsLong();
     sweep(now);
     memory.acquire(SESSION_BYTES);

@@ -51,5 +51,5 @@ public interface Tokens {
    * @param index the command's log index
    * @param authRevision the auth revision at that index
    */
-  default void issued(long index, IssueToken token, long authRevision) {}
+  default void onIssued(long index, IssueToken token, long authRevision) {}
 }

@@ -38,17 +38,17 @@ final class AuthSettings {
     return new Auth(
         settings.get("bcrypt-cost").count(),
         Math.min(ttlNs, Setting.MAX_DURATION_NS),
-        jwt(settings));
+        readJwt(settings));
   }
 
-  private static @Nullable Jwt jwt(Settings settings) {
+  private static @Nullable Jwt readJwt(Settings settings) {
     Setting setting = settings.get("auth-token");
     List<String> parts = List.of(setting.text().split(",", -1));
     String type = parts.get(0).strip().toLowerCase(Locale.ROOT);
     if (!Set.of("", "simple", "jwt").contains(type)) {
       throw setting.invalid("must be simple, or jwt with options such as jwt,sign-method=RS256");
     }
-    Map<String, String> options = options(setting, parts.subList(1, parts.size()));
+    Map<String, String> options = parseOptions(setting, parts.subList(1, parts.size()));
     Set<String> supportedOptions = type.equals("jwt") ? JWT_OPTIONS : Set.of();
     for (String option : options.keySet()) {
       if (!supportedOptions.contains(option)) {
@@ -59,13 +59,13 @@ final class AuthSettings {
       return null;
     }
     return new Jwt(
-        algorithm(setting, options.getOrDefault("sign-method", "")),
+        parseAlgorithm(setting, options.getOrDefault("sign-method", "")),
         setting.path(options.getOrDefault("pub-key", "")),
         setting.path(options.getOrDefault("priv-key", "")),
-        ttlNs(setting, options.getOrDefault("ttl", "")));
+        parseTtlNs(setting, options.getOrDefault("ttl", "")));
   }
 
-  private static Map<String, String> options(Setting setting, List<String> parts) {
+  private static Map<String, String> parseOptions(Setting setting, List<String> parts) {
     Map<String, String> options = new HashMap<>();
     for (String part : parts) {
       if (part.isBlank()) {
@@ -83,7 +83,7 @@ final class AuthSettings {
     return options;
   }
 
-  private static String algorithm(Setting setting, String method) {
+  private static String parseAlgorithm(Setting setting, String method) {
     return ALGORITHMS.stream()
         .filter(method::equalsIgnoreCase)
         .findFirst()
@@ -91,7 +91,7 @@ final class AuthSettings {
             () -> setting.invalid("sign-method must be one of " + String.join(", ", ALGORITHMS)));
   }
 
-  private static long ttlNs(Setting setting, String text) {
+  private static long parseTtlNs(Setting setting, String text) {
     Long ns = GoDuration.parse(text.isEmpty() ? "5m" : text);
     if (ns == null) {
       throw setting.invalid("ttl must be a duration such as 5m");

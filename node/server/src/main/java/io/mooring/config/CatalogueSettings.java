@@ -46,11 +46,11 @@ public record CatalogueSettings(
         settings.get("catalogue").isTrue(),
         sources(prefixes.list(), prefixes::invalid),
         maxBytes,
-        networks(settings),
+        readNetworks(settings),
         settings.get("orphaned-control-retention").durationNs());
   }
 
-  private static List<IpNetwork> networks(Settings settings) {
+  private static List<IpNetwork> readNetworks(Settings settings) {
     Setting setting = settings.get("health-check-networks");
     List<IpNetwork> networks = new ArrayList<>();
     for (String text : setting.list()) {
@@ -75,7 +75,7 @@ public record CatalogueSettings(
       List<String> entries, Function<String, RuntimeException> reject) {
     List<Source> sources = new ArrayList<>(Source.DEFAULTS);
     for (String entry : entries) {
-      Source added = source(entry, reject);
+      Source added = parseSource(entry, reject);
       for (Source other : sources) {
         if (other.prefix().equals(added.prefix()) && other.layout() != added.layout()) {
           throw reject.apply(added.prefix() + " already has the layout " + other.layout().text());
@@ -88,7 +88,7 @@ public record CatalogueSettings(
     return List.copyOf(sources);
   }
 
-  private static Source source(String entry, Function<String, RuntimeException> reject) {
+  private static Source parseSource(String entry, Function<String, RuntimeException> reject) {
     String[] parts = entry.split("=", 2);
     if (parts.length < 2) {
       throw reject.apply("each entry must be LAYOUT=PREFIX, such as go-zero=user.rpc");

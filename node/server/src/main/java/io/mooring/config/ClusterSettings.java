@@ -58,7 +58,7 @@ final class ClusterSettings {
       advertised =
           usesDiscovery()
               ? List.of(DefaultHost.replaceWildcard(listen))
-              : members(urls).getOrDefault(name, urls.advertisePeer());
+              : readMembers(urls).getOrDefault(name, urls.advertisePeer());
     } catch (ConfigException e) {
       return urls; // read() decides whether this fails startup.
     }
@@ -86,12 +86,12 @@ final class ClusterSettings {
     }
     String token = settings.get("initial-cluster-token").value();
     try {
-      Discovery discovery = discovery();
+      Discovery discovery = readDiscovery();
       return new Cluster(
-          members(urls),
+          readMembers(urls),
           discovery == null ? token : discovery.token(),
           clusterState,
-          srv(),
+          readSrv(),
           discovery);
     } catch (ConfigException e) {
       if (!Files.isDirectory(dataDir.resolve("member"))) {
@@ -108,15 +108,15 @@ final class ClusterSettings {
         || !settings.get("discovery-endpoints").list().isEmpty();
   }
 
-  private boolean listsMembers() {
+  private boolean hasStaticMembers() {
     boolean leftAtDefault =
         initialCluster.text().equals(ETCD_DEFAULT_INITIAL_CLUSTER)
             && (usesDiscovery() || !name.equals("default"));
     return !initialCluster.value().isBlank() && !leftAtDefault;
   }
 
-  private Map<String, List<URI>> members(Urls urls) {
-    if (!listsMembers()) {
+  private Map<String, List<URI>> readMembers(Urls urls) {
+    if (!hasStaticMembers()) {
       return Map.of(name, urls.advertisePeer());
     }
     Map<String, List<URI>> members = new LinkedHashMap<>();
@@ -129,7 +129,7 @@ final class ClusterSettings {
       if (equals < 0) {
         throw initialCluster.invalid("must be name=url[,name=url...]");
       }
-      URI url = UrlSettings.url(initialCluster, part.substring(equals + 1).strip());
+      URI url = UrlSettings.parseUrl(initialCluster, part.substring(equals + 1).strip());
       if (!seen.add(url)) {
         throw initialCluster.invalid("contains the duplicate URL " + url);
       }
@@ -143,12 +143,12 @@ final class ClusterSettings {
     return Map.copyOf(members);
   }
 
-  private @Nullable Srv srv() {
+  private @Nullable Srv readSrv() {
     Setting domain = settings.get("discovery-srv");
     if (domain.text().isEmpty()) {
       return null;
     }
-    if (listsMembers()) {
+    if (hasStaticMembers()) {
       throw domain.invalid("cannot be set together with initial-cluster");
     }
     if (!domain.text().matches("[A-Za-z0-9_.-]+")) {
@@ -157,7 +157,7 @@ final class ClusterSettings {
     return new Srv(domain.text(), settings.get("discovery-srv-name").text());
   }
 
-  private @Nullable Discovery discovery() {
+  private @Nullable Discovery readDiscovery() {
     Setting endpoints = settings.get("discovery-endpoints");
     Setting token = settings.get("discovery-token");
     if (endpoints.list().isEmpty() && token.value().isEmpty()) {
@@ -169,7 +169,7 @@ final class ClusterSettings {
     if (token.value().isEmpty()) {
       throw endpoints.invalid("requires discovery-token");
     }
-    if (listsMembers()) {
+    if (hasStaticMembers()) {
       throw endpoints.invalid("cannot be set together with initial-cluster");
     }
     if (!settings.get("discovery-srv").text().isEmpty()) {
@@ -182,7 +182,7 @@ final class ClusterSettings {
     for (String option :
         List.of(
             "endpoints", "cacert", "cert", "key", "insecure-skip-tls-verify", "user", "password")) {
-      String value = option(settings.get("discovery-" + option));
+      String value = canonicalValue(settings.get("discovery-" + option));
       if (!value.isEmpty()) {
         options.put(option, value);
       }
@@ -194,7 +194,7 @@ final class ClusterSettings {
   }
 
   /** Returns a value in the canonical form that connection options expect. */
-  private static String option(Setting setting) {
+  private static String canonicalValue(Setting setting) {
     return switch (setting.flag().kind()) {
       case SWITCH -> Boolean.toString(setting.isTrue());
       case LIST -> String.join(",", setting.list());

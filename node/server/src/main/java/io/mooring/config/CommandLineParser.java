@@ -58,12 +58,12 @@ public final class CommandLineParser {
       parser.next++;
     }
     while (parser.next < args.length) {
-      parser.flag(args[parser.next++]);
+      parser.parseFlag(args[parser.next++]);
     }
     return new Parsed(parser.action, parser.flags, parser.notes);
   }
 
-  private void flag(String argument) {
+  private void parseFlag(String argument) {
     // Scripts produce an empty argument for a quoted variable that is unset.
     if (argument.isEmpty() || (argument.equals("--") && next == arguments.size())) {
       return;
@@ -82,7 +82,7 @@ public final class CommandLineParser {
     String name = equals < 0 ? body : body.substring(0, equals);
     Flag flag = FlagCatalogue.instance().find(name);
     if (flag != null) {
-      String value = equals < 0 ? value(flag) : body.substring(equals + 1);
+      String value = equals < 0 ? takeValue(flag) : body.substring(equals + 1);
       flags.merge(name, value, (first, last) -> mergeRepeated(name, first, last));
       return;
     }
@@ -116,7 +116,7 @@ public final class CommandLineParser {
    * Returns the value of a flag written without "=", consuming the next argument if it is the
    * value.
    */
-  private String value(Flag flag) {
+  private String takeValue(Flag flag) {
     if (flag.kind() == Flag.Kind.SWITCH) {
       return nextIsValue() && ValueParser.bool(arguments.get(next)) != null
           ? arguments.get(next++)
@@ -131,9 +131,9 @@ public final class CommandLineParser {
     return arguments.get(next++);
   }
 
-  private void handleUnknownFlag(String dashes, String name, boolean mayTakeNext) {
+  private void handleUnknownFlag(String dashes, String name, boolean valueMayFollow) {
     if (IGNORED_PREFIXES.stream().noneMatch(name::startsWith)) {
-      String hint = Suggestions.flagHint(name, FlagGuess.flags(), "--");
+      String hint = Suggestions.flagHint(name, FlagGuess.suggestableFlags(), "--");
       throw ConfigException.usage(
           "unknown flag "
               + ConfigException.quote(dashes + name)
@@ -143,7 +143,7 @@ public final class CommandLineParser {
     }
     notes.add(
         Secrets.safePrefix(name) + " is accepted but has no effect: not applicable to Mooring");
-    if (mayTakeNext && nextIsValue()) {
+    if (valueMayFollow && nextIsValue()) {
       next++;
     }
   }

@@ -18,16 +18,16 @@ public final class ConfigException extends RuntimeException {
   }
 
   /** Returns an exception for a value that violates a rule. Exit code 1. */
-  public static ConfigException rule(String key, String value, String rule) {
+  public static ConfigException invalidValue(String key, String value, String rule) {
     return invalidRedactedValue(key, Secrets.safePrefix(value), rule);
   }
 
-  /** Like {@link #rule}, for the path of an unusable file. */
+  /** Like {@link #invalidValue}, for the path of an unusable file. */
   public static ConfigException invalidFile(String key, String path, String rule) {
     return invalidRedactedValue(key, Secrets.singleValue(path), rule);
   }
 
-  /** Like {@link #rule}, for a value already redacted by {@link Setting#printable}. */
+  /** Like {@link #invalidValue}, for a value already redacted by {@link Setting#printable}. */
   static ConfigException invalidRedactedValue(String key, String printable, String rule) {
     return new ConfigException(key + ": " + escape(printable) + ": " + rule, 1);
   }

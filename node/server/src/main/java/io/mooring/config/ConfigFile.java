@@ -71,7 +71,7 @@ final class ConfigFile {
    * Keys from earlier etcd releases. They are still common, especially in files copied from etcd's
    * sample. etcd 3.7 ignores them, and so does Mooring.
    */
-  private static final Set<String> REMOVED =
+  private static final Set<String> REMOVED_KEYS =
       Set.of(
           "discovery",
           "discovery-proxy",
@@ -129,7 +129,7 @@ final class ConfigFile {
 
   /** Returns whether the name belongs to an experimental or removed etcd feature. */
   static boolean isObsolete(String name) {
-    return name.startsWith(EXPERIMENTAL) || REMOVED.contains(name);
+    return name.startsWith(EXPERIMENTAL) || REMOVED_KEYS.contains(name);
   }
 
   /** Reads the keys of a block. The top level has an empty block name. */
@@ -180,7 +180,8 @@ final class ConfigFile {
     } else if (flag == null) {
       reportUnknown(block, entry);
     } else {
-      String text = flag.kind() == Flag.Kind.PAIRS ? pairs(key, value) : text(key, value, ",");
+      String text =
+          flag.kind() == Flag.Kind.PAIRS ? readPairs(key, value) : readValue(key, value, ",");
       if (text.indexOf(MALFORMED) >= 0) {
         throw invalid(key + " must be UTF-8 text");
       }
@@ -194,7 +195,7 @@ final class ConfigFile {
     String key = qualifiedKey(block, entry.key());
     String suggestedName =
         entry.value() instanceof MappingNode
-            ? Suggestions.of(key, keysWithMappings())
+            ? Suggestions.closest(key, keysWithMappings())
             : suggestedKey(block, entry.key());
     if (suggestedName == null && entry.definesAnchor()) {
       settings.note(
@@ -228,7 +229,7 @@ final class ConfigFile {
    * Returns the key that was probably intended, including its location, or null if none is similar.
    */
   private static @Nullable String suggestedKey(String block, String written) {
-    FlagGuess topLevelGuess = FlagGuess.of(written, FlagGuess.flags());
+    FlagGuess topLevelGuess = FlagGuess.of(written, FlagGuess.suggestableFlags());
     if (block.isEmpty()) {
       return topLevelGuess == null ? null : topLevelGuess.name();
     }
@@ -242,7 +243,7 @@ final class ConfigFile {
 
   private static List<String> keysOf(String block) {
     return Stream.concat(
-            withoutPrefix(FlagGuess.flags(), BLOCKS.getOrDefault(block, "")),
+            withoutPrefix(FlagGuess.suggestableFlags(), BLOCKS.getOrDefault(block, "")),
             withoutPrefix(IRREGULAR_KEYS.keySet(), block + ".").sorted())
         .toList();
   }
@@ -280,33 +281,33 @@ final class ConfigFile {
         String.valueOf(invalid("unknown key").getMessage()), key, suggestedName);
   }
 
-  private String pairs(String key, Node value) {
+  private String readPairs(String key, Node value) {
     if (!(value instanceof MappingNode mapping)) {
-      return text(key, value, "\n");
+      return readValue(key, value, "\n");
     }
     StringJoiner joined = new StringJoiner("\n");
     for (Map.Entry<String, Entry> entry : entries(key, mapping).entrySet()) {
-      add(
+      appendChecked(
           key,
           joined,
-          entry.getKey() + "=" + text("each entry of " + key, entry.getValue().value(), ","));
+          entry.getKey() + "=" + readValue("each entry of " + key, entry.getValue().value(), ","));
     }
     return joined.toString();
   }
 
-  private String text(String key, Node value, String separator) {
+  private String readValue(String key, Node value, String separator) {
     StringJoiner joined = new StringJoiner(separator);
     for (Node item : value instanceof SequenceNode list ? list.getValue() : List.of(value)) {
       String text = YamlDocument.scalar(item);
       if (text == null) {
         throw invalid(key + " must be one value or a list of values");
       }
-      add(key, joined, text);
+      appendChecked(key, joined, text);
     }
     return joined.toString();
   }
 
-  private void add(String key, StringJoiner joined, String text) {
+  private void appendChecked(String key, StringJoiner joined, String text) {
     joined.add(text);
     // Aliases can repeat a long value many times.
     if (joined.length() > MAX_BYTES) {

@@ -25,7 +25,7 @@ public record DialectSettings(
     for (DialectFlags dialect : FlagCatalogue.instance().dialects()) {
       Setting listen = settings.get("listen-" + dialect.name());
       Setting namespace = settings.get(dialect.name() + "-namespace");
-      if (!NamespaceKeys.isName(namespace.text())) {
+      if (!NamespaceKeys.isValidName(namespace.text())) {
         throw namespace.invalid(
             "must be at most 63 lowercase letters, digits and hyphens, and must not start or end"
                 + " with a hyphen");
@@ -49,12 +49,13 @@ public record DialectSettings(
         throw listen.invalid("requires the service catalog; remove --catalogue=false");
       }
       all.add(
-          new DialectSettings(dialect.name(), url(listen), namespace.text(), Map.copyOf(options)));
+          new DialectSettings(
+              dialect.name(), parseListenUrl(listen), namespace.text(), Map.copyOf(options)));
     }
     return List.copyOf(all);
   }
 
-  private static URI url(Setting setting) {
+  private static URI parseListenUrl(Setting setting) {
     String rule = "must be an IP address and a port, as in 0.0.0.0:8080 or https://[::]:8443";
     URI url;
     try {

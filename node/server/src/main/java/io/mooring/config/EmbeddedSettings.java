@@ -173,7 +173,7 @@ public final class EmbeddedSettings {
 
   private static String reachableUrls(Setting listen) {
     return listen.list().stream()
-        .map(text -> DefaultHost.replaceWildcard(UrlSettings.url(listen, text)).toString())
+        .map(text -> DefaultHost.replaceWildcard(UrlSettings.parseUrl(listen, text)).toString())
         .collect(Collectors.joining(","));
   }
 
@@ -182,7 +182,7 @@ public final class EmbeddedSettings {
    * advance.
    */
   private void checkPeerPorts() {
-    boolean multiMember = config.cluster().existing() || config.cluster().members().size() > 1;
+    boolean multiMember = config.cluster().joinsExisting() || config.cluster().members().size() > 1;
     List<URI> configured = config.cluster().members().getOrDefault(config.name(), List.of());
     if (multiMember && configured.stream().anyMatch(url -> MemberUrl.port(url) == 0)) {
       throw ConfigException.of(

@@ -50,7 +50,7 @@ public record EngineOptions(List<Entry> entries, String origin) {
     for (String part : SEPARATOR.split(setting.value(), -1)) {
       if (!part.isBlank()) {
         entries.add(
-            entry(
+            parseEntry(
                 new Setting(
                     setting.flag(),
                     part.strip(),
@@ -63,7 +63,7 @@ public record EngineOptions(List<Entry> entries, String origin) {
     return new EngineOptions(List.copyOf(entries), setting.origin());
   }
 
-  private static Entry entry(Setting part, Set<String> engines) {
+  private static Entry parseEntry(Setting part, Set<String> engines) {
     Matcher entry = ENTRY.matcher(part.value());
     if (!entry.matches()) {
       throw part.invalid("must be NAME=VALUE or ENGINE.NAME=VALUE");
@@ -99,7 +99,7 @@ public record EngineOptions(List<Entry> entries, String origin) {
       try {
         find(engine, entry).parse(entry.value());
       } catch (IllegalArgumentException e) {
-        throw invalid(entry, rule(e, entry));
+        throw invalid(entry, violatedRule(e, entry));
       }
       if (engine.name().equals(chosen.name())) {
         values.put(entry.name(), entry.value());
@@ -112,7 +112,7 @@ public record EngineOptions(List<Entry> entries, String origin) {
    * Returns the rule from an option parser's exception. A plug-in's parser may also quote the
    * value, which is redacted if necessary.
    */
-  private static String rule(IllegalArgumentException failure, Entry entry) {
+  private static String violatedRule(IllegalArgumentException failure, Entry entry) {
     String rule = String.valueOf(failure.getMessage());
     if (failure.getClass() != IllegalArgumentException.class || failure.getCause() != null) {
       return ParseFailure.describe(failure);

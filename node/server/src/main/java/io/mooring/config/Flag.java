@@ -107,9 +107,9 @@ public record Flag(
   /** Whether a flag has an effect in this version. */
   public enum Treatment {
     /** The flag has the same effect as in etcd. */
-    HONOURED,
+    SUPPORTED,
     /** The flag is accepted but has no effect, which is noted in the server log. */
-    NOTED
+    IGNORED
   }
 
   /** Returns whether the value must not appear in messages. */

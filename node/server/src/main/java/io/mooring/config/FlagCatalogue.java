@@ -23,7 +23,7 @@ public final class FlagCatalogue {
   private static final FlagCatalogue INSTANCE = new FlagCatalogue();
 
   private final Map<String, Flag> byName = new LinkedHashMap<>();
-  private Group group = Group.MEMBER;
+  private Group currentGroup = Group.MEMBER;
   private final List<DialectFlags> dialects =
       ServiceLoader.load(DialectFlags.class, FlagCatalogue.class.getClassLoader()).stream()
           .map(ServiceLoader.Provider::get)
@@ -31,19 +31,19 @@ public final class FlagCatalogue {
           .toList();
 
   private FlagCatalogue() {
-    member();
-    storage();
-    cluster();
-    discovery();
-    limits();
-    compaction();
-    catalogue();
-    logging();
-    security();
-    dns();
-    dialects.forEach(this::dialect);
-    other();
-    legacy();
+    addMemberFlags();
+    addStorageFlags();
+    addClusterFlags();
+    addDiscoveryFlags();
+    addLimitFlags();
+    addCompactionFlags();
+    addCatalogueFlags();
+    addLoggingFlags();
+    addSecurityFlags();
+    addDnsFlags();
+    dialects.forEach(this::addDialectFlags);
+    addOtherFlags();
+    addLegacyFlags();
   }
 
   public static FlagCatalogue instance() {
@@ -65,8 +65,8 @@ public final class FlagCatalogue {
     return new ArrayList<>(Collections.unmodifiableMap(byName).keySet());
   }
 
-  private void member() {
-    group = Group.MEMBER;
+  private void addMemberFlags() {
+    currentGroup = Group.MEMBER;
     addFlag(
         "name",
         Kind.TEXT,
@@ -130,8 +130,8 @@ public final class FlagCatalogue {
         "Mooring does not delay the first election.");
   }
 
-  private void storage() {
-    group = Group.STORAGE;
+  private void addStorageFlags() {
+    currentGroup = Group.STORAGE;
     addFlag(
         "storage-engine",
         Kind.TEXT,
@@ -192,8 +192,8 @@ public final class FlagCatalogue {
     addIgnoredFlag("memory-mlock", Kind.SWITCH, "false", "Mooring does not lock memory.");
   }
 
-  private void cluster() {
-    group = Group.CLUSTER;
+  private void addClusterFlags() {
+    currentGroup = Group.CLUSTER;
     addFlag(
         "initial-advertise-peer-urls",
         Kind.URLS,
@@ -255,7 +255,7 @@ public final class FlagCatalogue {
         "Mooring does not use etcd's downgrade protocol.");
   }
 
-  private void discovery() {
+  private void addDiscoveryFlags() {
     addFlag(
         "discovery-srv",
         Kind.TEXT,
@@ -313,8 +313,8 @@ public final class FlagCatalogue {
         "discovery-fallback", Kind.TEXT, "exit", "A new member never starts if discovery fails.");
   }
 
-  private void limits() {
-    group = Group.LIMITS;
+  private void addLimitFlags() {
+    currentGroup = Group.LIMITS;
     addFlag(
         "max-request-bytes",
         Kind.BYTES,
@@ -384,8 +384,8 @@ public final class FlagCatalogue {
         "socket-reuse-address", Kind.SWITCH, "false", "Socket options are set automatically.");
   }
 
-  private void compaction() {
-    group = Group.COMPACTION;
+  private void addCompactionFlags() {
+    currentGroup = Group.COMPACTION;
     addFlag(
         "auto-compaction-mode",
         Kind.TEXT,
@@ -420,8 +420,8 @@ public final class FlagCatalogue {
         "Members compare state hashes continuously.");
   }
 
-  private void catalogue() {
-    group = Group.CATALOGUE;
+  private void addCatalogueFlags() {
+    currentGroup = Group.CATALOGUE;
     addFlag(
         "catalogue",
         Kind.SWITCH,
@@ -455,8 +455,8 @@ public final class FlagCatalogue {
             + " gRPC checks are disabled. Set it on every member.");
   }
 
-  private void logging() {
-    group = Group.LOGGING;
+  private void addLoggingFlags() {
+    currentGroup = Group.LOGGING;
     addFlag(
         "log-level",
         Kind.TEXT,
@@ -537,8 +537,8 @@ public final class FlagCatalogue {
         "distributed-tracing-sampling-rate", Kind.NUMBER, "0", "Tracing is not supported.");
   }
 
-  private void security() {
-    group = Group.SECURITY;
+  private void addSecurityFlags() {
+    currentGroup = Group.SECURITY;
     addFlag(
         "certs-dir",
         Kind.FILE,
@@ -700,8 +700,8 @@ public final class FlagCatalogue {
     return dialects;
   }
 
-  private void dialect(DialectFlags dialect) {
-    group = Group.DIALECTS;
+  private void addDialectFlags(DialectFlags dialect) {
+    currentGroup = Group.DIALECTS;
     String name = dialect.name();
     String api = Character.toUpperCase(name.charAt(0)) + name.substring(1) + " API";
     addFlag(
@@ -721,8 +721,8 @@ public final class FlagCatalogue {
     }
   }
 
-  private void dns() {
-    group = Group.DNS;
+  private void addDnsFlags() {
+    currentGroup = Group.DNS;
     addFlag(
         "listen-dns",
         Kind.TEXT,
@@ -776,8 +776,8 @@ public final class FlagCatalogue {
             + " same value on all members.");
   }
 
-  private void other() {
-    group = Group.OTHER;
+  private void addOtherFlags() {
+    currentGroup = Group.OTHER;
     addFlag(
         "feature-gates",
         Kind.LIST,
@@ -794,7 +794,7 @@ public final class FlagCatalogue {
   }
 
   /** Adds the flags that etcd itself accepts and ignores. */
-  private void legacy() {
+  private void addLegacyFlags() {
     for (String name :
         List.of(
             "cluster-active-size",
@@ -820,11 +820,13 @@ public final class FlagCatalogue {
 
   private void addFlag(
       String name, Kind kind, Disclosure disclosure, String defaultValue, String help) {
-    add(new Flag(name, kind, defaultValue, group, Treatment.HONOURED, disclosure, help));
+    add(new Flag(name, kind, defaultValue, currentGroup, Treatment.SUPPORTED, disclosure, help));
   }
 
   private void addIgnoredFlag(String name, Kind kind, String defaultValue, String help) {
-    add(new Flag(name, kind, defaultValue, group, Treatment.NOTED, Disclosure.of(kind), help));
+    add(
+        new Flag(
+            name, kind, defaultValue, currentGroup, Treatment.IGNORED, Disclosure.of(kind), help));
   }
 
   private void add(Flag flag) {

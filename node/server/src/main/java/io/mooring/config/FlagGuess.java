@@ -17,7 +17,7 @@ record FlagGuess(String name, int distance) {
   private static final int MAX_PARTS = 4;
 
   /** Returns the flags worth suggesting, which excludes those that etcd itself ignores. */
-  static List<String> flags() {
+  static List<String> suggestableFlags() {
     return FlagCatalogue.instance().all().stream()
         .filter(flag -> flag.kind() != Flag.Kind.OPTIONAL)
         .map(Flag::name)
@@ -33,7 +33,7 @@ record FlagGuess(String name, int distance) {
   static @Nullable FlagGuess of(String key, Collection<String> validNames) {
     FlagGuess best = null;
     for (String candidate : candidateNames(key)) {
-      String name = Suggestions.flag(candidate, validNames);
+      String name = Suggestions.closestFlag(candidate, validNames);
       if (name != null) {
         int distance =
             Suggestions.distance(Suggestions.normalize(candidate), Suggestions.normalize(name));

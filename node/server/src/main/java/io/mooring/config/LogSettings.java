@@ -16,19 +16,19 @@ final class LogSettings {
 
   static Logs read(Settings settings) {
     settings.get("logger").oneOf(List.of("zap"));
-    List<String> outputs = outputs(settings.get("log-outputs"));
+    List<String> outputs = readOutputs(settings.get("log-outputs"));
     return new Logs(
-        level(settings.get("log-level")),
-        format(settings.get("log-format")),
+        readLevel(settings.get("log-level")),
+        readFormat(settings.get("log-format")),
         outputs,
         isExtensive(settings.get("metrics")),
-        new Logs.Slow(
+        new Logs.SlowThresholds(
             settings.get("warning-unary-request-duration").durationOrDefaultNs(),
             settings.get("warning-apply-duration").durationOrDefaultNs()),
         LogRotation.read(settings, outputs));
   }
 
-  private static String level(Setting setting) {
+  private static String readLevel(Setting setting) {
     String level = setting.oneOf(LEVELS);
     return switch (level) {
       case "warning" -> "WARN";
@@ -38,7 +38,7 @@ final class LogSettings {
     };
   }
 
-  private static Logs.Format format(Setting setting) {
+  private static Logs.Format readFormat(Setting setting) {
     String format = setting.oneOf(List.of("auto", "json", "console"));
     return Logs.Format.valueOf(format.toUpperCase(Locale.ROOT));
   }
@@ -51,13 +51,13 @@ final class LogSettings {
     return extensive;
   }
 
-  private static List<String> outputs(Setting setting) {
+  private static List<String> readOutputs(Setting setting) {
     List<String> outputs =
-        setting.list().stream().map(text -> output(setting, text)).distinct().toList();
+        setting.list().stream().map(text -> parseOutput(setting, text)).distinct().toList();
     return outputs.isEmpty() ? List.of("stderr") : outputs;
   }
 
-  private static String output(Setting setting, String text) {
+  private static String parseOutput(Setting setting, String text) {
     String destination = text.startsWith("file:") ? pathOfUrl(setting, text) : text;
     return switch (destination) {
       // systemd sends a service's standard error to the journal.

@@ -190,7 +190,7 @@ public record NodeConfig(
     }
 
     /** Returns whether this member joins after being added with {@code member add}. */
-    public boolean existing() {
+    public boolean joinsExisting() {
       return state == State.EXISTING;
     }
 
@@ -198,7 +198,7 @@ public record NodeConfig(
      * Returns whether this member joins automatically, and admits other members while it is the
      * leader.
      */
-    public boolean auto() {
+    public boolean joinsAutomatically() {
       return state == State.AUTO || state == State.JOIN;
     }
 
@@ -445,7 +445,7 @@ public record NodeConfig(
 
     /** A number without a unit means hours. */
     private static long readPeriodNs(Setting setting) {
-      Long hours = count(setting);
+      Long hours = parseCount(setting);
       Long ns =
           hours == null ? GoDuration.parse(setting.text()) : (Long) TimeUnit.HOURS.toNanos(hours);
       if (ns == null) {
@@ -460,7 +460,7 @@ public record NodeConfig(
     }
 
     private static long readRevisions(Setting setting) {
-      Long revisions = count(setting);
+      Long revisions = parseCount(setting);
       if (revisions != null) {
         return revisions;
       }
@@ -477,7 +477,7 @@ public record NodeConfig(
     /**
      * Parses a non-negative number, or returns null. For this setting, etcd reads 010 as decimal.
      */
-    private static @Nullable Long count(Setting setting) {
+    private static @Nullable Long parseCount(Setting setting) {
       Long number = ValueParser.wholeNumber(setting.text().replaceFirst("^\\+?0+(?=[0-9])", ""));
       return number == null || number < 0 ? null : number;
     }
@@ -585,7 +585,7 @@ public record NodeConfig(
       Format format,
       List<String> outputs,
       boolean extensiveMetrics,
-      Slow slow,
+      SlowThresholds slow,
       @Nullable LogRotation rotation) {
 
     /** Line formats. */
@@ -609,6 +609,6 @@ public record NodeConfig(
      * @param requestNs for a whole request, from arrival to response
      * @param applyNs for applying one command, or executing one read
      */
-    public record Slow(long requestNs, long applyNs) {}
+    public record SlowThresholds(long requestNs, long applyNs) {}
   }
 }

@@ -38,10 +38,10 @@ final class PastedText {
     }
     // A password may contain any visible character.
     boolean secret = flag.isSecret();
-    String character =
-        character(flag.kind() == Kind.PAIRS ? text.replace('\n', ',') : text, secret);
-    if (character != null) {
-      return character;
+    String badCharacter =
+        describeBadCharacter(flag.kind() == Kind.PAIRS ? text.replace('\n', ',') : text, secret);
+    if (badCharacter != null) {
+      return badCharacter;
     }
     if (secret ? text.matches(VARIABLE) : contains(text, VARIABLE + "|^~(/|$)")) {
       return "is taken literally; Mooring does not expand ~, variables or placeholders";
@@ -59,8 +59,8 @@ final class PastedText {
 
   /** Returns a suffix for a message about a name or an argument; empty if it looks normal. */
   static String hint(String text) {
-    String character = character(text, /* invisibleOnly= */ false);
-    return character == null ? "" : " (" + character + ")";
+    String badCharacter = describeBadCharacter(text, /* invisibleOnly= */ false);
+    return badCharacter == null ? "" : " (" + badCharacter + ")";
   }
 
   private static boolean isOrdinary(int c) {
@@ -82,11 +82,11 @@ final class PastedText {
     return false;
   }
 
-  private static @Nullable String character(String text, boolean invisibleOnly) {
+  private static @Nullable String describeBadCharacter(String text, boolean invisibleOnly) {
     for (int i = 0; i < text.length(); i++) {
-      String kind = invisible(text.charAt(i));
+      String kind = describeInvisible(text.charAt(i));
       if (kind == null && !invisibleOnly) {
-        kind = typographic(text, i);
+        kind = describeTypographic(text, i);
       }
       if (kind != null) {
         return String.format(
@@ -96,7 +96,7 @@ final class PastedText {
     return null;
   }
 
-  private static @Nullable String invisible(char c) {
+  private static @Nullable String describeInvisible(char c) {
     return switch (Character.getType(c)) {
       case Character.SPACE_SEPARATOR -> c == ' ' ? null : "a non-breaking or typographic space";
       case Character.FORMAT -> "an invisible character, such as a zero-width space";
@@ -107,7 +107,7 @@ final class PastedText {
   }
 
   /** An apostrophe within a word and a dash between spaces are common in directory names. */
-  private static @Nullable String typographic(String text, int at) {
+  private static @Nullable String describeTypographic(String text, int at) {
     boolean inner = at > 0 && at + 1 < text.length();
     return switch (text.charAt(at)) {
       case '\u2018', '\u201a', '\u201c', '\u201d', '\u201e', '\u00ab', '\u00bb' -> "a curly quote";

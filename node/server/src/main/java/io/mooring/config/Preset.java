@@ -33,10 +33,10 @@ final class Preset {
       return Map.of();
     }
     var unused = preset.oneOf(List.of(REGISTRY));
-    return registry(settings);
+    return registryDefaults(settings);
   }
 
-  private static Map<String, String> registry(Settings settings) {
+  private static Map<String, String> registryDefaults(Settings settings) {
     Map<String, String> values = new LinkedHashMap<>();
     // A duration is not a valid retention in revision mode.
     if (settings.get("auto-compaction-mode").text().equalsIgnoreCase("periodic")) {

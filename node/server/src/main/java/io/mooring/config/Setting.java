@@ -63,7 +63,7 @@ public record Setting(
    * @param noun what the name denotes, such as {@code option}
    */
   UnknownSetting unknown(String noun, String name, Collection<String> validNames) {
-    String suggestion = Suggestions.of(name, validNames);
+    String suggestion = Suggestions.closest(name, validNames);
     // Omit a name that resembles no known one: it may be the part of a secret that follows a comma.
     String consequence =
         suggestion == null
@@ -169,7 +169,10 @@ public record Setting(
   /** Parses a duration, where 0 selects the flag's default. */
   long durationOrDefaultNs() {
     long ns = durationNs();
-    return ns == 0 ? Check.present(GoDuration.parse(flag.defaultValue()), "the flag's default is not a duration") : ns;
+    return ns == 0
+        ? Check.present(
+            GoDuration.parse(flag.defaultValue()), "the flag's default is not a duration")
+        : ns;
   }
 
   /** Parses a comma-separated list, omitting empty and duplicate items. */

@@ -175,7 +175,7 @@ public final class Settings {
       return null;
     }
     Map<String, String> variables = new LinkedHashMap<>();
-    for (String flag : FlagGuess.flags()) {
+    for (String flag : FlagGuess.suggestableFlags()) {
       variables.put(flag, Flag.variable(prefix, flag));
     }
     for (String other : LAUNCHER_VARIABLES) {
@@ -183,7 +183,7 @@ public final class Settings {
         variables.put(other.substring(prefix.length()), other);
       }
     }
-    String suggestion = Suggestions.flag(name, variables.keySet());
+    String suggestion = Suggestions.closestFlag(name, variables.keySet());
     return suggestion == null ? null : variables.get(suggestion);
   }
 
@@ -256,9 +256,9 @@ public final class Settings {
         String suggestion = "config-file";
         reportUnknown(
             new UnknownSetting(
-                setting.origin() + " is ignored, as in etcd" + Suggestions.suggest(suggestion),
+                setting.origin() + " is ignored, as in etcd" + Suggestions.didYouMean(suggestion),
                 suggestion));
-      } else if (flag.treatment() == Treatment.NOTED) {
+      } else if (flag.treatment() == Treatment.IGNORED) {
         notes.add(flag.name() + " is accepted but has no effect: " + flag.help());
       } else {
         String mistake = PastedText.describeMistake(flag, setting.value());

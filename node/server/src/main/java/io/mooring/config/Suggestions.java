@@ -35,7 +35,7 @@ public final class Suggestions {
    * Returns the known word with the smallest edit distance, or null if none is similar. Ignores
    * case and word separators.
    */
-  static @Nullable String of(String typed, Collection<String> candidates) {
+  static @Nullable String closest(String typed, Collection<String> candidates) {
     String word = normalize(typed);
     String best = null;
     // Two edits can turn a short word into an unrelated one, such as "port" into "cors".
@@ -54,13 +54,13 @@ public final class Suggestions {
   }
 
   /** Returns the equivalent of another tool's flag, or else a similarly spelled flag, or null. */
-  static @Nullable String flag(String name, Collection<String> candidates) {
+  static @Nullable String closestFlag(String name, Collection<String> candidates) {
     for (String suggestion : EQUIVALENT_FLAGS.getOrDefault(normalize(name), List.of())) {
       if (candidates.contains(suggestion)) {
         return suggestion;
       }
     }
-    return of(name, candidates);
+    return closest(name, candidates);
   }
 
   /**
@@ -68,21 +68,21 @@ public final class Suggestions {
    * suggestion.
    */
   public static String hint(String word, Collection<String> candidates, String prefix) {
-    String nearest = of(word, candidates);
-    return nearest == null ? "" : suggest(prefix + nearest);
+    String nearest = closest(word, candidates);
+    return nearest == null ? "" : didYouMean(prefix + nearest);
   }
 
   /**
-   * Like {@link #hint}, but finds the suggestion with {@link #flag}. All names are without leading
-   * dashes.
+   * Like {@link #hint}, but finds the suggestion with {@link #closestFlag}. All names are without
+   * leading dashes.
    */
   public static String flagHint(String name, Collection<String> candidates, String prefix) {
-    String suggestion = flag(name, candidates);
-    return suggestion == null ? "" : suggest(prefix + suggestion);
+    String suggestion = closestFlag(name, candidates);
+    return suggestion == null ? "" : didYouMean(prefix + suggestion);
   }
 
   /** Returns a "did you mean" suffix for an error message. */
-  public static String suggest(String suggestion) {
+  public static String didYouMean(String suggestion) {
     return "; did you mean " + suggestion + "?";
   }
 

@@ -74,7 +74,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
   static TlsSettings read(
       Settings settings, Path dataDir, NodeConfig.Urls urls, List<DialectSettings> dialects) {
     List<URI> dialectUrls = dialects.stream().map(DialectSettings::listen).toList();
-    Protocols protocols = protocols(settings);
+    Protocols protocols = readProtocols(settings);
     Side clients = new Side(settings, "", "client-");
     Side peers = new Side(settings, "peer-", "peer-");
     boolean secureClients =
@@ -166,11 +166,11 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
         .toList();
   }
 
-  private static Protocols protocols(Settings settings) {
+  private static Protocols readProtocols(Settings settings) {
     Setting min = settings.get("tls-min-version");
     Setting max = settings.get("tls-max-version");
-    boolean tls12Disabled = version(min).equals("1.3");
-    boolean tls13Disabled = version(max).equals("1.2");
+    boolean tls12Disabled = readVersion(min).equals("1.3");
+    boolean tls13Disabled = readVersion(max).equals("1.2");
     if (tls12Disabled && tls13Disabled) {
       throw min.invalid("must not be greater than tls-max-version (" + max.value() + ")");
     }
@@ -185,19 +185,19 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     String provider = settings.get(TlsProvider.FLAG).oneOf(List.of("auto", "jdk", "boringssl"));
     return new Protocols(
         versions,
-        Protocols.join(Protocols.TLS13_SUITES, suites(suites)),
+        Protocols.concat(Protocols.TLS13_SUITES, readSuites(suites)),
         TlsProvider.valueOf(provider.toUpperCase(Locale.ROOT)));
   }
 
   /** Returns "1.2", "1.3", or an empty string if the setting has no value. */
-  private static String version(Setting setting) {
+  private static String readVersion(Setting setting) {
     if (!setting.text().matches("(?i)(TLSv?1\\.[23])?")) {
       throw setting.invalid("must be one of TLS1.2, TLS1.3");
     }
     return setting.text().replaceAll("[^0-9.]", "");
   }
 
-  private static List<String> suites(Setting setting) {
+  private static List<String> readSuites(Setting setting) {
     if (setting.list().isEmpty()) {
       return Protocols.TLS12_SUITES;
     }
@@ -221,7 +221,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
                 + String.join(", ", Protocols.TLS12_SUITES));
       }
     }
-    return Protocols.join(strong, weak);
+    return Protocols.concat(strong, weak);
   }
 
   /**
@@ -238,13 +238,13 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       boolean selfSigned = listener == null && settings.get(prefix + "auto-tls").isTrue();
       return new TlsConfig(
           listener,
-          selfSigned ? new SelfSigned(fixtures, hosts, years()) : null,
+          selfSigned ? new SelfSigned(fixtures, hosts, validityYears()) : null,
           outgoingKeyFiles(listener != null || selfSigned),
-          trust(listener != null, selfSigned),
+          readTrust(listener != null, selfSigned),
           protocols);
     }
 
-    private int years() {
+    private int validityYears() {
       return (int) Math.max(1, settings.get("self-signed-cert-validity").capped(0, MAX_YEARS));
     }
 
@@ -263,7 +263,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       return keyFiles(certificate.flag().name(), key.flag().name());
     }
 
-    private Trust trust(boolean hasKeyFiles, boolean selfSigned) {
+    private Trust readTrust(boolean hasKeyFiles, boolean selfSigned) {
       Setting clientAuth = settings.get(prefix + "client-cert-auth");
       Setting names = settings.get(remotePrefix + "cert-allowed-cn");
       Setting hosts = settings.get(remotePrefix + "cert-allowed-hostname");

@@ -17,7 +17,7 @@ public record UnknownSetting(String warning, @Nullable String suggestion) {
    * @param warningPrefix the beginning of the warning, such as {@code unknown key}
    */
   static UnknownSetting of(String warningPrefix, String written, @Nullable String suggestion) {
-    String hint = suggestion == null ? "" : Suggestions.suggest(suggestion);
+    String hint = suggestion == null ? "" : Suggestions.didYouMean(suggestion);
     return new UnknownSetting(
         warningPrefix
             + " "

@@ -25,17 +25,17 @@ final class UrlSettings {
   private UrlSettings() {}
 
   static Urls read(Settings settings) {
-    List<URI> listenClient = listenUrls(settings.get("listen-client-urls"));
+    List<URI> listenClient = readListenUrls(settings.get("listen-client-urls"));
     return new Urls(
         listenClient,
-        listenUrls(settings.get("listen-client-http-urls")),
-        advertiseClient(settings, listenClient),
-        listenUrls(settings.get("listen-peer-urls")),
-        urls(settings.get("initial-advertise-peer-urls")),
-        listenUrls(settings.get("listen-metrics-urls")));
+        readListenUrls(settings.get("listen-client-http-urls")),
+        readAdvertiseClientUrls(settings, listenClient),
+        readListenUrls(settings.get("listen-peer-urls")),
+        readUrls(settings.get("initial-advertise-peer-urls")),
+        readListenUrls(settings.get("listen-metrics-urls")));
   }
 
-  private static List<URI> advertiseClient(Settings settings, List<URI> listenClientUrls) {
+  private static List<URI> readAdvertiseClientUrls(Settings settings, List<URI> listenClientUrls) {
     Setting advertise = settings.get("advertise-client-urls");
     Source listenSource = settings.get("listen-client-urls").source();
     if (advertise.source() == Source.DEFAULT && listenSource != Source.DEFAULT) {
@@ -50,9 +50,9 @@ final class UrlSettings {
       return guessed;
     }
     Set<URI> urls = new LinkedHashSet<>();
-    for (String text : texts(advertise)) {
+    for (String text : entriesOrDefault(advertise)) {
       try {
-        urls.add(url(advertise, text));
+        urls.add(parseUrl(advertise, text));
       } catch (ConfigException e) {
         // Few clients use these URLs, so a broken one such as http://$(POD_IP):2379 goes unnoticed
         // in etcd.
@@ -70,8 +70,8 @@ final class UrlSettings {
   }
 
   /** Reads listen URLs. As in etcd, the host must be an IP address or localhost. */
-  private static List<URI> listenUrls(Setting setting) {
-    List<URI> urls = urls(setting);
+  private static List<URI> readListenUrls(Setting setting) {
+    List<URI> urls = readUrls(setting);
     for (URI url : urls) {
       if (MemberUrl.socketPath(url) == null
           && !MemberUrl.host(url).equals("localhost")
@@ -83,18 +83,21 @@ final class UrlSettings {
   }
 
   /** Reads a list of URLs with any host. */
-  private static List<URI> urls(Setting setting) {
-    return texts(setting).stream().map(text -> url(setting, text)).distinct().toList();
+  private static List<URI> readUrls(Setting setting) {
+    return entriesOrDefault(setting).stream()
+        .map(text -> parseUrl(setting, text))
+        .distinct()
+        .toList();
   }
 
   /** As in etcd, an empty list selects the default. */
-  private static List<String> texts(Setting setting) {
+  private static List<String> entriesOrDefault(Setting setting) {
     String fallback = setting.flag().defaultValue();
     return setting.list().isEmpty() && !fallback.isEmpty() ? List.of(fallback) : setting.list();
   }
 
   /** Parses one URL within a setting's value. */
-  static URI url(Setting setting, String text) {
+  static URI parseUrl(Setting setting, String text) {
     URI url;
     try {
       url = new URI(origin(setting, text));

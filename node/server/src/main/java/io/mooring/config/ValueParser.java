@@ -45,11 +45,11 @@ final class ValueParser {
     }
     Matcher other = Pattern.compile("([+-]?)0(?:x([0-9a-f]+)|o?([0-7]+)|b([01]+))").matcher(number);
     if (!other.matches()) {
-      return scaled(number, 1);
+      return parseScaled(number, 1);
     }
     int group = other.group(2) != null ? 2 : other.group(3) != null ? 3 : 4;
     int radix = group == 2 ? 16 : group == 3 ? 8 : 2;
-    return nearestLong(new BigInteger(other.group(1) + other.group(group), radix));
+    return clampToLong(new BigInteger(other.group(1) + other.group(group), radix));
   }
 
   /**
@@ -62,7 +62,7 @@ final class ValueParser {
     int unit = end > 0 && size.charAt(end) == 'i' ? "kmgt".indexOf(size.charAt(end - 1)) : -1;
     return unit < 0
         ? wholeNumber(size)
-        : scaled(size.substring(0, end - 1).strip(), 1L << (10 * (unit + 1)));
+        : parseScaled(size.substring(0, end - 1).strip(), 1L << (10 * (unit + 1)));
   }
 
   /** Parses a number of milliseconds, or a duration such as {@code 100ms} or {@code 1s}. */
@@ -74,16 +74,16 @@ final class ValueParser {
     return ns % 1_000_000 == 0 ? Long.valueOf(ns / 1_000_000) : null;
   }
 
-  private static @Nullable Long scaled(String decimal, long factor) {
+  private static @Nullable Long parseScaled(String decimal, long factor) {
     if (decimal.length() > MAX_LENGTH
         || !decimal.matches("[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)(e[+-]?[0-9]{1,3})?")) {
       return null;
     }
     BigDecimal value = new BigDecimal(decimal).multiply(BigDecimal.valueOf(factor));
-    return value.stripTrailingZeros().scale() > 0 ? null : (Long) nearestLong(value.toBigInteger());
+    return value.stripTrailingZeros().scale() > 0 ? null : (Long) clampToLong(value.toBigInteger());
   }
 
-  private static long nearestLong(BigInteger value) {
+  private static long clampToLong(BigInteger value) {
     if (value.bitLength() < Long.SIZE) {
       return value.longValue();
     }

@@ -88,14 +88,14 @@ final class YamlDocument {
   /**
    * Returns a mapping's entries by lowercase key, including those merged in with {@code <<}.
    *
-   * @param repeated receives each duplicate key
+   * @param onDuplicateKey receives each duplicate key
    */
-  static Map<String, Entry> entries(MappingNode mapping, Consumer<String> repeated) {
-    return entries(mapping, repeated, Collections.newSetFromMap(new IdentityHashMap<>()));
+  static Map<String, Entry> entries(MappingNode mapping, Consumer<String> onDuplicateKey) {
+    return entries(mapping, onDuplicateKey, Collections.newSetFromMap(new IdentityHashMap<>()));
   }
 
   private static Map<String, Entry> entries(
-      MappingNode mapping, Consumer<String> repeated, Set<Node> visited) {
+      MappingNode mapping, Consumer<String> onDuplicateKey, Set<Node> visited) {
     Map<String, Entry> own = new LinkedHashMap<>();
     Map<String, Entry> merged = new LinkedHashMap<>();
     if (!visited.add(mapping)) {
@@ -106,7 +106,7 @@ final class YamlDocument {
       if (entry.getKeyNode().getTag().equals(Tag.MERGE)) {
         for (Node source : value instanceof SequenceNode list ? list.getValue() : List.of(value)) {
           if (source instanceof MappingNode other) {
-            entries(other, repeated, visited).forEach(merged::putIfAbsent);
+            entries(other, onDuplicateKey, visited).forEach(merged::putIfAbsent);
           }
         }
       } else {
@@ -117,7 +117,7 @@ final class YamlDocument {
             value.getAnchor() != null
                 && value.getStartMark().getIndex() > entry.getKeyNode().getStartMark().getIndex();
         if (own.put(key, new Entry(written, value, definesAnchor)) != null) {
-          repeated.accept(key);
+          onDuplicateKey.accept(key);
         }
       }
     }

@@ -85,10 +85,10 @@ public final class HealthProbes {
   }
 
   /** The checks of {@code /livez}. */
-  public static final List<Check> LIVE = List.of(Check.SERIALIZABLE_READ);
+  public static final List<Check> LIVENESS_CHECKS = List.of(Check.SERIALIZABLE_READ);
 
   /** The checks of {@code /readyz}. */
-  public static final List<Check> READY = List.of(Check.values());
+  public static final List<Check> READINESS_CHECKS = List.of(Check.values());
 
   /**
    * Runs a check.

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServiceStats {
 
-  private final SlowRequestLog slow;
+  private final SlowRequestLog slowRequestLog;
 
   /** The number of valid range requests. */
   public final LongAdder ranges = new LongAdder();
@@ -57,8 +57,9 @@ public final class ServiceStats {
   private final Map<String, LongAdder> promotionFailures = new ConcurrentHashMap<>();
   private final Map<Command.BodyCase, DurationsByResult> writes =
       new EnumMap<>(Command.BodyCase.class);
-  private final Map<HealthProbes.Check, ProbeResults> live = results(HealthProbes.LIVE);
-  private final Map<HealthProbes.Check, ProbeResults> ready = results(HealthProbes.READY);
+  private final Map<HealthProbes.Check, ProbeResults> live = results(HealthProbes.LIVENESS_CHECKS);
+  private final Map<HealthProbes.Check, ProbeResults> ready =
+      results(HealthProbes.READINESS_CHECKS);
 
   /** Counts a health check's passes and failures, and keeps its last result. */
   public static final class ProbeResults {
@@ -82,8 +83,8 @@ public final class ServiceStats {
     this(new SlowRequestLog(300_000_000, 100_000_000));
   }
 
-  public ServiceStats(SlowRequestLog slow) {
-    this.slow = slow;
+  public ServiceStats(SlowRequestLog slowRequestLog) {
+    this.slowRequestLog = slowRequestLog;
     for (Command.BodyCase kind : Command.BodyCase.values()) {
       writes.put(kind, DurationsByResult.ofRequests());
     }
@@ -97,8 +98,8 @@ public final class ServiceStats {
   }
 
   /** Returns the slow request log. */
-  public SlowRequestLog slow() {
-    return slow;
+  public SlowRequestLog slowRequestLog() {
+    return slowRequestLog;
   }
 
   /** Returns the durations of one kind of write, from proposal to outcome. */
@@ -107,7 +108,8 @@ public final class ServiceStats {
   }
 
   void recordProbe(boolean readiness, HealthProbes.Check check, boolean pass) {
-    Check.present((readiness ? ready : live).get(check), "the check does not belong to this probe").add(pass);
+    Check.present((readiness ? ready : live).get(check), "the check does not belong to this probe")
+        .add(pass);
   }
 
   /** Returns the number of proposals that have no outcome yet. */

@@ -41,11 +41,11 @@ public record SlowRequest(
     public static Cause ofWrite(long tookNs, WriteTimes times) {
       long waitedNs = times.waitedNs() < 0 ? tookNs : times.waitedNs();
       long commitNs = times.consensusNs() < 0 ? tookNs - waitedNs : times.consensusNs();
-      long appliedNs = tookNs - waitedNs - commitNs;
-      if (waitedNs >= commitNs && waitedNs >= appliedNs) {
+      long applyNs = tookNs - waitedNs - commitNs;
+      if (waitedNs >= commitNs && waitedNs >= applyNs) {
         return QUEUE;
       }
-      if (appliedNs > commitNs) {
+      if (applyNs > commitNs) {
         return APPLY;
       }
       return 2 * times.localLogWriteNs() > commitNs ? DISK : QUORUM;

@@ -57,7 +57,7 @@ public final class SlowRequestLog {
   }
 
   /** Logs a write if it was slow. */
-  public void write(
+  public void recordWrite(
       ClientIdentity client,
       Command command,
       long tookNs,
@@ -85,27 +85,32 @@ public final class SlowRequestLog {
    * @param tookNs the request's total duration
    * @param readingNs the part of that duration after a current view became available
    */
-  public void range(
+  public void recordRange(
       ClientIdentity client,
       RangeRequest request,
       long tookNs,
       long readingNs,
       AsyncResult<ReplyBuffer> reply) {
     if (isSlow(tookNs, readingNs)) {
-      read(
-          client, "RANGE", keys(request.getKey(), request.getRangeEnd()), tookNs, readingNs, reply);
+      reportRead(
+          client,
+          "RANGE",
+          describeKeys(request.getKey(), request.getRangeEnd()),
+          tookNs,
+          readingNs,
+          reply);
     }
   }
 
-  /** Logs a read-only transaction if it was slow. The durations are as for {@link #range}. */
-  public void txn(
+  /** Logs a read-only transaction if it was slow. The durations are as for {@link #recordRange}. */
+  public void recordTxn(
       ClientIdentity client,
       TxnRequest request,
       long tookNs,
       long readingNs,
       AsyncResult<ReplyBuffer> reply) {
     if (isSlow(tookNs, readingNs)) {
-      read(client, "read-only TXN", operations(request), tookNs, readingNs, reply);
+      reportRead(client, "read-only TXN", describeOperations(request), tookNs, readingNs, reply);
     }
   }
 
@@ -113,7 +118,7 @@ public final class SlowRequestLog {
     return tookNs > requestThresholdNs || readingNs > readThresholdNs;
   }
 
-  private void read(
+  private void reportRead(
       ClientIdentity client,
       String kind,
       String keyDescription,
@@ -157,28 +162,28 @@ public final class SlowRequestLog {
 
   private static String keyOf(Command command) {
     return switch (command.getBodyCase()) {
-      case PUT -> keys(command.getPut().getKey(), ByteString.EMPTY);
+      case PUT -> describeKeys(command.getPut().getKey(), ByteString.EMPTY);
       case DELETE_RANGE ->
-          keys(command.getDeleteRange().getKey(), command.getDeleteRange().getRangeEnd());
-      case TXN -> operations(command.getTxn());
+          describeKeys(command.getDeleteRange().getKey(), command.getDeleteRange().getRangeEnd());
+      case TXN -> describeOperations(command.getTxn());
       default -> "";
     };
   }
 
-  private static String operations(TxnRequest txn) {
+  private static String describeOperations(TxnRequest txn) {
     String size = (txn.getSuccessCount() + txn.getFailureCount()) + " operations";
     return txn.getCompareCount() == 0
         ? size
-        : size + ", " + keys(txn.getCompare(0).getKey(), ByteString.EMPTY);
+        : size + ", " + describeKeys(txn.getCompare(0).getKey(), ByteString.EMPTY);
   }
 
-  private static String keys(ByteString key, ByteString rangeEnd) {
+  private static String describeKeys(ByteString key, ByteString rangeEnd) {
     return rangeEnd.isEmpty()
-        ? "key " + text(key)
-        : "keys from " + text(key) + " to " + text(rangeEnd);
+        ? "key " + quote(key)
+        : "keys from " + quote(key) + " to " + quote(rangeEnd);
   }
 
-  private static String text(ByteString key) {
+  private static String quote(ByteString key) {
     return key.size() <= MAX_KEY_BYTES
         ? '"' + TextFormat.escapeBytes(key) + '"'
         : '"' + TextFormat.escapeBytes(key.substring(0, MAX_KEY_BYTES)) + "\"...";

@@ -121,7 +121,7 @@ public final class AuthService {
     if (request.getOptions().getNoPassword()) {
       return propose(context, AuthCommand.newBuilder().setUserAdd(add));
     }
-    return hash(context, request.getName(), request.getPassword())
+    return authorizeAndHash(context, request.getName(), request.getPassword())
         .compose(
             hash ->
                 propose(
@@ -138,7 +138,7 @@ public final class AuthService {
     if (request.getPassword().isEmpty()) {
       return propose(context, AuthCommand.newBuilder().setUserChangePassword(request));
     }
-    return hash(context, request.getName(), request.getPassword())
+    return authorizeAndHash(context, request.getName(), request.getPassword())
         .compose(
             hash ->
                 propose(
@@ -149,7 +149,7 @@ public final class AuthService {
   }
 
   /** Hashes a new password. Checks the caller's permission first, because hashing is expensive. */
-  private Future<String> hash(CallContext context, String user, String password) {
+  private Future<String> authorizeAndHash(CallContext context, String user, String password) {
     return access
         .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(allowed -> passwords.hash(context.loop(), context.deadlineNs(), user, password));

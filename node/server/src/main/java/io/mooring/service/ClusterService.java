@@ -241,6 +241,7 @@ public final class ClusterService {
         .submit(context, command)
         .map(
             outcome ->
-                proposer.reply(Check.present(outcome.response(), "the outcome has no response"), 0));
+                proposer.reply(
+                    Check.present(outcome.response(), "the outcome has no response"), 0));
   }
 }

@@ -44,25 +44,25 @@ public final class ElectionService {
   private final LocalClient client;
   private final KeyQueue queue;
   private final Proposer proposer;
-  private final long leaderCheckNs;
+  private final long leaderCheckIntervalNs;
 
   /**
    * Creates the service for one event loop.
    *
-   * @param leaderCheckNs how often an Observe stream that requires a Raft leader checks for one;
-   *     equal to the election timeout
+   * @param leaderCheckIntervalNs how often an Observe stream that requires a Raft leader checks for
+   *     one; equal to the election timeout
    */
   public ElectionService(
       Consensus consensus,
       LocalClient client,
       KeyQueue queue,
       Proposer proposer,
-      long leaderCheckNs) {
+      long leaderCheckIntervalNs) {
     this.consensus = consensus;
     this.client = client;
     this.queue = queue;
     this.proposer = proposer;
-    this.leaderCheckNs = leaderCheckNs;
+    this.leaderCheckIntervalNs = leaderCheckIntervalNs;
   }
 
   /** Serves Election.Campaign: responds once the caller is elected. */
@@ -169,7 +169,7 @@ public final class ElectionService {
    * the election.
    */
   public void observe(CallContext context, LeaderRequest request, ReplyStream replies) {
-    LeaderWatchdog.begin(context, replies, consensus, leaderCheckNs);
+    LeaderWatchdog.begin(context, replies, consensus, leaderCheckIntervalNs);
     if (replies.isClosed()) {
       return;
     }
@@ -223,14 +223,14 @@ public final class ElectionService {
 
     void begin() {
       replies.onClose(this::stopWatching);
-      replies.onDrain(this::drained);
+      replies.onDrain(this::onWritable);
       findLeader();
     }
 
-    private void drained() {
+    private void onWritable() {
       LocalClient.Watch current = watch;
       if (current != null) {
-        current.drained();
+        current.onDrained();
       }
     }
 
@@ -275,8 +275,8 @@ public final class ElectionService {
     }
 
     @Override
-    public boolean full() {
-      return replies.full();
+    public boolean isFull() {
+      return replies.isFull();
     }
 
     @Override

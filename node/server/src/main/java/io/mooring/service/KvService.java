@@ -110,7 +110,7 @@ public final class KvService {
       return Future.failedFuture(rejection.exception());
     }
     stats.txns.increment();
-    return TxnShape.readOnly(request)
+    return TxnShape.isReadOnly(request)
         ? readOnlyTxn(context, request)
         : write(
             context, Command.newBuilder().setTxn(request).setPurpose(purposeOf(context, request)));
@@ -125,7 +125,7 @@ public final class KvService {
 
   private Future<ReplyBuffer> readOnlyTxn(CallContext context, TxnRequest request) {
     long startNs = context.loop().nowNs();
-    return view(context, TxnShape.serializable(request), () -> Access.of(request))
+    return authorizedView(context, TxnShape.isSerializable(request), () -> Access.of(request))
         .compose(
             view -> readOnlyTxn(context, request, view, startNs),
             cause -> {
@@ -144,8 +144,8 @@ public final class KvService {
               long nowNs = context.loop().nowNs();
               stats.readOnlyTxns.record(reply.succeeded(), nowNs - startNs);
               stats
-                  .slow()
-                  .txn(
+                  .slowRequestLog()
+                  .recordTxn(
                       context.clientIdentity(),
                       request,
                       nowNs - startNs,
@@ -173,7 +173,7 @@ public final class KvService {
     }
     stats.ranges.increment();
     long startNs = context.loop().nowNs();
-    return view(context, request.getSerializable(), () -> Access.of(request))
+    return authorizedView(context, request.getSerializable(), () -> Access.of(request))
         .compose(
             view -> range(context, request, view, startNs),
             cause -> {
@@ -198,8 +198,8 @@ public final class KvService {
               stats.scans.record(reply.succeeded(), nowNs - readStartNs);
               stats.rangeRequests.record(reply.succeeded(), nowNs - startNs);
               stats
-                  .slow()
-                  .range(
+                  .slowRequestLog()
+                  .recordRange(
                       context.clientIdentity(),
                       request,
                       nowNs - startNs,
@@ -216,7 +216,7 @@ public final class KvService {
       return;
     }
     stats.ranges.increment();
-    view(context, request.getSerializable(), () -> Access.of(request))
+    authorizedView(context, request.getSerializable(), () -> Access.of(request))
         .compose(
             view ->
                 reader.stream(
@@ -242,7 +242,7 @@ public final class KvService {
               replies.send(chunk.reply());
               if (chunk.last()) {
                 replies.end();
-              } else if (replies.full()) {
+              } else if (replies.isFull()) {
                 replies.onDrain(
                     () -> {
                       replies.onDrain(() -> {});
@@ -259,7 +259,8 @@ public final class KvService {
    * Returns an up-to-date view for a linearizable read, or the local view immediately for a
    * serializable one.
    */
-  private Future<View> view(CallContext context, boolean serializable, Supplier<Access> accessed) {
+  private Future<View> authorizedView(
+      CallContext context, boolean serializable, Supplier<Access> accessed) {
     return serializable
         ? access.authorizeLocal(context, accessed)
         : access.authorizeLinearizable(context, accessed);

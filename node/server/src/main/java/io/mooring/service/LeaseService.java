@@ -203,7 +203,7 @@ public final class LeaseService {
     }
     return access
         .authorize(context, view, () -> Access.readingKeysOf(view.leases().ids()))
-        .compose(allowed -> forwarder.localRemaining())
+        .compose(allowed -> forwarder.localRemainingTimes())
         .compose(remaining -> reader.appendIds(view, remaining, reply))
         .onFailure(cause -> reply.close());
   }
@@ -268,7 +268,7 @@ public final class LeaseService {
 
     /** Stops reading from a client that has too many outstanding requests or unread responses. */
     private void pauseOrResume() {
-      boolean full = waiting.size() >= MAX_WAITING_RENEWALS || replies.full();
+      boolean full = waiting.size() >= MAX_WAITING_RENEWALS || replies.isFull();
       if (full != paused && !replies.isClosed()) {
         paused = full;
         if (full) {

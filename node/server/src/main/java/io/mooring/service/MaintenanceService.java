@@ -130,7 +130,7 @@ public final class MaintenanceService {
       response.addErrors(EtcdError.NO_LEADER.text());
     }
     for (AlarmMember alarm : view.alarms().list(AlarmType.NONE)) {
-      response.addErrors(goText(alarm));
+      response.addErrors(formatAlarm(alarm));
     }
     if (diverged.getAsBoolean()) {
       response.addErrors(
@@ -168,7 +168,7 @@ public final class MaintenanceService {
             view ->
                 runUntilShutdown(
                         () -> scans.hashKv(context.loop(), view, request.getRevision(), canceled))
-                    .map(hash -> proposer.reply(response(hash), view.revision())));
+                    .map(hash -> proposer.reply(toResponse(hash), view.revision())));
   }
 
   /**
@@ -208,7 +208,7 @@ public final class MaintenanceService {
     return result.future().andThen(done -> interruptActions.remove(interrupt));
   }
 
-  private static HashKVResponse response(KvHash hash) {
+  private static HashKVResponse toResponse(KvHash hash) {
     return HashKVResponse.newBuilder()
         .setHash(hash.hash())
         .setCompactRevision(hash.compactRevision())
@@ -229,7 +229,7 @@ public final class MaintenanceService {
         .onFailure(replies::fail)
         .onSuccess(
             upToDate ->
-                sendSnapshot(
+                sendBackup(
                     context,
                     replies,
                     () -> {
@@ -248,7 +248,7 @@ public final class MaintenanceService {
         () -> access.authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT));
     return auditor == null
         ? check.get()
-        : auditor.administer(context, AuditChanges.ofBackup(), check);
+        : auditor.runAdminCall(context, AuditChanges.ofBackup(), check);
   }
 
   /**
@@ -268,10 +268,10 @@ public final class MaintenanceService {
     return consensus.linearizable(context.loop(), nowNs + waitNs).map(true).otherwise(false);
   }
 
-  private void sendSnapshot(CallContext context, ReplyStream replies, Runnable onSent) {
+  private void sendBackup(CallContext context, ReplyStream replies, Runnable onSent) {
     Runnable interrupt =
         () -> {
-          if (replies.full()) {
+          if (replies.isFull()) {
             replies.reset(); // The status would be queued behind the unread data.
           } else {
             replies.fail(EtcdError.STOPPED);
@@ -299,7 +299,7 @@ public final class MaintenanceService {
     if (replies.isClosed()) {
       return;
     }
-    if (replies.full()) {
+    if (replies.isFull()) {
       replies.onDrain(
           () -> {
             replies.onDrain(() -> {});
@@ -378,7 +378,7 @@ public final class MaintenanceService {
   }
 
   /** Formats an alarm like Go's text format of protobuf, as etcd does. */
-  private static String goText(AlarmMember alarm) {
+  private static String formatAlarm(AlarmMember alarm) {
     StringBuilder out = new StringBuilder();
     if (alarm.getMemberID() != 0) {
       out.append("memberID:").append(Long.toUnsignedString(alarm.getMemberID())).append(' ');

@@ -129,10 +129,10 @@ public final class Proposer {
   }
 
   private Future<Outcome> authenticateAndSubmit(CallContext context, Command.Builder command) {
-    if (!access.enabled()) {
+    if (!access.isAuthEnabled()) {
       return submit(context, command.build());
     }
-    if (consensus.backlogged()) {
+    if (consensus.isBacklogged()) {
       return rejectForBacklog(context);
     }
     return access
@@ -151,11 +151,11 @@ public final class Proposer {
     if (requestBytes + ETCD_HEADER_BYTES > limits.maxRequestBytes()) {
       // etcd reports a backlog before an oversized request. For commands that fit, consensus checks
       // the backlog.
-      return consensus.backlogged()
+      return consensus.isBacklogged()
           ? rejectForBacklog(context)
           : Future.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
     }
-    if (returnsManyValues(built) && isReplyMemoryScarce(context.clientIdentity())) {
+    if (mayReturnManyValues(built) && isReplyMemoryScarce(context.clientIdentity())) {
       context.clientIdentity().recordRejection(BackPressure.Reason.REPLIES);
       return Future.failedFuture(ReplyBuffer.REJECTION.exception());
     }
@@ -169,7 +169,7 @@ public final class Proposer {
             .propose(context.loop(), built, context.deadlineNs(), write, context.reserveClaim())
             .transform(write);
     if (auditor != null) {
-      auditor.proposed(context, built, outcome);
+      auditor.recordProposal(context, built, outcome);
     }
     return outcome;
   }
@@ -200,7 +200,7 @@ public final class Proposer {
       boolean success = result.succeeded() && result.result().rejection() == null;
       long tookNs = call.loop().nowNs() - startNs;
       stats.writes(command.getBodyCase()).record(success, tookNs);
-      stats.slow().write(call.clientIdentity(), command, tookNs, this, result);
+      stats.slowRequestLog().recordWrite(call.clientIdentity(), command, tookNs, this, result);
       return outcomeOf(call, result);
     }
   }
@@ -219,7 +219,7 @@ public final class Proposer {
    * Returns whether the command's response may contain many values. Other commands return at most
    * one value, and must succeed however much memory reads are using.
    */
-  private static boolean returnsManyValues(Command command) {
+  private static boolean mayReturnManyValues(Command command) {
     return command.hasDeleteRange()
         ? TxnShape.mayReturnManyValues(command.getDeleteRange())
         : TxnShape.mayReturnManyValues(command.getTxn());

@@ -169,8 +169,8 @@ public final class ServiceFactory {
   }
 
   /** Creates all services for the hub's event loop. */
-  public Services services(WatchHub hub, Administration administration) {
-    Core core = core(hub.loop());
+  public Services createServices(WatchHub hub, Administration administration) {
+    Core core = createCore(hub.loop());
     AccessControl access = core.access();
     Proposer proposer = core.proposer();
     LocalClient client = localClient(hub, access, core.kv(), core.lease());
@@ -196,7 +196,7 @@ public final class ServiceFactory {
   }
 
   /** Creates the KV and Lease services for an event loop. */
-  public Core core(Loop loop) {
+  public Core createCore(Loop loop) {
     long seed = settings.seeds().getAsLong();
     LeaseReader leases = new LeaseReader(loop, store.readers());
     AccessControl access = new AccessControl(consensus, tokens, leases, renewals);
@@ -215,7 +215,7 @@ public final class ServiceFactory {
     return new Core(
         access,
         proposer,
-        new KvService(access, proposer, admission, reader(loop), settings.limits(), stats),
+        new KvService(access, proposer, admission, newRangeReader(loop), settings.limits(), stats),
         new LeaseService(
             consensus,
             access,
@@ -305,12 +305,12 @@ public final class ServiceFactory {
    * @param listening whether the client URLs accept connections
    * @param diverged see {@link Administration#diverged}
    */
-  public HealthProbes probes(Loop loop, BooleanSupplier listening, BooleanSupplier diverged) {
+  public HealthProbes createProbes(Loop loop, BooleanSupplier listening, BooleanSupplier diverged) {
     return new HealthProbes(
-        loop, member.memberId(), consensus, reader(loop), stats, listening, diverged);
+        loop, member.memberId(), consensus, newRangeReader(loop), stats, listening, diverged);
   }
 
-  private RangeReader reader(Loop loop) {
+  private RangeReader newRangeReader(Loop loop) {
     return new RangeReader(
         loop,
         store.readers(),

@@ -126,7 +126,9 @@ final class WatchQueues {
 
     private volatile boolean wasFull;
 
-    /** Non-null while the client has more than {@link ReplyBuffer#UNCHARGED_BYTES} left to read. */
+    /**
+     * Non-null while the client has more than {@link ReplyBuffer#MAX_UNCHARGED_BYTES} left to read.
+     */
     private SlowReaders.@Nullable Reader slowReaderMonitor;
 
     // Total bytes ever queued: now, and when the client last made progress.
@@ -147,8 +149,8 @@ final class WatchQueues {
     }
 
     @Override
-    public boolean full() {
-      if (awaitedBytes > 0 || replies.full()) {
+    public boolean isFull() {
+      if (awaitedBytes > 0 || replies.isFull()) {
         return true;
       }
       if (!reachedLimits(1)) {
@@ -165,8 +167,8 @@ final class WatchQueues {
      */
     private boolean reachedLimits(int divisor) {
       long queued = bytes.get();
-      return responses.get() >= bounds.streamResponses() / divisor
-          || queued >= bounds.streamBytes() / divisor
+      return responses.get() >= bounds.maxStreamResponses() / divisor
+          || queued >= bounds.maxStreamBytes() / divisor
           || (queued >= SHORT_QUEUE_BYTES / divisor && !memory.canSpare(0));
     }
 
@@ -177,7 +179,8 @@ final class WatchQueues {
 
     @Override
     public boolean hasMemoryFor(long responseBytes) {
-      if (bytes.get() + responseBytes <= ReplyBuffer.UNCHARGED_BYTES || fits(responseBytes, 0)) {
+      if (bytes.get() + responseBytes <= ReplyBuffer.MAX_UNCHARGED_BYTES
+          || fits(responseBytes, 0)) {
         return true;
       }
       if (awaitedBytes == 0) {
@@ -191,22 +194,22 @@ final class WatchQueues {
 
     @Override
     public void write(WireBuffer response) {
-      replies.send(queued(response));
+      replies.send(trackQueued(response));
     }
 
-    private ReplyBuffer queued(WireBuffer response) {
+    private ReplyBuffer trackQueued(WireBuffer response) {
       int size = response.size();
       responses.incrementAndGet();
       loopMemory.acquire(size);
       writtenBytes += size;
-      if (bytes.addAndGet(size) > ReplyBuffer.UNCHARGED_BYTES && slowReaderMonitor == null) {
+      if (bytes.addAndGet(size) > ReplyBuffer.MAX_UNCHARGED_BYTES && slowReaderMonitor == null) {
         monitorSlowReader();
       }
-      return ReplyBuffer.of(response, () -> sent(size));
+      return ReplyBuffer.of(response, () -> onSent(size));
     }
 
     /** Called when a response has been written or discarded. May run on any thread. */
-    private void sent(int size) {
+    private void onSent(int size) {
       responses.decrementAndGet();
       bytes.addAndGet(-size);
       loopMemory.release(size);
@@ -217,8 +220,8 @@ final class WatchQueues {
     }
 
     private void monitorSlowReader() {
-      SlowReaders.Reader monitor = slowReaders.watch(memory, SlowReaders.NO_TIMEOUT, this::reset);
-      monitor.beforeCheck(() -> reportProgress(monitor));
+      SlowReaders.Reader monitor = slowReaders.monitor(memory, SlowReaders.NO_TIMEOUT, this::reset);
+      monitor.setBeforeCheck(() -> reportProgress(monitor));
       slowReaderMonitor = monitor;
       markProgress();
     }
@@ -226,12 +229,12 @@ final class WatchQueues {
     private void reportProgress(SlowReaders.Reader monitor) {
       long queued = bytes.get();
       long readBytes = writtenBytes - queued;
-      if (queued <= ReplyBuffer.UNCHARGED_BYTES) {
-        monitor.end();
+      if (queued <= ReplyBuffer.MAX_UNCHARGED_BYTES) {
+        monitor.stopMonitoring();
         slowReaderMonitor = null;
       } else if (readBytes >= writtenAtProgressBytes
           || readBytes - readAtProgressBytes >= SlowReaders.PROGRESS_BYTES) {
-        monitor.progress();
+        monitor.recordProgress();
         markProgress();
       }
     }
@@ -275,7 +278,7 @@ final class WatchQueues {
         if (!hasMemoryFor(part.size())) {
           return false;
         }
-        replies.sendPart(queued(part), announcedBytes);
+        replies.sendPart(trackQueued(part), announcedBytes);
         announcedBytes = 0;
         return true;
       }

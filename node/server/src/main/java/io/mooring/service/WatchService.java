@@ -67,15 +67,15 @@ public final class WatchService {
   /**
    * Limits on queued responses, and the leader check interval.
    *
-   * @param streamResponses the maximum number of responses queued for one stream
-   * @param streamBytes the maximum bytes queued for one stream
-   * @param leaderCheckNs the interval between checks for a leader; an election timeout
+   * @param maxStreamResponses the maximum number of responses queued for one stream
+   * @param maxStreamBytes the maximum bytes queued for one stream
+   * @param leaderCheckIntervalNs the interval between checks for a leader; an election timeout
    */
-  public record Bounds(int streamResponses, long streamBytes, long leaderCheckNs) {
+  public record Bounds(int maxStreamResponses, long maxStreamBytes, long leaderCheckIntervalNs) {
 
     /** Returns the production limits. */
-    public static Bounds of(long leaderCheckNs) {
-      return new Bounds(Limits.WATCH_RESPONSES, Limits.WATCH_RESPONSE_BYTES, leaderCheckNs);
+    public static Bounds of(long leaderCheckIntervalNs) {
+      return new Bounds(Limits.WATCH_RESPONSES, Limits.WATCH_RESPONSE_BYTES, leaderCheckIntervalNs);
     }
   }
 
@@ -147,14 +147,14 @@ public final class WatchService {
     Stream(CallContext context, ReplyStream replies) {
       this.context = context;
       this.replies = replies;
-      this.queue = queues.open(replies, this::drained);
+      this.queue = queues.open(replies, this::onWritable);
       this.session = hub.open(queue);
       session.setClient(this);
-      replies.onDrain(this::drained);
-      replies.onClose(this::closed);
+      replies.onDrain(this::onWritable);
+      replies.onClose(this::onClosed);
       streams.add(this);
       scheduleCheck();
-      LeaderWatchdog.begin(context, replies, consensus, bounds.leaderCheckNs());
+      LeaderWatchdog.begin(context, replies, consensus, bounds.leaderCheckIntervalNs());
     }
 
     @Override
@@ -167,7 +167,7 @@ public final class WatchService {
       return user;
     }
 
-    private void closed() {
+    private void onClosed() {
       streams.remove(this);
       session.close();
     }
@@ -199,7 +199,7 @@ public final class WatchService {
               request.getPrevKv(),
               request.getProgressNotify(),
               request.getFragment());
-      if (!access.enabled()) {
+      if (!access.isAuthEnabled()) {
         createOrReject(spec);
         return;
       }
@@ -272,7 +272,7 @@ public final class WatchService {
         cancelDenied(consensus.view().auth());
         return;
       }
-      if (session.watcherCount() == 0 || !access.enabled()) {
+      if (session.watcherCount() == 0 || !access.isAuthEnabled()) {
         return;
       }
       // These watchers were created before authentication was enabled, so their user is not known
@@ -306,15 +306,15 @@ public final class WatchService {
      * responses queued.
      */
     private boolean acceptsRequests() {
-      if (session.deferredResponses() >= bounds.streamResponses()) {
+      if (session.deferredResponses() >= bounds.maxStreamResponses()) {
         queue.drainAfterNextResponse();
         return false;
       }
-      return !queue.full();
+      return !queue.isFull();
     }
 
-    private void drained() {
-      if (!replies.isClosed() && !queue.full()) {
+    private void onWritable() {
+      if (!replies.isClosed() && !queue.isFull()) {
         if (paused && acceptsRequests()) {
           paused = false;
           replies.resumeRequests();

@@ -41,7 +41,7 @@ class EdDsaVerifierTest {
   @BeforeEach
   void makeKeys(@TempDir Path directory) throws Exception {
     pair = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
-    String pem = CertifiedKey.pem("PUBLIC KEY", pair.getPublic().getEncoded());
+    String pem = CertifiedKey.toPem("PUBLIC KEY", pair.getPublic().getEncoded());
     keys = JwtKeys.read("EdDSA", Files.writeString(directory.resolve("public.pem"), pem), null);
     PubSecKeyOptions key = new PubSecKeyOptions().setAlgorithm("EdDSA").setBuffer(pem);
     library = JWTAuth.create(null, new JWTAuthOptions().addPubSecKey(key));

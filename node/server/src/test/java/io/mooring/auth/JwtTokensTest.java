@@ -158,7 +158,7 @@ class JwtTokensTest {
         algorithm.startsWith("HS")
             ? tokens(algorithm, null, Files.write(file, bytes))
             : tokens(
-                algorithm, Files.writeString(file, CertifiedKey.pem("PUBLIC KEY", bytes)), null);
+                algorithm, Files.writeString(file, CertifiedKey.toPem("PUBLIC KEY", bytes)), null);
     JsonObject claims = part(token, 1);
     nowMs.set(claims.getLong("exp") * 1000 - 1);
     assertThat(verify(tokens, token)).isEqualTo(new Caller("carol", claims.getLong("revision")));
@@ -387,7 +387,7 @@ class JwtTokensTest {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
     generator.initialize(1024);
     String pem =
-        CertifiedKey.pem("PRIVATE KEY", generator.generateKeyPair().getPrivate().getEncoded());
+        CertifiedKey.toPem("PRIVATE KEY", generator.generateKeyPair().getPrivate().getEncoded());
     Path key = Files.writeString(directory.resolve("short.pem"), pem);
     assertRefused("PS512", null, key, "the key is too short (1024 bits); use at least 2048");
   }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.api.internalpb.PasswordsAnswer;
+import io.mooring.api.internalpb.PasswordsResponse;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.service.call.CredentialCache;
@@ -88,7 +88,7 @@ class PasswordLoginsTest {
     sync =
         b.syncOver(
             (memberId, request, timeoutNs) -> {
-              PasswordsAnswer page = a.logins.page(request);
+              PasswordsResponse page = a.logins.page(request);
               transferred += page.getPasswordsCount();
               return Future.succeededFuture(page);
             });
@@ -214,7 +214,7 @@ class PasswordLoginsTest {
 
   @Test
   void aSilentMemberDelaysNoLoginAndIsAskedAgainAfterTheTimeout() {
-    List<Promise<PasswordsAnswer>> calls = new ArrayList<>();
+    List<Promise<PasswordsResponse>> calls = new ArrayList<>();
     PasswordSync unanswered =
         b.syncOver((memberId, request, timeoutNs) -> Future.future(calls::add));
     unanswered.run();

@@ -44,7 +44,7 @@ class SimpleTokensTest {
             accounts.consensus,
             TTL_NS,
             nowNs::get);
-    accounts.consensus.sendTokensTo(tokens::issued);
+    accounts.consensus.sendTokensTo(tokens::onIssued);
   }
 
   @AfterEach

@@ -123,7 +123,7 @@ class ManifestsTest {
             settings.get("MOORING_NAME")
                 + "="
                 + settings.get("MOORING_INITIAL_ADVERTISE_PEER_URLS"));
-    assertThat(config.cluster().auto()).isTrue();
+    assertThat(config.cluster().joinsAutomatically()).isTrue();
     assertThat(config.limits().quotaBytes()).isPositive();
     assertThat(config.urls().listenClient()).extracting(URI::getPort).containsExactly(2379);
     return config;

@@ -196,7 +196,7 @@ class TolerantConfigTest {
     NodeConfig config = read(Map.of("SSL_CERT_FILE", bundle), line.split(" "));
     TlsConfig.Trust trust = config.tls().clients().trust();
     assertThat(trust.authorities().path()).isEqualTo(Path.of(bundle));
-    assertThat(trust.userNames()).isTrue();
+    assertThat(trust.identifiesUsers()).isTrue();
     assertThat(config.warnings()).singleElement().asString().contains("any CA in " + bundle);
   }
 

@@ -21,10 +21,10 @@ class SlowWriteCauseTest {
   void theLongestStageIsTheCause(long proposed, long committed, long logged, Cause expected) {
     WriteTimes times = new WriteTimes() {};
     if (proposed >= 0) {
-      times.proposed(proposed);
+      times.recordProposed(proposed);
     }
     if (committed >= 0) {
-      times.committed(committed, logged);
+      times.recordCommitted(committed, logged);
     }
     assertThat(Cause.ofWrite(1_000, times)).isEqualTo(expected);
   }

@@ -71,17 +71,17 @@ class BusyReadersTest {
       }
       Awaitility.await()
           .atMost(Duration.ofSeconds(60))
-          .until(() -> member.readers.waiting() == READS);
+          .until(() -> member.readers.queuedCount() == READS);
 
       // A direct call has no gRPC timer, so only the reader thread can fail it.
-      KvService kv = member.services.core(loop).kv();
+      KvService kv = member.services.createCore(loop).kv();
       long deadlineNs = loop.nowNs() + TimeUnit.MILLISECONDS.toNanos(50);
       CallContext context = new CallContext(loop, deadlineNs, Credentials.NONE, false);
       loop.execute(
           () ->
               kv.txn(context, read).onComplete(expired::complete, expired::completeExceptionally));
       Awaitility.await()
-          .until(() -> member.readers.waiting() == READS + 1 && loop.nowNs() - deadlineNs > 0);
+          .until(() -> member.readers.queuedCount() == READS + 1 && loop.nowNs() - deadlineNs > 0);
       assertThat(expired).isNotDone();
 
       release.countDown();

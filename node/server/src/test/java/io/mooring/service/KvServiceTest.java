@@ -218,7 +218,7 @@ class KvServiceTest {
 
   private static ByteString delimited(int field, ByteString content) {
     WireBuffer head = new WireBuffer(16);
-    head.delimited(field, content.size());
+    head.beginDelimitedField(field, content.size());
     return ByteString.copyFrom(head.toByteArray()).concat(content);
   }
 

@@ -69,9 +69,9 @@ class LargeWatchResponsesTest {
                     1,
                     600 * SECOND_NS))
             .with(WatchLimits::fragmentBytes, PART_BYTES)
-            .with(WatchLimits::sliceBytes, PART_BYTES)
-            .with(WatchLimits::revisionBytes, PART_BYTES)
-            .with(WatchLimits::recentBytes, PART_BYTES)
+            .with(WatchLimits::maxSliceBytes, PART_BYTES)
+            .with(WatchLimits::maxRevisionBytes, PART_BYTES)
+            .with(WatchLimits::maxRecentBytes, PART_BYTES)
             .build();
     world = new HubWorld(7, directory, limits);
     StatusOnly consensus = new StatusOnly(world::view);
@@ -291,7 +291,7 @@ class LargeWatchResponsesTest {
     }
 
     @Override
-    public boolean full() {
+    public boolean isFull() {
       return false; // so only the limits of the service apply
     }
 

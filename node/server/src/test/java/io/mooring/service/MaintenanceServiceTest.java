@@ -84,13 +84,13 @@ class MaintenanceServiceTest {
           ClientCalls.futureUnaryCall(
               member.wire.channel().newCall(method, CallOptions.DEFAULT),
               HashKVRequest.getDefaultInstance());
-      MemberFixture.await(() -> member.readers.waiting() == 1);
+      MemberFixture.await(() -> member.readers.queuedCount() == 1);
       reply.cancel(true);
       member.put("a", "1"); // on the same connection: the cancellation has arrived before it
       second.occupy();
       first.close(); // the slice that waits is read
       second.await();
-      MemberFixture.await(() -> member.readers.waiting() == 1);
+      MemberFixture.await(() -> member.readers.queuedCount() == 1);
       third.occupy();
       second.close(); // one more task runs: the end of the hash, not its next slice
       MemberFixture.await(() -> member.consensus.pins().count() == 0);

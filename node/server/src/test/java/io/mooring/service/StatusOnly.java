@@ -62,7 +62,7 @@ public final class StatusOnly implements FakeConsensus {
   }
 
   @Override
-  public boolean backlogged() {
+  public boolean isBacklogged() {
     return false;
   }
 

@@ -192,7 +192,7 @@ class WatchServiceTest {
     }
 
     @Override
-    public boolean full() {
+    public boolean isFull() {
       return false; // so only the limits of the service apply
     }
 

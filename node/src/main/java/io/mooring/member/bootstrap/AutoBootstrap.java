@@ -3,8 +3,8 @@ package io.mooring.member.bootstrap;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
-import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
@@ -51,7 +51,7 @@ public final class AutoBootstrap {
 
   private static final Logger LOG = LoggerFactory.getLogger(AutoBootstrap.class);
 
-  private static final long CHECK_CLOSING_NS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long CLOSING_POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final NodeConfig config;
   private final VertxLoop loop;
@@ -106,7 +106,7 @@ public final class AutoBootstrap {
             search(
                 new Identity(0, ownId),
                 directory.seenCluster(),
-                knownCluster -> remember(directory, knownCluster));
+                knownCluster -> persistKnownCluster(directory, knownCluster));
         if (step instanceof StartAsMember membership) {
           directory.setJoining(
               membership.members().stream()
@@ -138,7 +138,7 @@ public final class AutoBootstrap {
     config
         .cluster()
         .members()
-        .forEach((name, urls) -> initialMembers.put(name, PeerUrls.texts(urls)));
+        .forEach((name, urls) -> initialMembers.put(name, PeerUrls.sortedStrings(urls)));
     return initialMembers;
   }
 
@@ -155,7 +155,7 @@ public final class AutoBootstrap {
    * Persists the discovered cluster. If the disk is full, the member keeps this information only in
    * memory.
    */
-  private void remember(EmptyDirectory directory, KnownCluster knownCluster) {
+  private void persistKnownCluster(EmptyDirectory directory, KnownCluster knownCluster) {
     files.execute(
         () -> {
           try {
@@ -170,7 +170,7 @@ public final class AutoBootstrap {
   }
 
   private Step search(
-      Identity identity, KnownCluster knownCluster, Consumer<KnownCluster> remember) {
+      Identity identity, KnownCluster knownCluster, Consumer<KnownCluster> onClusterSeen) {
     long electionTimeoutNs = config.timing().electionTimeoutNs();
     JoiningMemberNetwork network = new JoiningMemberNetwork(loop, peerTls, electionTimeoutNs);
     ClusterSearch search =
@@ -179,7 +179,7 @@ public final class AutoBootstrap {
             joiningMember(identity),
             callsOver(network),
             knownCluster,
-            remember,
+            onClusterSeen,
             electionTimeoutNs);
     Handler<HttpServerRequest> endpoint = network.endpoint(search);
     List<InternalListeners> listeners = new ArrayList<>();
@@ -190,7 +190,7 @@ public final class AutoBootstrap {
       listeners.add(listen(config.urls().listenMetrics(), clientTls, probes));
       Future<Step> found = search.start();
       loop.execute(() -> checkClosing(search, found));
-      return BlockingFutures.awaitWithoutLimit(found, "discovering the cluster");
+      return BlockingFutures.awaitWithoutTimeout(found, "discovering the cluster");
     } finally {
       search.stop(new StartupException("startup aborted"));
       loop.execute(network::close);
@@ -203,7 +203,7 @@ public final class AutoBootstrap {
 
   private JoiningMember joiningMember(Identity identity) {
     SortedMap<String, List<String>> initialMembers = initialMembers(config);
-    List<String> advertised = PeerUrls.texts(config.urls().advertisePeer());
+    List<String> advertised = PeerUrls.sortedStrings(config.urls().advertisePeer());
     Member member =
         Member.newBuilder()
             .setID(identity.memberId())
@@ -227,7 +227,7 @@ public final class AutoBootstrap {
       }
 
       @Override
-      public Future<JoinAnswer> join(String url, JoinRequest request, long timeoutNs) {
+      public Future<JoinResponse> join(String url, JoinRequest request, long timeoutNs) {
         return network.join(url, request, timeoutNs);
       }
     };
@@ -250,7 +250,7 @@ public final class AutoBootstrap {
     if (closing.getAsBoolean()) {
       search.stop(new StartupException("startup aborted: " + search.waitingFor()));
     } else if (!found.isComplete()) {
-      loop.timer(CHECK_CLOSING_NS, () -> checkClosing(search, found));
+      loop.timer(CLOSING_POLL_INTERVAL_NS, () -> checkClosing(search, found));
     }
   }
 }

@@ -91,7 +91,8 @@ public final class BackupRestore {
    *     data
    */
   public boolean joinsLater() {
-    if (!config.cluster().auto() || config.cluster().members().containsKey(config.name())) {
+    if (!config.cluster().joinsAutomatically()
+        || config.cluster().members().containsKey(config.name())) {
       return false;
     }
     Path target = config.dataDir().toAbsolutePath().normalize();
@@ -193,7 +194,7 @@ public final class BackupRestore {
       createLog(directory);
       // The settings may still include force-new-cluster, which must not remove the other members.
       directory.store(
-          directory.directoryFile().startedAt(CopyCheck.location(config), PreviousStart.UNKNOWN));
+          directory.directoryFile().withStartup(CopyCheck.location(config), PreviousStart.UNKNOWN));
       directory.completeStartup();
       complete = true;
       return loaded;
@@ -226,7 +227,8 @@ public final class BackupRestore {
   }
 
   private static List<Member> initialMembers(Bootstrap bootstrap) {
-    return Check.present(bootstrap.bootstrapEntry(), "a restored member must have a bootstrap entry")
+    return Check.present(
+            bootstrap.bootstrapEntry(), "a restored member must have a bootstrap entry")
         .getFoundCluster()
         .getMembersList();
   }
@@ -240,7 +242,7 @@ public final class BackupRestore {
     try (ThreadLoop files = new ThreadLoop("log-files", (where, cause) -> failure.set(cause))) {
       SegmentLog log = SegmentLog.create(new RealFileStore(directory.log()), config, files);
       long applied = DatabaseLoader.RESTORED_INDEX_AND_TERM;
-      log.restart(new EntryId(applied, applied), new HardState(applied, 0));
+      log.resetToSnapshot(new EntryId(applied, applied), new HardState(applied, 0));
       log.close(false);
     }
     Throwable failed = failure.get();

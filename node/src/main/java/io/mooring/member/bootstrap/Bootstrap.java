@@ -49,7 +49,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
    * How many times a joining member queries the others. They may be busy, and it cannot start
    * alone.
    */
-  private static final int ATTEMPTS_TO_JOIN = 5;
+  private static final int MAX_JOIN_ATTEMPTS = 5;
 
   /** Returns the bootstrap for a restart. */
   public static Bootstrap forRestart(Identity identity) {
@@ -66,11 +66,11 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     checkNotForced(config);
     Cluster cluster = config.cluster();
     List<URI> own = ownPeerUrls(config);
-    if (!cluster.existing()) {
+    if (!cluster.joinsExisting()) {
       checkAdvertised(config, own);
     }
     List<URI> others = otherPeerUrls(config, own);
-    if (cluster.existing()) {
+    if (cluster.joinsExisting()) {
       return join(config, queryWithRetries(probe, others));
     }
     return newCluster(config, cluster.token(), others.isEmpty() ? null : probe.query(others));
@@ -131,7 +131,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
 
   private static @Nullable RunningCluster queryWithRetries(ClusterProbe probe, List<URI> others) {
     RunningCluster found = null;
-    for (int i = 0; found == null && !others.isEmpty() && i < ATTEMPTS_TO_JOIN; i++) {
+    for (int i = 0; found == null && !others.isEmpty() && i < MAX_JOIN_ATTEMPTS; i++) {
       found = probe.query(others);
     }
     return found;
@@ -162,8 +162,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       throw configError(config, NO_MEMBER_RESPONDS);
     }
     validateDescription(config, found);
-    boolean same = found.clusterId() == identity.clusterId();
-    if (!same || found.members().stream().noneMatch(m -> m.getID() == identity.memberId())) {
+    boolean sameCluster = found.clusterId() == identity.clusterId();
+    if (!sameCluster || found.members().stream().noneMatch(m -> m.getID() == identity.memberId())) {
       throw configError(
           config,
           String.format(
@@ -221,7 +221,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     }
     String name = config.name();
     List<String> unadvertised = missing(own, advertised);
-    List<String> advertisedTexts = PeerUrls.texts(advertised);
+    List<String> advertisedTexts = PeerUrls.sortedStrings(advertised);
     if (!unadvertised.isEmpty()) {
       throw configError(
           config,
@@ -239,8 +239,9 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
                 formatMemberUrls(name, advertisedTexts)));
   }
 
-  private static List<String> missing(List<URI> of, List<URI> in) {
-    return PeerUrls.texts(of.stream().filter(url -> !in.contains(url)).distinct().toList());
+  private static List<String> missing(List<URI> urls, List<URI> others) {
+    return PeerUrls.sortedStrings(
+        urls.stream().filter(url -> !others.contains(url)).distinct().toList());
   }
 
   private static String formatMemberUrls(String name, List<String> urls) {
@@ -255,7 +256,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         .members()
         .forEach(
             (name, urls) -> {
-              List<String> texts = PeerUrls.texts(urls);
+              List<String> texts = PeerUrls.sortedStrings(urls);
               members.add(
                   Member.newBuilder()
                       .setID(MemberIds.member(texts, token))
@@ -268,7 +269,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     List<Member> initialMembers =
         members.stream().map(member -> member.toBuilder().clearName().build()).toList();
     List<Long> ids = initialMembers.stream().map(Member::getID).toList();
-    List<String> own = PeerUrls.texts(ownPeerUrls(config));
+    List<String> own = PeerUrls.sortedStrings(ownPeerUrls(config));
     Identity identity = new Identity(MemberIds.cluster(ids), MemberIds.member(own, token));
     if (running != null) {
       rejectIfAdded(running, identity, own);
@@ -314,7 +315,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     long ownId = 0;
     Map<String, List<URI>> unmatched = new HashMap<>(configured);
     for (Member member : found.members()) {
-      List<URI> urls = urls(config, member);
+      List<URI> urls = parsePeerUrls(config, member);
       String match = PeerUrls.find(urls, unmatched);
       if (match == null) {
         throw configError(config, noMatchMessage(found, member));
@@ -334,7 +335,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         "%s: PeerURLs: no match found for existing member (%x, %s)",
         validationErrorPrefix(found),
         member.getID(),
-        list(member.getPeerURLsList()));
+        formatList(member.getPeerURLsList()));
   }
 
   /** Returns the prefix of etcd's error message for a cluster that doesn't match the settings. */
@@ -347,19 +348,19 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
               "&{ID:%x RaftAttributes:{PeerURLs:%s IsLearner:%s} Attributes:{Name:%s"
                   + " ClientURLs:%s}}",
               member.getID(),
-              list(member.getPeerURLsList()),
+              formatList(member.getPeerURLsList()),
               member.getIsLearner(),
               member.getName(),
-              list(member.getClientURLsList())));
+              formatList(member.getClientURLsList())));
     }
     return String.format(
         Locale.ROOT,
         "error validating peerURLs {ClusterID:%x Members:%s RemovedMemberIDs:[]}",
         found.clusterId(),
-        list(members));
+        formatList(members));
   }
 
-  private static String list(List<String> texts) {
+  private static String formatList(List<String> texts) {
     return "[" + String.join(" ", texts) + "]";
   }
 
@@ -398,7 +399,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     }
   }
 
-  private static List<URI> urls(NodeConfig config, Member member) {
+  private static List<URI> parsePeerUrls(NodeConfig config, Member member) {
     List<URI> urls = new ArrayList<>();
     for (String text : member.getPeerURLsList()) {
       try {

@@ -2,8 +2,8 @@ package io.mooring.member.bootstrap;
 
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
-import io.mooring.api.internalpb.InitAnswer;
 import io.mooring.api.internalpb.InitRequest;
+import io.mooring.api.internalpb.InitResponse;
 import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.BlockingFutures;
@@ -79,7 +79,7 @@ public final class ClusterInit {
       VertxLoop loop = new VertxLoop(vertx.getOrCreateContext());
       ClusterInit init = new ClusterInit(loop, config, tls, progress);
       loop.execute(() -> init.start(timeout.toNanos()));
-      return BlockingFutures.awaitWithoutLimit(init.result.future(), "init");
+      return BlockingFutures.awaitWithoutTimeout(init.result.future(), "init");
     } finally {
       BlockingFutures.await(vertx.close(), "closing the connections");
     }
@@ -126,7 +126,7 @@ public final class ClusterInit {
     }
   }
 
-  private void onResponse(String first, AsyncResult<InitAnswer> response) {
+  private void onResponse(String first, AsyncResult<InitResponse> response) {
     if (response.failed()) {
       retry(
           "no response from initial member %s (%s)"
@@ -134,10 +134,10 @@ public final class ClusterInit {
           this::attempt);
     } else if (response.result().hasClusterId()) {
       awaitServing(response.result().getClusterId());
-    } else if (response.result().hasRefusal()) {
-      fail("rejected by initial member %s: %s".formatted(first, response.result().getRefusal()));
+    } else if (response.result().hasRejection()) {
+      fail("rejected by initial member %s: %s".formatted(first, response.result().getRejection()));
     } else {
-      retry(response.result().getObstacle(), this::attempt);
+      retry(response.result().getFailureReason(), this::attempt);
     }
   }
 

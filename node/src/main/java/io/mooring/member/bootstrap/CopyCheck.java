@@ -20,7 +20,7 @@ public final class CopyCheck {
 
   /** Returns the configured name and advertised peer URLs. */
   public static Location location(NodeConfig config) {
-    return new Location(config.name(), PeerUrls.texts(config.urls().advertisePeer()));
+    return new Location(config.name(), PeerUrls.sortedStrings(config.urls().advertisePeer()));
   }
 
   /**

@@ -93,12 +93,15 @@ public final class EtcdDirectory {
             "--name=" + config.name(),
             "--initial-cluster=" + String.join(",", members),
             "--initial-advertise-peer-urls="
-                + String.join(",", PeerUrls.texts(config.urls().advertisePeer())));
+                + String.join(",", PeerUrls.sortedStrings(config.urls().advertisePeer())));
   }
 
   private static Map<String, List<String>> members(NodeConfig config) {
     Map<String, List<String>> members = new TreeMap<>();
-    config.cluster().members().forEach((name, urls) -> members.put(name, PeerUrls.texts(urls)));
+    config
+        .cluster()
+        .members()
+        .forEach((name, urls) -> members.put(name, PeerUrls.sortedStrings(urls)));
     return members;
   }
 

@@ -64,7 +64,7 @@ public final class ForcedCluster {
               + " once, so remove it from the settings",
           Long.toHexString(memberId));
       MemberTable members = LogPreview.of(log, engine, log.last().index()).members();
-      force(directory, log, members.list(), PeerUrls.texts(config.urls().advertisePeer()));
+      force(directory, log, members.list(), PeerUrls.sortedStrings(config.urls().advertisePeer()));
       return true;
     }
     // Don't warn after a single-member restore, where scripts set the flag and it has nothing to
@@ -97,9 +97,9 @@ public final class ForcedCluster {
     members.stream()
         .filter(member -> member.getID() != memberId)
         .forEach(member -> formerUrls.addAll(member.getPeerURLsList()));
-    directory.record(file, List.copyOf(formerUrls));
+    directory.recordPeerUrls(file, List.copyOf(formerUrls));
     // A repair must not restore the removed members' state.
-    directory.record(KnownClusterFile.PEERS, List.of());
+    directory.recordPeerUrls(KnownClusterFile.PEERS, List.of());
     Member self = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
     FoundCluster forced = FoundCluster.newBuilder().addMembers(self).setForce(true).build();
     InitialEntries.forceNewCluster(

@@ -32,7 +32,7 @@ public final class PeerUrls {
    * How long to wait for a host name to resolve, as in etcd. A new pod's or container's name takes
    * a few seconds to appear in DNS.
    */
-  private static final long WAIT_FOR_NAMES_NS = TimeUnit.SECONDS.toNanos(30);
+  private static final long RESOLVE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
 
   private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -66,7 +66,7 @@ public final class PeerUrls {
           return member.getKey();
         }
       }
-      if (failures.isEmpty() || System.nanoTime() - startNs >= WAIT_FOR_NAMES_NS) {
+      if (failures.isEmpty() || System.nanoTime() - startNs >= RESOLVE_TIMEOUT_NS) {
         return null;
       }
       failures.forEach(
@@ -119,7 +119,8 @@ public final class PeerUrls {
   /** Describes the difference between two lists, in etcd's wording. */
   static String difference(Collection<URI> some, Collection<URI> others) {
     if (some.size() != others.size()) {
-      return "len(%s) != len(%s)".formatted(quoted(texts(some)), quoted(texts(others)));
+      return "len(%s) != len(%s)"
+          .formatted(quoted(sortedStrings(some)), quoted(sortedStrings(others)));
     }
     List<String> left = List.copyOf(resolved(some));
     List<String> right = List.copyOf(resolved(others));
@@ -135,7 +136,7 @@ public final class PeerUrls {
     return "[" + String.join(" ", texts.stream().map(text -> '"' + text + '"').toList()) + "]";
   }
 
-  public static List<String> texts(Collection<URI> urls) {
+  public static List<String> sortedStrings(Collection<URI> urls) {
     return urls.stream().map(URI::toString).sorted().toList();
   }
 

@@ -65,7 +65,7 @@ public final class RemoteCluster implements AutoCloseable {
    * @throws ConfigException if an option is invalid; the message names it
    */
   public RemoteCluster(Map<String, String> options, Duration timeout) {
-    endpoints = endpointsIn(options);
+    endpoints = parseEndpoints(options);
     endpointsGiven = options.containsKey("endpoints");
     tls = endpoints.get(0).secure() ? tls(options) : null;
     ClientBuilder builder =
@@ -76,7 +76,7 @@ public final class RemoteCluster implements AutoCloseable {
             .maxResponseBytes(Integer.MAX_VALUE); // one revision can contain any number of changes
     if (tls != null) {
       Tls trust = Tls.of(tls.context());
-      builder.tls(tls.verifies() ? trust : trust.withoutHostnameVerification());
+      builder.tls(tls.verifiesServer() ? trust : trust.withoutHostnameVerification());
     }
     setCredentials(builder, options.get("user"), options.get("password"));
     ClientSettings settings = Internals.settings(builder);
@@ -98,10 +98,10 @@ public final class RemoteCluster implements AutoCloseable {
    *
    * @throws ConfigException if an endpoint is invalid; the message names it
    */
-  public static List<Endpoint> endpointsIn(Map<String, String> options) {
+  public static List<Endpoint> parseEndpoints(Map<String, String> options) {
     List<Endpoint> given =
         Stream.of(options.getOrDefault("endpoints", "127.0.0.1:2379").split(",", -1))
-            .map(RemoteCluster::endpoint)
+            .map(RemoteCluster::parseEndpoint)
             .toList();
     boolean secure = options.containsKey("cacert") || given.stream().anyMatch(Endpoint::secure);
     return given.stream()
@@ -110,13 +110,13 @@ public final class RemoteCluster implements AutoCloseable {
         .toList();
   }
 
-  private static Endpoint endpoint(String text) {
+  private static Endpoint parseEndpoint(String text) {
     // Like etcdctl, ignore a URL's user info and path.
     String address = text.replaceFirst("^(https?://)?[^/]*@", "$1");
     try {
       return Endpoint.parse(address.replaceFirst("^(https?://[^/]+)/.*", "$1"), false);
     } catch (IllegalArgumentException e) {
-      throw ConfigException.rule(
+      throw ConfigException.invalidValue(
           "endpoints", text, "must be HOST:PORT, or a URL with a host and port");
     }
   }
@@ -137,7 +137,7 @@ public final class RemoteCluster implements AutoCloseable {
     }
     String[] parts = password == null ? user.split(":", 2) : new String[] {user, password};
     if (parts.length < 2 || parts[0].isEmpty()) {
-      throw ConfigException.rule(
+      throw ConfigException.invalidValue(
           "user", parts[0], "must be name:password, or --password must be set");
     }
     builder.user(parts[0], parts[1]);
@@ -226,7 +226,7 @@ public final class RemoteCluster implements AutoCloseable {
 
   /** Like {@link #explain(MooringException)}, for a call to one specific member. */
   public StartupException explain(MooringException failure, String url) {
-    return explain(failure, List.of(endpoint(url)));
+    return explain(failure, List.of(parseEndpoint(url)));
   }
 
   private StartupException explain(MooringException failure, List<Endpoint> called) {
@@ -265,7 +265,7 @@ public final class RemoteCluster implements AutoCloseable {
         || root instanceof UnknownHostException);
   }
 
-  private String diagnose(List<Endpoint> called, String otherwise) {
+  private String diagnose(List<Endpoint> called, String fallback) {
     for (Endpoint endpoint : called) {
       String cause =
           endpoint.socketPath() == null
@@ -275,7 +275,7 @@ public final class RemoteCluster implements AutoCloseable {
         return endpoint + ": " + cause;
       }
     }
-    return otherwise;
+    return fallback;
   }
 
   @Override

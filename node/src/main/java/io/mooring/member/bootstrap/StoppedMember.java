@@ -92,7 +92,7 @@ public final class StoppedMember implements AutoCloseable {
     try {
       SegmentLog.checkOwner(logFiles, logConfig);
       Path store =
-          directory.engines().liveAfterRecovery(SegmentLog.lastRestartPoint(logFiles, logConfig));
+          directory.engines().liveAfterRecovery(SegmentLog.lastResetPoint(logFiles, logConfig));
       try (MvccEngine engine = openEngine(configured, store)) {
         if (purpose == Purpose.VERIFY) {
           // Also read the segments that only a lagging member would need.
@@ -165,15 +165,15 @@ public final class StoppedMember implements AutoCloseable {
    * @throws StartupException if the marker is of a kind that verification cannot disprove
    */
   public boolean clearDisprovedMarker() {
-    CorruptionMarker mark = directory.format().corruptionMarker();
-    if (mark == null) {
+    CorruptionMarker marker = directory.format().corruptionMarker();
+    if (marker == null) {
       return false;
     }
-    if (mark.corruption().kind() != Corruption.Kind.STORE) {
+    if (marker.corruption().kind() != Corruption.Kind.STORE) {
       throw DataDirectory.error(
           directory.root(),
           "its files passed verification, but it remains "
-              + mark.describe()
+              + marker.describe()
               + ". See docs/reference/damage.md");
     }
     checkUser(directory.root());
@@ -204,7 +204,7 @@ public final class StoppedMember implements AutoCloseable {
       directory.beginRecovery();
       LogConfig logConfig = logConfig();
       FileStore logFiles = new RealFileStore(directory.log());
-      directory.engines().recover(SegmentLog.lastRestartPoint(logFiles, logConfig));
+      directory.engines().recover(SegmentLog.lastResetPoint(logFiles, logConfig));
       SegmentLog log = SegmentLog.open(logFiles, logConfig, files, appliedIndex);
       try {
         force(log);
@@ -224,7 +224,7 @@ public final class StoppedMember implements AutoCloseable {
     }
     DirectoryFile file = directory.directoryFile();
     if (file.joining()) { // do this first, because a joining member may discard its data
-      directory.store(file.joined());
+      directory.store(file.withJoinCompleted());
     }
     Location location = file.location() != null ? file.location() : CopyCheck.location(config);
     ForcedCluster.force(directory, log, survivor.others, location.peerUrls());

@@ -53,7 +53,8 @@ public final class TokenDiscovery {
     this.aborted = aborted;
     this.connection = connection;
     this.prefix = ROOT + discovery.token() + "/";
-    long id = MemberIds.member(PeerUrls.texts(config.urls().advertisePeer()), discovery.token());
+    long id =
+        MemberIds.member(PeerUrls.sortedStrings(config.urls().advertisePeer()), discovery.token());
     this.ownKey = prefix + "members/" + Long.toHexString(id);
   }
 
@@ -90,14 +91,14 @@ public final class TokenDiscovery {
   }
 
   private Map<String, List<URI>> waitForAll() {
-    int size = size();
-    List<KeyValue> members = members();
+    int size = fetchClusterSize();
+    List<KeyValue> members = fetchMembers();
     if (!containsSelf(members)) {
       if (members.size() >= size) {
         throw clusterFullError(size);
       }
       register();
-      members = members();
+      members = fetchMembers();
     }
     int loggedCount = 0;
     while (members.size() < size) {
@@ -109,7 +110,7 @@ public final class TokenDiscovery {
             size);
       }
       pause(POLL_MS);
-      members = members();
+      members = fetchMembers();
     }
     List<KeyValue> first = members.subList(0, size);
     if (!containsSelf(first)) {
@@ -119,7 +120,7 @@ public final class TokenDiscovery {
   }
 
   private void pause(long ms) {
-    for (long left = ms; left > 0; left -= POLL_MS) {
+    for (long remainingMs = ms; remainingMs > 0; remainingMs -= POLL_MS) {
       if (aborted.getAsBoolean()) {
         throw new StartupException("discovery: stopped before all members had registered");
       }
@@ -127,7 +128,7 @@ public final class TokenDiscovery {
     }
   }
 
-  private int size() {
+  private int fetchClusterSize() {
     Optional<KeyValue> row = connection.await(connection.client().get(prefix + "_config/size"));
     if (row.isEmpty()) {
       throw new StartupException(
@@ -141,7 +142,7 @@ public final class TokenDiscovery {
   }
 
   /** Returns the registered members' key-value pairs, in registration order. */
-  private List<KeyValue> members() {
+  private List<KeyValue> fetchMembers() {
     Get rows = Get.prefix(prefix + "members/").ascending(Get.Sort.CREATE_REVISION);
     return connection.await(connection.client().execute(rows)).keyValues();
   }
@@ -151,7 +152,7 @@ public final class TokenDiscovery {
   }
 
   private void register() {
-    List<String> urls = PeerUrls.texts(config.urls().advertisePeer());
+    List<String> urls = PeerUrls.sortedStrings(config.urls().advertisePeer());
     String value = String.join(",", urls.stream().map(url -> config.name() + "=" + url).toList());
     connection.await(connection.client().put(ownKey, value));
   }
@@ -163,7 +164,7 @@ public final class TokenDiscovery {
       Map<String, List<URI>> member = new LinkedHashMap<>();
       for (String part : value.split(",", -1)) {
         int equals = part.indexOf('=');
-        URI url = equals <= 0 ? null : url(part.substring(equals + 1));
+        URI url = equals <= 0 ? null : parseUrl(part.substring(equals + 1));
         if (url == null) {
           throw new StartupException("discovery: invalid peer URL: \"" + value + "\"");
         }
@@ -179,7 +180,7 @@ public final class TokenDiscovery {
     return members;
   }
 
-  private static @Nullable URI url(String text) {
+  private static @Nullable URI parseUrl(String text) {
     try {
       URI url = URI.create(text);
       return MemberUrl.validationError(url) == null ? url : null;

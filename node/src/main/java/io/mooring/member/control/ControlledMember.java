@@ -69,13 +69,13 @@ public final class ControlledMember implements AutoCloseable {
     EmbeddedMember.Listener listener =
         new EmbeddedMember.Listener() {
           @Override
-          public void failed(EmbeddedMember.Fault fault) {
+          public void onFatalError(EmbeddedMember.Fault fault) {
             release();
             onFatal.accept(new IllegalStateException(fault.reason().text(), fault.cause()));
           }
 
           @Override
-          public void removed() {
+          public void onRemoved() {
             release();
             onFatal.accept(
                 new IllegalStateException(
@@ -201,18 +201,18 @@ public final class ControlledMember implements AutoCloseable {
       loops.add(dns.executor());
     }
     if (resumed == null) {
-      CompletableFuture<Void> end = new CompletableFuture<>();
-      resumed = end;
-      runOnAll(loops, end::join);
+      CompletableFuture<Void> resumeSignal = new CompletableFuture<>();
+      resumed = resumeSignal;
+      runOnAll(loops, resumeSignal::join);
     }
   }
 
   /** Resumes the member if it is paused. */
   public void resume() {
-    CompletableFuture<Void> end = resumed;
+    CompletableFuture<Void> resumeSignal = resumed;
     resumed = null;
-    if (end != null) {
-      end.complete(null);
+    if (resumeSignal != null) {
+      resumeSignal.complete(null);
     }
   }
 
@@ -221,7 +221,7 @@ public final class ControlledMember implements AutoCloseable {
    * this call on both sides. A snapshot transfer that is in progress continues.
    */
   public void partitionFrom(Set<Long> memberIds) {
-    conditions.partitionedFrom(memberIds);
+    conditions.partitionFrom(memberIds);
     awaitEventLoops();
   }
 
@@ -257,8 +257,8 @@ public final class ControlledMember implements AutoCloseable {
    * Overrides the free space seen by a snapshot or store copy. The function runs on the thread that
    * measures the space.
    */
-  public void alterStandbySpace(LongUnaryOperator freeBytes) {
-    conditions.alterStandbySpace(freeBytes);
+  public void overrideStandbySpace(LongUnaryOperator freeBytes) {
+    conditions.overrideStandbySpace(freeBytes);
   }
 
   /**
@@ -283,7 +283,7 @@ public final class ControlledMember implements AutoCloseable {
    */
   public CompletableFuture<Integer> prepareAdvance() {
     return whileRunning(
-        running -> running.roundsOfProbes().compose(rounds -> running.settled().map(rounds)), 1);
+        running -> running.runProbeRound().compose(rounds -> running.whenSettled().map(rounds)), 1);
   }
 
   /**
@@ -297,7 +297,7 @@ public final class ControlledMember implements AutoCloseable {
     return whileRunning(
         running ->
             running
-                .settled()
+                .whenSettled()
                 .map(isLeader -> isLeader ? running.core().apply().view().appliedIndex() : 0),
         0L);
   }
@@ -328,17 +328,17 @@ public final class ControlledMember implements AutoCloseable {
 
   /** Submits a task to every event loop, and returns once all have started running it. */
   private static void runOnAll(List<Executor> loops, Runnable task) {
-    List<Future<Void>> begun = new ArrayList<>();
+    List<Future<Void>> startedOnLoops = new ArrayList<>();
     for (Executor loop : loops) {
-      Promise<Void> one = Promise.promise();
-      begun.add(one.future());
+      Promise<Void> started = Promise.promise();
+      startedOnLoops.add(started.future());
       loop.execute(
           () -> {
-            one.complete();
+            started.complete();
             task.run();
           });
     }
-    BlockingFutures.await(Future.all(begun), "waiting for the member's threads");
+    BlockingFutures.await(Future.all(startedOnLoops), "waiting for the member's threads");
   }
 
   public MemberCore core() {

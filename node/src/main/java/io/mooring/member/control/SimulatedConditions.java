@@ -72,12 +72,12 @@ final class SimulatedConditions implements Hooks {
     return new Clock(System::nanoTime, clockOffsetNs::get);
   }
 
-  void delaySyncs(Duration each) {
-    if (each.isNegative()) {
-      throw new IllegalArgumentException("the fsync delay must not be negative: " + each);
+  void delaySyncs(Duration perSync) {
+    if (perSync.isNegative()) {
+      throw new IllegalArgumentException("the fsync delay must not be negative: " + perSync);
     }
     delay
-        .getAndSet(new Delay(TimeUnit.NANOSECONDS.convert(each), new CountDownLatch(1)))
+        .getAndSet(new Delay(TimeUnit.NANOSECONDS.convert(perSync), new CountDownLatch(1)))
         .replaced
         .countDown();
   }
@@ -105,7 +105,7 @@ final class SimulatedConditions implements Hooks {
     return diskFull ? FULL : real;
   }
 
-  void alterStandbySpace(LongUnaryOperator freeBytes) {
+  void overrideStandbySpace(LongUnaryOperator freeBytes) {
     standbySpace = freeBytes;
   }
 
@@ -114,7 +114,7 @@ final class SimulatedConditions implements Hooks {
     return standbySpace.applyAsLong(real);
   }
 
-  void partitionedFrom(Set<Long> memberIds) {
+  void partitionFrom(Set<Long> memberIds) {
     partitionedFrom = Set.copyOf(memberIds);
     ClusterNetwork built = network;
     if (built != null) {
@@ -123,7 +123,7 @@ final class SimulatedConditions implements Hooks {
   }
 
   @Override
-  public void networkBuilt(ClusterNetwork built) {
+  public void onNetworkBuilt(ClusterNetwork built) {
     network = built;
     built.peers().partitionFrom(this::isPartitioned);
   }

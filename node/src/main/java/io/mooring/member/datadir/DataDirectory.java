@@ -73,7 +73,7 @@ public final class DataDirectory implements AutoCloseable {
       this.log = createMember();
     } else {
       stored.checkReadableBy(expected, root);
-      checkEngine();
+      checkCurrentFileExists();
       this.format = stored;
       this.log = logDirectory.open(stored.identity());
     }
@@ -94,7 +94,7 @@ public final class DataDirectory implements AutoCloseable {
       throw error(root, "contains no member data");
     }
     stored.checkReadableBy(expected, root);
-    checkEngine();
+    checkCurrentFileExists();
     this.format = stored;
     this.log = logDirectory.openReadOnly(stored.identity());
   }
@@ -244,8 +244,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Replaces the DIRECTORIES file. Calls must not overlap. Blocks. */
-  public void store(DirectoryFile directories) throws IOException {
-    directories.write(root, syncs);
+  public void store(DirectoryFile file) throws IOException {
+    file.write(root, syncs);
   }
 
   /** Atomically replaces a file in this directory. Thread-safe; blocks. */
@@ -354,7 +354,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Replaces one of the files that list a cluster's peer URLs. Calls must not overlap. Blocks. */
-  public void record(KnownClusterFile file, List<String> peerUrls) throws IOException {
+  public void recordPeerUrls(KnownClusterFile file, List<String> peerUrls) throws IOException {
     KnownCluster.Builder cluster =
         KnownCluster.newBuilder().setClusterId(format.identity().clusterId());
     file.write(root, cluster.addAllPeerUrls(peerUrls).build(), syncs);
@@ -453,7 +453,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private void checkEngine() throws IOException {
+  private void checkCurrentFileExists() throws IOException {
     if (!Files.exists(DataFile.CURRENT.in(root))) {
       throw missingFileError(root, "member/CURRENT");
     }
@@ -482,7 +482,7 @@ public final class DataDirectory implements AutoCloseable {
       // Delete the stale copy before the new folder has any data, or it would appear to describe
       // that data.
       Files.delete(DataFile.FORMAT_COPY.in(root));
-      syncs.directory(root);
+      syncs.syncDirectory(root);
     }
     Path member = DataFile.MEMBER.in(root);
     if (!Files.isDirectory(member)) {
@@ -491,8 +491,8 @@ public final class DataDirectory implements AutoCloseable {
     syncs.replace(DataFile.FIRST_START.in(root), new byte[0]);
     Path created = logDirectory.create();
     engines.create();
-    syncs.directory(member);
-    syncs.directory(root);
+    syncs.syncDirectory(member);
+    syncs.syncDirectory(root);
     if (syncs == Syncs.ON) {
       syncParents(root);
     }

@@ -64,12 +64,12 @@ public record DirectoryFile(
   }
 
   /** Returns a copy for a member that may now vote. */
-  public DirectoryFile joined() {
+  public DirectoryFile withJoinCompleted() {
     return new DirectoryFile(ids, false, location, previousStart, rejectedAsCopy);
   }
 
   /** Returns a copy that records a restore, or a startup that has passed its checks. */
-  public DirectoryFile startedAt(Location newLocation, PreviousStart start) {
+  public DirectoryFile withStartup(Location newLocation, PreviousStart start) {
     return new DirectoryFile(ids, joining, newLocation, start, false);
   }
 

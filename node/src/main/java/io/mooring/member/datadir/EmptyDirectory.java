@@ -40,7 +40,7 @@ public final class EmptyDirectory implements AutoCloseable {
       new EngineGenerations(root, syncs).discard();
     } else if (!Files.isDirectory(member)) {
       Files.createDirectory(member, FileModes.privateDirectory());
-      syncs.directory(root);
+      syncs.syncDirectory(root);
       if (syncs == Syncs.ON) {
         DataDirectory.syncParents(root);
       }

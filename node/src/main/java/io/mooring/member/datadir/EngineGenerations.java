@@ -72,7 +72,7 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   EngineGenerations(Path root, Syncs syncs) {
-    this(root, syncs, syncs::directory);
+    this(root, syncs, syncs::syncDirectory);
   }
 
   /** For tests that observe the syncs. */
@@ -123,14 +123,14 @@ public final class EngineGenerations implements EngineDirectories {
    * Completes or rolls back an installation that was interrupted by a crash, and removes all other
    * generations. Called at startup.
    *
-   * @param logBeginning the entry after which the Raft log starts, if a snapshot has replaced the
-   *     log
+   * @param logRestartPoint the entry after which the Raft log starts, if a snapshot has replaced
+   *     the log
    */
-  public void recover(EntryId logBeginning) throws IOException {
+  public void recover(EntryId logRestartPoint) throws IOException {
     inheritedIndex = readInherited();
     PendingInstall pending = pendingInstall();
     if (pending != null) {
-      if (isCommitted(pending, logBeginning)) {
+      if (isCommitted(pending, logRestartPoint)) {
         if (!Files.isDirectory(member.resolve(pending.name))) {
           throw DataDirectory.error(
               root,
@@ -146,7 +146,7 @@ public final class EngineGenerations implements EngineDirectories {
       }
     }
     remove(DataFile.INCOMING.in(root)); // older releases stored snapshots there
-    for (String name : names()) {
+    for (String name : generationNames()) {
       if (!name.equals(current())) {
         LOG.info("removing {}, which is not in use", name);
         remove(member.resolve(name));
@@ -157,16 +157,16 @@ public final class EngineGenerations implements EngineDirectories {
   /**
    * Returns the generation that would be live after {@link #recover}, without modifying anything.
    */
-  public Path liveAfterRecovery(EntryId logBeginning) throws IOException {
+  public Path liveAfterRecovery(EntryId logRestartPoint) throws IOException {
     PendingInstall pending = pendingInstall();
-    return pending != null && isCommitted(pending, logBeginning)
+    return pending != null && isCommitted(pending, logRestartPoint)
         ? member.resolve(pending.name)
         : live();
   }
 
-  private boolean isCommitted(PendingInstall pending, EntryId logBeginning) {
+  private boolean isCommitted(PendingInstall pending, EntryId logRestartPoint) {
     FormatFile format = FormatFile.readIfValid(root, DataFile.FORMAT.path());
-    return pending.condition.equals(snapshotCondition(logBeginning))
+    return pending.condition.equals(snapshotCondition(logRestartPoint))
         || (format != null && pending.condition.equals(conversionCondition(format.engine())));
   }
 
@@ -190,10 +190,12 @@ public final class EngineGenerations implements EngineDirectories {
 
   @Override
   public Path prepareNext() throws IOException {
-    long newest = names().stream().mapToLong(EngineGenerations::number).max().orElse(0);
+    long newest =
+        generationNames().stream().mapToLong(EngineGenerations::generationNumber).max().orElse(0);
     // Also consider CURRENT, because a corrupt store's directory may be missing.
     Path next =
-        member.resolve(DataFile.ENGINE.fileName() + (Math.max(newest, number(current())) + 1));
+        member.resolve(
+            DataFile.ENGINE.fileName() + (Math.max(newest, generationNumber(current())) + 1));
     Files.createDirectory(next, FileModes.privateDirectory());
     sync.run(member);
     return next;
@@ -250,9 +252,9 @@ public final class EngineGenerations implements EngineDirectories {
   private void writeInstallFile(String condition) throws IOException {
     String live = current();
     String next =
-        names().stream()
-            .max(Comparator.comparingLong(EngineGenerations::number))
-            .filter(name -> number(name) > number(live))
+        generationNames().stream()
+            .max(Comparator.comparingLong(EngineGenerations::generationNumber))
+            .filter(name -> generationNumber(name) > generationNumber(live))
             .orElseThrow(() -> new IOException("no engine was prepared beside " + live));
     sync.run(member.resolve(next)); // see syncLive
     write(DataFile.INSTALL, next + " " + condition + "\n");
@@ -281,7 +283,7 @@ public final class EngineGenerations implements EngineDirectories {
     Files.deleteIfExists(DataFile.INHERITED.in(root));
     Files.deleteIfExists(DataFile.INSTALL.in(root));
     Files.deleteIfExists(DataFile.CURRENT.in(root));
-    for (String name : names()) {
+    for (String name : generationNames()) {
       remove(member.resolve(name));
     }
   }
@@ -298,11 +300,11 @@ public final class EngineGenerations implements EngineDirectories {
     return new PendingInstall(line.group(1), line.group(2));
   }
 
-  private List<String> names() throws IOException {
+  private List<String> generationNames() throws IOException {
     return FileOps.names(member).stream().filter(name -> NAME.matcher(name).matches()).toList();
   }
 
-  private static long number(String name) {
+  private static long generationNumber(String name) {
     return Long.parseLong(name.substring("engine-".length()));
   }
 

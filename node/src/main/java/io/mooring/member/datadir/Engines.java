@@ -59,7 +59,7 @@ public final class Engines {
    * @return all engines
    * @throws StartupException if a name is already taken, in which case nothing is added
    */
-  public static Engines plugIn(List<EngineProvider> providers) {
+  public static Engines registerPlugins(List<EngineProvider> providers) {
     Engines all = new Engines(providers);
     plugins = List.copyOf(providers);
     return all;

@@ -83,7 +83,7 @@ public final class FileOwnership {
    * Recursively assigns the matching entries to their directory's owner. Has no effect unless this
    * process runs as root and the directory belongs to another user.
    */
-  private static void chownToDirectoryOwner(Path directory, Predicate<String> names)
+  private static void chownToDirectoryOwner(Path directory, Predicate<String> nameFilter)
       throws IOException {
     if (CurrentProcess.userId() != FileModes.ROOT
         || FileModes.ownerId(directory) == FileModes.ROOT) {
@@ -95,36 +95,40 @@ public final class FileOwnership {
       if (entries instanceof SecureDirectoryStream<Path> opened) {
         chownEntries(
             opened,
-            names,
+            nameFilter,
             opened.getFileAttributeView(PosixFileAttributeView.class).readAttributes());
       }
     }
   }
 
   private static void chownEntries(
-      SecureDirectoryStream<Path> directory, Predicate<String> names, PosixFileAttributes to)
+      SecureDirectoryStream<Path> directory,
+      Predicate<String> nameFilter,
+      PosixFileAttributes ownerAttributes)
       throws IOException {
     for (Path entry : directory) {
       Path name = entry.getFileName();
-      if (names.test(name.toString())) {
-        chownEntry(directory, name, to);
+      if (nameFilter.test(name.toString())) {
+        chownEntry(directory, name, ownerAttributes);
       }
     }
   }
 
   private static void chownEntry(
-      SecureDirectoryStream<Path> directory, Path name, PosixFileAttributes to) throws IOException {
+      SecureDirectoryStream<Path> directory, Path name, PosixFileAttributes ownerAttributes)
+      throws IOException {
     PosixFileAttributeView view =
         directory.getFileAttributeView(name, PosixFileAttributeView.class, NOFOLLOW_LINKS);
     PosixFileAttributes found = view.readAttributes();
     if (found.isDirectory()) {
       try (SecureDirectoryStream<Path> inner = directory.newDirectoryStream(name, NOFOLLOW_LINKS)) {
-        chownEntries(inner, any -> true, to);
+        chownEntries(inner, any -> true, ownerAttributes);
       }
     }
-    if ((found.isDirectory() || found.isRegularFile()) && !found.owner().equals(to.owner())) {
-      view.setGroup(to.group());
-      view.setOwner(to.owner());
+    if ((found.isDirectory() || found.isRegularFile())
+        && !found.owner().equals(ownerAttributes.owner())) {
+      view.setGroup(ownerAttributes.group());
+      view.setOwner(ownerAttributes.owner());
     }
   }
 }

@@ -60,7 +60,7 @@ public final class HashMismatchFile {
   public void write(HashMismatch hashMismatch) throws IOException {
     if (!hashMismatch.isUnresolved()) {
       if (Files.deleteIfExists(DataFile.DISPUTED.in(root))) {
-        syncs.directory(DataFile.MEMBER.in(root));
+        syncs.syncDirectory(DataFile.MEMBER.in(root));
       }
       return;
     }

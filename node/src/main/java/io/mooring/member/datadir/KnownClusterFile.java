@@ -67,7 +67,7 @@ public enum KnownClusterFile {
   /** Writes the file atomically. Omits unusable URLs, which may contain arbitrary text. */
   public void write(Path root, KnownCluster known, Syncs syncs) throws IOException {
     StateFile lines = new StateFile().add(CLUSTER, Long.toHexString(known.getClusterId()));
-    PeerAddresses.reachable(known.getPeerUrlsList()).forEach(url -> lines.add(PEER_URL, url));
+    PeerAddresses.parseReachable(known.getPeerUrlsList()).forEach(url -> lines.add(PEER_URL, url));
     syncs.replace(root.resolve(file), lines.bytes());
   }
 

@@ -143,7 +143,7 @@ public final class LogDirectory implements Closeable {
     // An empty directory may be an unmounted disk. If the log's other files are present, missing
     // segments are corruption, which opening the log reports.
     if (names(memberLog).stream()
-        .noneMatch(name -> SegmentLog.isFile(name) || SegmentLog.isTemporary(name))) {
+        .noneMatch(name -> SegmentLog.isLogFile(name) || SegmentLog.isTemporary(name))) {
       throw missingLogError("every segment of member/log");
     }
   }
@@ -303,9 +303,9 @@ public final class LogDirectory implements Closeable {
   }
 
   private void checkMovable(Path logDir) throws IOException {
-    Path present = memberLog.toRealPath();
+    Path currentDir = memberLog.toRealPath();
     boolean isCopy = true;
-    for (String name : files(logDir)) {
+    for (String name : logFileNames(logDir)) {
       Path original = memberLog.resolve(name);
       isCopy &= Files.exists(original) && Files.mismatch(original, logDir.resolve(name)) < 0;
     }
@@ -313,19 +313,19 @@ public final class LogDirectory implements Closeable {
       throw walDirError(
           logDir,
           "contains a Raft log, but this member's log is in %s; remove whichever is out of date"
-              .formatted(present));
+              .formatted(currentDir));
     }
     if (Files.isSymbolicLink(memberLog)) {
       throw walDirError(
           logDir,
           "this member's Raft log is in %s; move its files here, or copy them and remove %s"
-              .formatted(present, memberLog));
+              .formatted(currentDir, memberLog));
     }
   }
 
   private void copyTo(Path logDir) throws IOException {
     Path copying = logDir.resolve(COPYING);
-    for (String name : files(memberLog)) {
+    for (String name : logFileNames(memberLog)) {
       Files.copy(memberLog.resolve(name), copying, StandardCopyOption.REPLACE_EXISTING);
       try (FileChannel file = FileChannel.open(copying, StandardOpenOption.WRITE)) {
         file.force(true);
@@ -355,7 +355,7 @@ public final class LogDirectory implements Closeable {
   }
 
   static boolean isOwnFile(String name) {
-    return SegmentLog.isFile(name)
+    return SegmentLog.isLogFile(name)
         || SegmentLog.isTemporary(name)
         || name.equals(SegmentLog.LOCK_FILE)
         || name.equals(SegmentLog.OWNER_FILE);
@@ -365,8 +365,8 @@ public final class LogDirectory implements Closeable {
     return Files.isDirectory(directory) && SegmentLog.exists(new RealFileStore(directory));
   }
 
-  private static List<String> files(Path directory) throws IOException {
-    return names(directory).stream().filter(SegmentLog::isFile).toList();
+  private static List<String> logFileNames(Path directory) throws IOException {
+    return names(directory).stream().filter(SegmentLog::isLogFile).toList();
   }
 
   static List<String> names(Path directory) throws IOException {

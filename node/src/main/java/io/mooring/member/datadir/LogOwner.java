@@ -108,7 +108,7 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
     try {
       return Files.isSameFile(DataFile.LOG.in(dataDir.path), claimant.logDir.path)
           && !Files.isSameFile(dataDir.path, claimant.dataDir.path);
-    } catch (AccessDeniedException outOfSight) {
+    } catch (AccessDeniedException inaccessible) {
       return mayConflictWith(claimant); // the original may belong to another user, or be gone
     } catch (FileSystemException gone) {
       return false;

@@ -56,8 +56,8 @@ public final class RepairRecords {
    * Whether a different corruption was repaired recently. Retrying the same repair doesn't count.
    */
   public boolean isRecurrence(CorruptionMarker marker) {
-    long sinceMs = Math.abs(marker.foundUnixMs() - lastCorruptionUnixMs());
-    return sinceMs != 0 && sinceMs < RepairDecision.RECURRENCE_WINDOW_MS;
+    long elapsedMs = Math.abs(marker.foundUnixMs() - lastCorruptionUnixMs());
+    return elapsedMs != 0 && elapsedMs < RepairDecision.RECURRENCE_WINDOW_MS;
   }
 
   /** Records a repair. Called before its marker is removed. */
@@ -86,11 +86,11 @@ public final class RepairRecords {
     Path copy = DataFile.MEMBER.in(partial);
     Files.createDirectories(DataFile.LOG.in(partial), FileModes.privateDirectory());
     for (String name : LogDirectory.names(directory.log())) {
-      if (SegmentLog.isFile(name)) {
+      if (SegmentLog.isLogFile(name)) {
         link(directory.log().resolve(name), DataFile.LOG.in(partial).resolve(name));
       }
     }
-    syncs.directory(DataFile.LOG.in(partial));
+    syncs.syncDirectory(DataFile.LOG.in(partial));
     for (String name :
         List.of(engines.current(), DataFile.CURRENT.fileName(), DataFile.DIRECTORIES.fileName())) {
       link(member.resolve(name), copy.resolve(name));
@@ -100,9 +100,9 @@ public final class RepairRecords {
         .format()
         .withCorruptionMarker(new CorruptionMarker(permanent, marker.foundUnixMs()))
         .write(DataFile.FORMAT.in(partial), syncs);
-    syncs.directory(partial);
+    syncs.syncDirectory(partial);
     FileOps.rename(partial, kept);
-    syncs.directory(member);
+    syncs.syncDirectory(member);
     return kept;
   }
 
@@ -134,7 +134,7 @@ public final class RepairRecords {
       for (String name : LogDirectory.names(original)) {
         link(original.resolve(name), copy.resolve(name));
       }
-      syncs.directory(copy);
+      syncs.syncDirectory(copy);
     } else if (Files.exists(original)) {
       try {
         Files.createLink(copy, original);

@@ -24,7 +24,7 @@ public enum Syncs {
   }
 
   /** Makes file creations and renames in a directory durable. */
-  void directory(Path directory) throws IOException {
+  void syncDirectory(Path directory) throws IOException {
     if (this == ON) {
       FileOps.syncDirectory(directory);
     }
@@ -50,7 +50,7 @@ public enum Syncs {
     FileOps.rename(temporary, file);
     Path parent = file.getParent();
     if (parent != null) {
-      directory(parent);
+      syncDirectory(parent);
     }
   }
 

@@ -31,7 +31,7 @@ public final class InternalListeners {
   private static final int WINDOW_BYTES = 4 << 20;
 
   /** The idle connection timeout. Members ping each other far more often. */
-  private static final int IDLE_SECONDS = 120;
+  private static final int IDLE_TIMEOUT_SECONDS = 120;
 
   private final List<HttpServer> servers;
 
@@ -48,17 +48,17 @@ public final class InternalListeners {
    */
   public static Future<InternalListeners> start(
       VertxLoop loop, List<URI> urls, TlsSupport tls, Handler<HttpServerRequest> handler) {
-    return start(loop, urls, tls, IDLE_SECONDS, handler);
+    return start(loop, urls, tls, IDLE_TIMEOUT_SECONDS, handler);
   }
 
   public static Future<InternalListeners> start(
       VertxLoop loop,
       List<URI> urls,
       TlsSupport tls,
-      int idleSeconds,
+      int idleTimeoutSeconds,
       Handler<HttpServerRequest> handler) {
     List<Future<HttpServer>> listening =
-        urls.stream().map(url -> listen(loop, url, tls, idleSeconds, handler)).toList();
+        urls.stream().map(url -> listen(loop, url, tls, idleTimeoutSeconds, handler)).toList();
     return Future.all(listening)
         .map(all -> new InternalListeners(listening.stream().map(Future::result).toList()));
   }
@@ -67,12 +67,12 @@ public final class InternalListeners {
       VertxLoop loop,
       URI url,
       TlsSupport tls,
-      int idleSeconds,
+      int idleTimeoutSeconds,
       Handler<HttpServerRequest> handler) {
     HttpServerOptions options =
         new HttpServerOptions()
             .setMaxHeaderSize(MAX_HEADER_BYTES)
-            .setIdleTimeout(idleSeconds)
+            .setIdleTimeout(idleTimeoutSeconds)
             .setIdleTimeoutUnit(TimeUnit.SECONDS);
     options.setHttp2ConnectionWindowSize(WINDOW_BYTES);
     options.getInitialSettings().setInitialWindowSize(WINDOW_BYTES);
@@ -87,7 +87,7 @@ public final class InternalListeners {
                           LOG.debug(
                               "connection at {} failed: {}",
                               url,
-                              ParseFailure.ofConnection(cause)));
+                              ParseFailure.describeConnectionFailure(cause)));
                   ResetCodes.install(connection);
                 })
             .requestHandler(handler);

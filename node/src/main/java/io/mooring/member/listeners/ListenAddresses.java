@@ -42,7 +42,7 @@ public final class ListenAddresses {
    * Groups client URLs by address, preserving their order, since one address may serve both {@code
    * http} and {@code https}. Each URL with port 0 gets its own port.
    */
-  public static List<List<URI>> byAddress(List<URI> urls) {
+  public static List<List<URI>> groupByAddress(List<URI> urls) {
     Map<Object, List<URI>> groups = new LinkedHashMap<>();
     for (URI url : urls) {
       SocketAddress address = of(url);
@@ -70,7 +70,7 @@ public final class ListenAddresses {
   }
 
   private static List<URI> onePerAddress(List<URI> urls) {
-    return byAddress(urls).stream().map(group -> group.get(0)).toList();
+    return groupByAddress(urls).stream().map(group -> group.get(0)).toList();
   }
 
   /**
@@ -117,7 +117,7 @@ public final class ListenAddresses {
       String path = MemberUrl.socketPath(url);
       try {
         if (path != null) {
-          clearSocket(Path.of(path));
+          deleteStaleSocket(Path.of(path));
           continue;
         }
         ServerSocket socket = new ServerSocket();
@@ -139,7 +139,7 @@ public final class ListenAddresses {
    * Deletes a stale Unix socket file. A killed member leaves one behind, which would prevent this
    * member from listening there.
    */
-  private static void clearSocket(Path path) throws IOException {
+  private static void deleteStaleSocket(Path path) throws IOException {
     if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }

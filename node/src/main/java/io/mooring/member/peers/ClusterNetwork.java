@@ -3,12 +3,12 @@ package io.mooring.member.peers;
 import com.google.protobuf.StringValue;
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.internalpb.CompareRequest;
-import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.CompareResponse;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.api.internalpb.MemberCapacity;
-import io.mooring.api.internalpb.PasswordsAnswer;
 import io.mooring.api.internalpb.PasswordsRequest;
+import io.mooring.api.internalpb.PasswordsResponse;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Connects Raft to the other members. It carries messages and snapshots in both directions, and
  * keeps the links in sync with the member table. Raft messages leave through {@link #send(List)}
- * and arrive through {@link #received(List, long)}.
+ * and arrive through {@link #onMessages(List, long)}.
  *
  * <p>Runs on the Raft event loop unless a method says otherwise.
  */
@@ -78,7 +78,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
    *     table is already populated
    * @param appliedView supplies the apply thread's latest view
    * @param removed called when a peer reports that this member was removed from the cluster
-   * @param rejectedAsCopy see {@link PeerEvents#rejectedAsDuplicate}
+   * @param rejectedAsCopy see {@link PeerEvents#onRejectedAsDuplicate}
    */
   public record MemberContext(
       NodeConfig config,
@@ -139,7 +139,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   @Override
   public void connect(RaftDriver driver, SnapshotSink snapshots) {
     raft = driver;
-    network.receiveSnapshots(snapshots);
+    network.setSnapshotSink(snapshots);
   }
 
   /** Uses the members from the settings or a cluster probe until the member table is populated. */
@@ -214,7 +214,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
         source,
         () -> {
           snapshotRecipients.remove(memberId);
-          raft().snapshotSent(memberId);
+          raft().reportSnapshotSent(memberId);
         });
   }
 
@@ -233,38 +233,38 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   // From other members to Raft.
 
   @Override
-  public void capacityReported(long memberId, MemberCapacity capacity) {
+  public void onCapacityReported(long memberId, MemberCapacity capacity) {
     self.capacity().recordReport(memberId, capacity);
   }
 
   @Override
-  public boolean received(List<Message> messages, long bytes) {
-    return raft().received(messages, bytes);
+  public boolean onMessages(List<Message> messages, long bytes) {
+    return raft().receive(messages, bytes);
   }
 
   /** Runs on the peer event loop. */
   @Override
-  public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
-    return raft().received(caller, snapshot);
+  public Future<Boolean> receive(Loop caller, Message.InstallSnapshot snapshot) {
+    return raft().receive(caller, snapshot);
   }
 
   @Override
-  public void unreachable(long memberId) {
-    raft().unreachable(memberId);
+  public void onUnreachable(long memberId) {
+    raft().reportUnreachable(memberId);
   }
 
   @Override
-  public void seemsDown(long memberId) {
-    raft().seemsDown(memberId);
+  public void onSeemsDown(long memberId) {
+    raft().reportSeemsDown(memberId);
   }
 
   @Override
-  public void removed() {
+  public void onRemoved() {
     self.removed().run();
   }
 
   @Override
-  public void rejectedAsDuplicate(long reporterId) {
+  public void onRejectedAsDuplicate(long reporterId) {
     self.rejectedAsCopy().accept(reporterId);
   }
 
@@ -289,7 +289,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   /** See {@link RemoteLeaderClient#promoteSelf}. Thread-safe. */
-  public Future<JoinAnswer> promoteSelf(Loop caller, long leaderId, long timeoutNs) {
+  public Future<JoinResponse> promoteSelf(Loop caller, long leaderId, long timeoutNs) {
     return new RemoteLeaderClient(network).promoteSelf(caller, leaderId, timeoutNs);
   }
 
@@ -304,14 +304,14 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   /** Sends a peer query for {@code PeerQueries}. Thread-safe. */
-  public Future<String> query(Loop caller, long memberId, String question, long timeoutNs) {
+  public Future<String> query(Loop caller, long memberId, String query, long timeoutNs) {
     return network
-        .call(caller, memberId, PeerMethods.INQUIRE, StringValue.of(question), timeoutNs)
+        .call(caller, memberId, PeerMethods.INQUIRE, StringValue.of(query), timeoutNs)
         .map(StringValue::getValue);
   }
 
   @Override
-  public Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs) {
+  public Future<CompareResponse> compare(long memberId, CompareRequest request, long timeoutNs) {
     return network.call(peerLoop, memberId, PeerMethods.COMPARE, request, timeoutNs);
   }
 
@@ -323,7 +323,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   /** Fetches a page of a member's password cache. Completes on the peer event loop. */
-  public Future<PasswordsAnswer> passwords(
+  public Future<PasswordsResponse> fetchPasswords(
       long memberId, PasswordsRequest request, long timeoutNs) {
     return network.call(peerLoop, memberId, PeerMethods.PASSWORDS, request, timeoutNs);
   }
@@ -357,7 +357,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   static Map<Long, List<URI>> urls(List<Member> members) {
     Map<Long, List<URI>> urls = new HashMap<>();
     for (Member member : members) {
-      List<URI> reachable = PeerAddresses.reachable(member.getPeerURLsList());
+      List<URI> reachable = PeerAddresses.parseReachable(member.getPeerURLsList());
       if (!reachable.isEmpty()) {
         urls.put(member.getID(), reachable);
       }

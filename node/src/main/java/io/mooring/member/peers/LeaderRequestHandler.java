@@ -7,10 +7,10 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.api.internalpb.ClusterDescription;
-import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.ForwardedRequest;
+import io.mooring.api.internalpb.ForwardedResponse;
 import io.mooring.api.internalpb.JoinRequest;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemberUrl;
 import io.mooring.eventloop.Loop;
@@ -51,10 +51,7 @@ public final class LeaderRequestHandler {
   private volatile @Nullable Services services;
 
   private record Services(
-      Consensus consensus,
-      LeaseExpiry leases,
-      ClusterService cluster,
-      JoinService joiningMembers) {}
+      Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService joinService) {}
 
   LeaderRequestHandler(Loop loop, MemberInfo member, Supplier<View> view) {
     this.loop = loop;
@@ -64,8 +61,8 @@ public final class LeaderRequestHandler {
 
   /** Starts accepting requests for the leader. Thread-safe. */
   public void open(
-      Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService joiningMembers) {
-    services = new Services(consensus, leases, cluster, joiningMembers);
+      Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService joinService) {
+    services = new Services(consensus, leases, cluster, joinService);
   }
 
   void register(PeerNetwork peers) {
@@ -81,39 +78,40 @@ public final class LeaderRequestHandler {
         .setClusterId(member.clusterId())
         .setAppliedIndex(current.appliedIndex())
         .addAllMembers(current.members().list())
-        .setLeads(servicesIfLeader() != null)
+        .setIsLeader(servicesIfLeader() != null)
         .build();
   }
 
-  private Future<JoinAnswer> join(JoinRequest request, PeerMethod.Call call) {
-    List<URI> urls = PeerAddresses.reachable(request.getMember().getPeerURLsList());
+  private Future<JoinResponse> join(JoinRequest request, PeerMethod.Call call) {
+    List<URI> urls = PeerAddresses.parseReachable(request.getMember().getPeerURLsList());
     if (urls.isEmpty() || urls.size() < request.getMember().getPeerURLsCount()) {
-      return obstacle("no member can connect to these peer URLs");
+      return joinFailure("no member can connect to these peer URLs");
     }
     Services leader = servicesIfLeader();
     if (leader == null) {
-      return obstacle(EtcdError.NOT_LEADER.text());
+      return joinFailure(EtcdError.NOT_LEADER.text());
     }
     SSLSession tls = call.tls();
     boolean hasPeerCertificate =
         tls != null
             && urls.stream()
                 .allMatch(url -> MemberUrl.isSecure(url) && Connector.hasCertificateFor(tls, url));
-    return leader.joiningMembers.join(request, hasPeerCertificate, call.deadlineNs());
+    return leader.joinService.join(request, hasPeerCertificate, call.deadlineNs());
   }
 
-  private static Future<JoinAnswer> obstacle(String text) {
-    return Future.succeededFuture(JoinAnswer.newBuilder().setObstacle(text).build());
+  private static Future<JoinResponse> joinFailure(String text) {
+    return Future.succeededFuture(JoinResponse.newBuilder().setFailureReason(text).build());
   }
 
   /** Returns the services if this member is serving and is the leader, otherwise null. */
   private @Nullable Services servicesIfLeader() {
     Services present = services;
-    boolean leads = present != null && present.consensus.status().leaderId() == member.memberId();
-    return leads ? present : null;
+    boolean isLeader =
+        present != null && present.consensus.status().leaderId() == member.memberId();
+    return isLeader ? present : null;
   }
 
-  private Future<LeaderAnswer> respond(LeaderAsk request, PeerMethod.Call call) {
+  private Future<ForwardedResponse> respond(ForwardedRequest request, PeerMethod.Call call) {
     Services present = servicesIfLeader();
     if (present == null) {
       return Future.succeededFuture(rejection(EtcdError.NOT_LEADER));
@@ -123,14 +121,15 @@ public final class LeaderRequestHandler {
 
   private Future<ByteString> renewOnStream(Loop caller, long memberId, ByteString request) {
     try {
-      return renew(caller, memberId, LeaderAsk.RenewLeases.parseFrom(request))
-          .map(LeaderAnswer::toByteString);
+      return renew(caller, memberId, ForwardedRequest.RenewLeases.parseFrom(request))
+          .map(ForwardedResponse::toByteString);
     } catch (InvalidProtocolBufferException malformed) {
       return Future.failedFuture(malformed);
     }
   }
 
-  private Future<LeaderAnswer> renew(Loop caller, long memberId, LeaderAsk.RenewLeases leases) {
+  private Future<ForwardedResponse> renew(
+      Loop caller, long memberId, ForwardedRequest.RenewLeases leases) {
     Services leader = servicesIfLeader();
     if (leader == null) {
       return Future.succeededFuture(rejection(EtcdError.NOT_LEADER));
@@ -140,26 +139,27 @@ public final class LeaderRequestHandler {
     return leader
         .leases
         .renewForwarded(caller, ids, memberId, leases.getTerm())
-        .map(LeaderRequestHandler::renewed)
+        .map(LeaderRequestHandler::renewedResponse)
         .recover(LeaderRequestHandler::reject);
   }
 
-  private static Future<LeaderAnswer> reject(Throwable cause) {
+  private static Future<ForwardedResponse> reject(Throwable cause) {
     return cause instanceof EtcdException rejected
         ? Future.succeededFuture(rejection(rejected.error()))
         : Future.failedFuture(cause);
   }
 
-  private Future<LeaderAnswer> respond(Services leader, LeaderAsk request, long deadlineNs) {
+  private Future<ForwardedResponse> respond(
+      Services leader, ForwardedRequest request, long deadlineNs) {
     return switch (request.getBodyCase()) {
       case RENEW_LEASES -> renew(loop, request.getGreeting().getFrom(), request.getRenewLeases());
-      case REST_OF_LEASE ->
+      case LEASE_TTL_QUERY ->
           leader
               .leases
-              .remainingNs(loop, request.getRestOfLease().getId())
-              .map(LeaderRequestHandler::remainingTtl);
+              .remainingNs(loop, request.getLeaseTtlQuery().getId())
+              .map(LeaderRequestHandler::remainingTtlResponse);
       case PROMOTE_LEARNER -> {
-        LeaderAsk.PromoteLearner promote = request.getPromoteLearner();
+        ForwardedRequest.PromoteLearner promote = request.getPromoteLearner();
         Credentials credentials =
             Credentials.of(new Caller(promote.getUser(), promote.getAuthRevision()));
         CallContext context = new CallContext(loop, deadlineNs, credentials, false);
@@ -167,39 +167,41 @@ public final class LeaderRequestHandler {
         yield leader
             .cluster
             .promoteLocally(context, promote.getRequest())
-            .map(LeaderRequestHandler::promoted);
+            .map(LeaderRequestHandler::promotedResponse);
       }
-      case PROMOTE_NEWCOMER ->
+      case PROMOTE_SELF ->
           leader
-              .joiningMembers
+              .joinService
               .promote(request.getGreeting().getFrom(), deadlineNs)
-              .map(answer -> LeaderAnswer.newBuilder().setNewcomer(answer).build());
+              .map(answer -> ForwardedResponse.newBuilder().setSelfPromotion(answer).build());
       case BODY_NOT_SET -> Future.succeededFuture(rejection(EtcdError.NOT_LEADER));
     };
   }
 
-  private static LeaderAnswer renewed(long[] ttls) {
-    LeaderAnswer.Renewed.Builder renewed = LeaderAnswer.Renewed.newBuilder();
+  private static ForwardedResponse renewedResponse(long[] ttls) {
+    ForwardedResponse.Renewed.Builder renewed = ForwardedResponse.Renewed.newBuilder();
     for (long ttl : ttls) {
       renewed.addTtlSeconds(ttl);
     }
-    return LeaderAnswer.newBuilder().setRenewed(renewed).build();
+    return ForwardedResponse.newBuilder().setRenewed(renewed).build();
   }
 
-  private static LeaderAnswer remainingTtl(long remainingNs) {
-    return LeaderAnswer.newBuilder()
-        .setRest(LeaderAnswer.Rest.newBuilder().setRemainingNs(remainingNs))
+  private static ForwardedResponse remainingTtlResponse(long remainingNs) {
+    return ForwardedResponse.newBuilder()
+        .setRemainingTtl(ForwardedResponse.RemainingTtl.newBuilder().setRemainingNs(remainingNs))
         .build();
   }
 
-  private static LeaderAnswer promoted(MemberPromoteResponse response) {
-    return LeaderAnswer.newBuilder().setPromoted(response).build();
+  private static ForwardedResponse promotedResponse(MemberPromoteResponse response) {
+    return ForwardedResponse.newBuilder().setPromoted(response).build();
   }
 
-  private static LeaderAnswer rejection(WireError error) {
-    return LeaderAnswer.newBuilder()
-        .setRefusal(
-            LeaderAnswer.Refusal.newBuilder().setCode(error.code().number()).setText(error.text()))
+  private static ForwardedResponse rejection(WireError error) {
+    return ForwardedResponse.newBuilder()
+        .setRejection(
+            ForwardedResponse.Rejection.newBuilder()
+                .setCode(error.code().number())
+                .setText(error.text()))
         .build();
   }
 }

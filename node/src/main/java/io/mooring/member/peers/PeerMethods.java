@@ -1,15 +1,15 @@
 package io.mooring.member.peers;
 
 import com.google.protobuf.StringValue;
-import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.internalpb.CompareRequest;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
-import io.mooring.api.internalpb.PasswordsAnswer;
+import io.mooring.api.internalpb.CompareResponse;
+import io.mooring.api.internalpb.ForwardedRequest;
+import io.mooring.api.internalpb.ForwardedResponse;
+import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.PasswordsRequest;
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.RepairAnswer;
+import io.mooring.api.internalpb.PasswordsResponse;
 import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.api.internalpb.RepairResponse;
 import io.mooring.peer.PeerMethod;
 import io.mooring.peer.PeerMethod.Access;
 import java.util.List;
@@ -17,14 +17,14 @@ import java.util.List;
 /** The RPCs that members call on each other. {@code peer.proto} describes each one. */
 public final class PeerMethods {
 
-  static final PeerMethod<LeaderAsk, LeaderAnswer> ASK =
+  static final PeerMethod<ForwardedRequest, ForwardedResponse> ASK =
       PeerMethod.of(
               "Ask",
               Access.MEMBER,
-              LeaderAsk.getDefaultInstance(),
-              LeaderAnswer.getDefaultInstance())
+              ForwardedRequest.getDefaultInstance(),
+              ForwardedResponse.getDefaultInstance())
           .withGreetingField(
-              LeaderAsk::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
+              ForwardedRequest::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
 
   public static final PeerMethod<StringValue, StringValue> INQUIRE =
       PeerMethod.of(
@@ -33,12 +33,12 @@ public final class PeerMethods {
           StringValue.getDefaultInstance(),
           StringValue.getDefaultInstance());
 
-  public static final PeerMethod<CompareRequest, CompareAnswer> COMPARE =
+  public static final PeerMethod<CompareRequest, CompareResponse> COMPARE =
       PeerMethod.of(
               "Compare",
               Access.SAME_HISTORY,
               CompareRequest.getDefaultInstance(),
-              CompareAnswer.getDefaultInstance())
+              CompareResponse.getDefaultInstance())
           .withGreetingField(
               CompareRequest::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
 
@@ -46,28 +46,28 @@ public final class PeerMethods {
    * The response includes the reason for any rejection, because a corrupt member has no Raft stream
    * from which to learn that reason.
    */
-  public static final PeerMethod<RepairRequest, RepairAnswer> REPAIR =
+  public static final PeerMethod<RepairRequest, RepairResponse> REPAIR =
       PeerMethod.of(
               "Repair",
               Access.SAME_HISTORY,
               RepairRequest.getDefaultInstance(),
-              RepairAnswer.getDefaultInstance())
+              RepairResponse.getDefaultInstance())
           .withGreetingField(
               RepairRequest::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build())
           .withRejection(
               welcome ->
-                  RepairAnswer.newBuilder()
-                      .setObstacle(welcome.getText())
-                      .setRemoved(welcome.getRefusal() == PeerWelcome.Refusal.REMOVED)
+                  RepairResponse.newBuilder()
+                      .setFailureReason(welcome.getText())
+                      .setRemoved(welcome.getRejection() == GreetingResponse.Rejection.REMOVED)
                       .build());
 
   /** Requires mutual TLS: anyone who could forge the response could choose any user's password. */
-  static final PeerMethod<PasswordsRequest, PasswordsAnswer> PASSWORDS =
+  static final PeerMethod<PasswordsRequest, PasswordsResponse> PASSWORDS =
       PeerMethod.of(
               "Passwords",
               Access.MUTUAL_TLS,
               PasswordsRequest.getDefaultInstance(),
-              PasswordsAnswer.getDefaultInstance())
+              PasswordsResponse.getDefaultInstance())
           .withGreetingField(
               PasswordsRequest::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
 

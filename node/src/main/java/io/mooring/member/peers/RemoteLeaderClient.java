@@ -7,9 +7,9 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
-import io.mooring.api.internalpb.JoinAnswer;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.ForwardedRequest;
+import io.mooring.api.internalpb.ForwardedResponse;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Caller;
 import io.mooring.peer.PeerNetwork;
@@ -33,11 +33,12 @@ final class RemoteLeaderClient implements LeaderClient {
 
   @Override
   public Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs) {
-    LeaderAsk.RenewLeases.Builder renew = LeaderAsk.RenewLeases.newBuilder().setTerm(term);
+    ForwardedRequest.RenewLeases.Builder renew =
+        ForwardedRequest.RenewLeases.newBuilder().setTerm(term);
     for (long id : ids) {
       renew.addIds(id);
     }
-    return unwrap(forward(loop, leaderId, renew.build(), timeoutNs), LeaderAnswer::getRenewed)
+    return unwrap(forward(loop, leaderId, renew.build(), timeoutNs), ForwardedResponse::getRenewed)
         .compose(
             renewed -> {
               if (renewed.getTtlSecondsCount() != ids.length) {
@@ -50,18 +51,18 @@ final class RemoteLeaderClient implements LeaderClient {
   }
 
   /** Sends renewals on the Raft stream, or by gRPC if that stream is down or congested. */
-  private Future<LeaderAnswer> forward(
-      Loop loop, long leaderId, LeaderAsk.RenewLeases leases, long timeoutNs) {
+  private Future<ForwardedResponse> forward(
+      Loop loop, long leaderId, ForwardedRequest.RenewLeases leases, long timeoutNs) {
     return network
         .callOnStream(loop, leaderId, leases.toByteString(), timeoutNs)
         .compose(
             response -> {
               if (response.isEmpty()) {
-                LeaderAsk ask = LeaderAsk.newBuilder().setRenewLeases(leases).build();
+                ForwardedRequest ask = ForwardedRequest.newBuilder().setRenewLeases(leases).build();
                 return network.call(loop, leaderId, PeerMethods.ASK, ask, timeoutNs);
               }
               try {
-                return Future.succeededFuture(LeaderAnswer.parseFrom(response.get()));
+                return Future.succeededFuture(ForwardedResponse.parseFrom(response.get()));
               } catch (InvalidProtocolBufferException malformed) {
                 return Future.failedFuture(malformed);
               }
@@ -70,51 +71,52 @@ final class RemoteLeaderClient implements LeaderClient {
 
   @Override
   public Future<Long> remainingNs(Loop loop, long leaderId, long leaseId, long timeoutNs) {
-    LeaderAsk message =
-        LeaderAsk.newBuilder()
-            .setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(leaseId))
+    ForwardedRequest message =
+        ForwardedRequest.newBuilder()
+            .setLeaseTtlQuery(ForwardedRequest.LeaseTtlQuery.newBuilder().setId(leaseId))
             .build();
-    return send(loop, leaderId, message, timeoutNs, answer -> answer.getRest().getRemainingNs());
+    return send(
+        loop, leaderId, message, timeoutNs, answer -> answer.getRemainingTtl().getRemainingNs());
   }
 
   @Override
   public Future<MemberPromoteResponse> promote(
       Loop loop, long leaderId, Caller caller, MemberPromoteRequest request, long timeoutNs) {
-    LeaderAsk message =
-        LeaderAsk.newBuilder()
+    ForwardedRequest message =
+        ForwardedRequest.newBuilder()
             .setPromoteLearner(
-                LeaderAsk.PromoteLearner.newBuilder()
+                ForwardedRequest.PromoteLearner.newBuilder()
                     .setRequest(request)
                     .setUser(caller.user())
                     .setAuthRevision(caller.authRevision()))
             .build();
-    return send(loop, leaderId, message, timeoutNs, LeaderAnswer::getPromoted);
+    return send(loop, leaderId, message, timeoutNs, ForwardedResponse::getPromoted);
   }
 
   /** Asks the leader to promote this automatically joined member to a voter. */
-  Future<JoinAnswer> promoteSelf(Loop loop, long leaderId, long timeoutNs) {
-    LeaderAsk message =
-        LeaderAsk.newBuilder()
-            .setPromoteNewcomer(LeaderAsk.PromoteNewcomer.getDefaultInstance())
+  Future<JoinResponse> promoteSelf(Loop loop, long leaderId, long timeoutNs) {
+    ForwardedRequest message =
+        ForwardedRequest.newBuilder()
+            .setPromoteSelf(ForwardedRequest.PromoteSelf.getDefaultInstance())
             .build();
-    return send(loop, leaderId, message, timeoutNs, LeaderAnswer::getNewcomer);
+    return send(loop, leaderId, message, timeoutNs, ForwardedResponse::getSelfPromotion);
   }
 
   private <T> Future<T> send(
       Loop loop,
       long leaderId,
-      LeaderAsk message,
+      ForwardedRequest message,
       long timeoutNs,
-      Function<LeaderAnswer, T> extractor) {
+      Function<ForwardedResponse, T> extractor) {
     return unwrap(network.call(loop, leaderId, PeerMethods.ASK, message, timeoutNs), extractor);
   }
 
   private static <T> Future<T> unwrap(
-      Future<LeaderAnswer> sent, Function<LeaderAnswer, T> extractor) {
+      Future<ForwardedResponse> sent, Function<ForwardedResponse, T> extractor) {
     return sent.compose(
         answer ->
-            answer.hasRefusal()
-                ? Future.failedFuture(rejection(answer.getRefusal()).exception())
+            answer.hasRejection()
+                ? Future.failedFuture(toWireError(answer.getRejection()).exception())
                 : Future.succeededFuture(extractor.apply(answer)));
   }
 
@@ -122,7 +124,7 @@ final class RemoteLeaderClient implements LeaderClient {
    * Converts a rejection to an error. The errors that make the caller try the next leader are
    * recognized by their text. All others reach the client with their code and text.
    */
-  private static WireError rejection(LeaderAnswer.Refusal rejection) {
+  private static WireError toWireError(ForwardedResponse.Rejection rejection) {
     for (WireError known :
         List.of(EtcdError.NOT_LEADER, EtcdError.LEADER_CHANGED, EtcdError.NO_LEADER)) {
       if (known.text().equals(rejection.getText())) {

@@ -3,8 +3,8 @@ package io.mooring.member.peers;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DirectoryIds;
-import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.api.internalpb.RepairResponse;
 import io.mooring.config.NodeConfig;
 import io.mooring.damage.RepairSearch;
 import io.mooring.eventloop.VertxLoop;
@@ -58,27 +58,27 @@ public final class RepairNetwork implements RepairSearch.RepairRpcs {
     this.peerUrls = new TreeSet<>(peerUrls);
     this.self = ClusterNetwork.identity(config, identity.clusterId(), identity.memberId(), tls);
     this.descriptions = new JoiningMemberNetwork(loop, tls, config.timing().electionTimeoutNs());
-    NoOpListener none = new NoOpListener();
+    NoOpListener noOpListener = new NoOpListener();
     this.network =
         new PeerNetwork(
             loop,
             loop,
             self,
-            new DirectoryGuard(identity.memberId(), directories, none),
+            new DirectoryGuard(identity.memberId(), directories, noOpListener),
             ClusterNetwork.peerConfig(config),
-            none,
+            noOpListener,
             List.of());
     network.restrictToRepair();
   }
 
   /** Listens for snapshots. Thread-safe. */
   public Future<InternalListeners> listen(List<URI> urls, SnapshotSink sink) {
-    network.receiveSnapshots(sink);
+    network.setSnapshotSink(sink);
     return InternalListeners.start(loop, urls, self.tls(), network.endpoint());
   }
 
   @Override
-  public Future<List<Long>> members(long timeoutNs) {
+  public Future<List<Long>> fetchMemberIds(long timeoutNs) {
     return descriptions
         .describeAll(peerUrls, timeoutNs, (url, cause) -> {})
         .map(this::adoptLatestMembers);
@@ -100,7 +100,8 @@ public final class RepairNetwork implements RepairSearch.RepairRpcs {
   }
 
   @Override
-  public Future<RepairAnswer> ask(long memberId, RepairRequest request, long timeoutNs) {
+  public Future<RepairResponse> requestRepair(
+      long memberId, RepairRequest request, long timeoutNs) {
     return network.call(loop, memberId, PeerMethods.REPAIR, request, timeoutNs);
   }
 
@@ -113,21 +114,21 @@ public final class RepairNetwork implements RepairSearch.RepairRpcs {
   /** A no-op listener, because a network in repair mode produces none of these events. */
   private static final class NoOpListener implements PeerEvents, DirectoryGuard.Listener {
     @Override
-    public boolean received(List<Message> messages, long bytes) {
+    public boolean onMessages(List<Message> messages, long bytes) {
       return false;
     }
 
     @Override
-    public void unreachable(long memberId) {}
+    public void onUnreachable(long memberId) {}
 
     @Override
-    public void seemsDown(long memberId) {}
+    public void onSeemsDown(long memberId) {}
 
     @Override
-    public void removed() {}
+    public void onRemoved() {}
 
     @Override
-    public void rejectedAsDuplicate(long reporterId) {}
+    public void onRejectedAsDuplicate(long reporterId) {}
 
     @Override
     public List<Long> voters() {
@@ -135,12 +136,12 @@ public final class RepairNetwork implements RepairSearch.RepairRpcs {
     }
 
     @Override
-    public void changed(DirectoryIds ids) {}
+    public void onBindingsChanged(DirectoryIds ids) {}
 
     @Override
-    public void dataLost(long reporterId) {}
+    public void onDataLost(long reporterId) {}
 
     @Override
-    public void historyMismatch(List<Long> voterIds) {}
+    public void onHistoryMismatch(List<Long> voterIds) {}
   }
 }

@@ -194,8 +194,8 @@ public final class Admission implements Proposals {
   }
 
   /** Returns the cluster's limits, first remeasuring this member's heap if free heap is low. */
-  private ClusterLimits currentCapacity() {
-    if (capacity.limits().heapShort()) {
+  private ClusterLimits currentLimits() {
+    if (capacity.limits().isHeapLow()) {
       capacity.measureHeap();
     }
     return capacity.limits();
@@ -240,7 +240,7 @@ public final class Admission implements Proposals {
         return reserveTransactionMemory();
       }
       ClusterLimits limits = capacity.limits();
-      long maxBytes = limits.revisionBytes() / 100 * LARGE_WRITE_PERCENT;
+      long maxBytes = limits.maxRevisionHeapBytes() / 100 * LARGE_WRITE_PERCENT;
       if (command.getSerializedSize() > maxBytes) {
         return Future.failedFuture(new AdmissionErrors(shared.memberId, limits).tooLarge(maxBytes));
       }
@@ -250,7 +250,7 @@ public final class Admission implements Proposals {
       Reservation reservation =
           capacity.reserve((long) LARGE_PUT_FACTOR * command.getSerializedSize());
       return reservation == null
-          ? Future.failedFuture(tooLittleDisk())
+          ? Future.failedFuture(insufficientDiskError())
           : reserveTransactionMemory()
               .onComplete(done -> reservation.releaseAfterProposal(consensus));
     }
@@ -300,21 +300,22 @@ public final class Admission implements Proposals {
     }
 
     private Future<Outcome> checkLocalView() {
-      ClusterLimits limits = currentCapacity();
+      ClusterLimits limits = currentLimits();
       View view = consensus.view();
       EngineState state = view.engine().base().state();
-      long heapBytes = limits.deleteBytes() / 2;
-      long diskBytes = limits.diskBytes() / 2;
+      long maxHeapBytes = limits.maxDeleteHeapBytes() / 2;
+      long maxDiskBytes = limits.maxDiskBytes() / 2;
       // With a single voter, a linearizable read needs no round trip.
       if (view.members().voters().size() == 1
           || usesReserve()
-          || CostEstimate.worstCaseDiskBytes(state) > diskBytes) {
+          || CostEstimate.worstCaseDiskBytes(state) > maxDiskBytes) {
         return checkLinearizableView();
       }
       LagLimit limit =
           new LagLimit(
-              view.appliedIndex(), CostEstimate.logBytesWithin(Math.min(heapBytes, diskBytes)));
-      if (CostEstimate.worstCaseHeapBytes(state) <= heapBytes) {
+              view.appliedIndex(),
+              CostEstimate.maxLogBytesFor(Math.min(maxHeapBytes, maxDiskBytes)));
+      if (CostEstimate.worstCaseHeapBytes(state) <= maxHeapBytes) {
         return sendWithLagLimit(limit);
       }
       if (!isPermitted(view)) {
@@ -322,14 +323,14 @@ public final class Admission implements Proposals {
       }
       return shared
           .readers
-          .submit(loop, () -> fitsHeap(view, limits, heapBytes), EtcdError.TOO_MANY_REQUESTS)
+          .submit(loop, () -> fitsHeap(view, limits, maxHeapBytes), EtcdError.TOO_MANY_REQUESTS)
           .compose(fits -> fits ? sendWithLagLimit(limit) : checkLinearizableView());
     }
 
     /** Runs on a reader thread. */
-    private boolean fitsHeap(View view, ClusterLimits limits, long heapBytes) {
+    private boolean fitsHeap(View view, ClusterLimits limits, long maxHeapBytes) {
       try (Snapshot snapshot = view.engine().snapshot()) {
-        return new CostEstimate(snapshot, limits, heapBytes, UNLIMITED).add(footprint).fits();
+        return new CostEstimate(snapshot, limits, maxHeapBytes, UNLIMITED).add(footprint).fits();
       }
     }
 
@@ -363,14 +364,16 @@ public final class Admission implements Proposals {
     }
 
     private Future<Outcome> checkLimits(View view) {
-      ClusterLimits limits = currentCapacity();
+      ClusterLimits limits = currentLimits();
       EngineState state = view.engine().base().state();
-      long leaseBytes =
-          measuresLeases ? LeaseSizeLimit.largeBytes(limits) : LeaseSizeLimit.limitBytes(limits);
-      long safeBytes = Math.min(leaseBytes, limits.deleteBytes());
+      long leaseThresholdBytes =
+          measuresLeases
+              ? LeaseSizeLimit.largeThresholdBytes(limits)
+              : LeaseSizeLimit.fullThresholdBytes(limits);
+      long safeBytes = Math.min(leaseThresholdBytes, limits.maxDeleteHeapBytes());
       boolean heapAtRisk =
           !command.hasCompaction() && CostEstimate.worstCaseHeapBytes(state) > safeBytes;
-      boolean diskAtRisk = CostEstimate.worstCaseDiskBytes(state) > limits.diskBytes();
+      boolean diskAtRisk = CostEstimate.worstCaseDiskBytes(state) > limits.maxDiskBytes();
       if (!(heapAtRisk || diskAtRisk) || !isPermitted(view)) {
         return send();
       }
@@ -399,22 +402,23 @@ public final class Admission implements Proposals {
       AdmissionErrors errors = new AdmissionErrors(shared.memberId, limits);
       try (Snapshot snapshot = view.engine().snapshot()) {
         CostEstimate estimate =
-            new CostEstimate(snapshot, limits, limits.deleteBytes(), diskBytes).add(footprint);
+            new CostEstimate(snapshot, limits, limits.maxDeleteHeapBytes(), diskBytes)
+                .add(footprint);
         if (command.hasCompaction()) {
           estimate.addCompaction(command.getCompaction().getRevision());
         }
         if (!estimate.fits()) {
           throw estimate.exceedsHeap()
               ? errors.tooManyKeys(command, estimate.keys())
-              : errors.tooLittleDisk(command, estimate.keys(), diskBytes);
+              : errors.insufficientDisk(command, estimate.keys(), diskBytes);
         }
-        long fullLease =
+        long fullLeaseId =
             measuresLeases
                 ? shared.leaseSizeLimit.findFullLease(
                     footprint.puts(), view, snapshot, limits, nowNs)
                 : 0;
-        if (fullLease != 0) {
-          throw errors.leaseFull(fullLease);
+        if (fullLeaseId != 0) {
+          throw errors.leaseFull(fullLeaseId);
         }
         return estimate.diskBytes();
       }
@@ -431,9 +435,9 @@ public final class Admission implements Proposals {
       return send().onComplete(done -> reservation.releaseAfterProposal(consensus));
     }
 
-    private EtcdException tooLittleDisk() {
+    private EtcdException insufficientDiskError() {
       return new AdmissionErrors(shared.memberId, capacity.limits())
-          .tooLittleDisk(command, 0, capacity.availableDiskBytes());
+          .insufficientDisk(command, 0, capacity.availableDiskBytes());
     }
   }
 }

@@ -20,8 +20,8 @@ record AdmissionErrors(long memberId, ClusterCapacity.ClusterLimits limits) {
     return heapError(
         limits.deleteMemberId(),
         "the request changes too many keys at once for this member's heap"
-            + (limits.heapShort() ? ", much of which is in use by clients or the store; " : "; ")
-            + (limits.heapShort() && keys == 0 ? "compact to the latest revision, then " : "")
+            + (limits.isHeapLow() ? ", much of which is in use by clients or the store; " : "; ")
+            + (limits.isHeapLow() && keys == 0 ? "compact to the latest revision, then " : "")
             + (command.hasLeaseRevoke()
                 ? "delete the lease's keys first, in ranges of"
                 : "split it into requests of")
@@ -51,13 +51,13 @@ record AdmissionErrors(long memberId, ClusterCapacity.ClusterLimits limits) {
   /**
    * Uses FAILED_PRECONDITION, because RESOURCE_EXHAUSTED would make clients retry the same request.
    */
-  private EtcdException heapError(long smallestId, String reason) {
+  private EtcdException heapError(long limitingMemberId, String reason) {
     String text = "mooring: " + reason + ", or raise -Xmx on all members";
-    return new TransportError(Code.FAILED_PRECONDITION, text + limitedBySuffix(smallestId))
+    return new TransportError(Code.FAILED_PRECONDITION, text + limitedBySuffix(limitingMemberId))
         .exception();
   }
 
-  EtcdException tooLittleDisk(Command command, long keys, long limitBytes) {
+  EtcdException insufficientDisk(Command command, long keys, long limitBytes) {
     String what = "delete";
     String advice;
     if (command.hasPut()) {
@@ -89,9 +89,9 @@ record AdmissionErrors(long memberId, ClusterCapacity.ClusterLimits limits) {
         .exception();
   }
 
-  String limitedBySuffix(long smallestId) {
-    return smallestId == memberId
+  String limitedBySuffix(long limitingMemberId) {
+    return limitingMemberId == memberId
         ? ""
-        : String.format(Locale.ROOT, " (limited by member %x)", smallestId);
+        : String.format(Locale.ROOT, " (limited by member %x)", limitingMemberId);
   }
 }

@@ -50,7 +50,7 @@ public final class ClusterCapacity {
    * this member started. The disk space is a quarter of what a disk has left when the alarm is
    * raised.
    */
-  private static final MemberCapacity UNREPORTED =
+  private static final MemberCapacity UNREPORTED_CAPACITY =
       MemberCapacity.newBuilder()
           .setDiskBytes(32L << 20)
           .setDiskIndex(Long.MAX_VALUE)
@@ -61,7 +61,7 @@ public final class ClusterCapacity {
   private static final long SMALL_REVISION_BYTES = 1 << 20;
 
   private final long memberId;
-  private final long revisionBytes;
+  private final long maxRevisionHeapBytes;
   private final LongSupplier unlentBytes;
   private final SpaceQuota quota;
   private final Supplier<View> view;
@@ -79,26 +79,27 @@ public final class ClusterCapacity {
   /**
    * The lowest limits across all members. {@link MemberCapacity} explains the values.
    *
-   * @param revisionBytes the heap limit for one revision when none of that memory is borrowed
+   * @param maxRevisionHeapBytes the heap limit for one revision when none of that memory is
+   *     borrowed
    * @param heapMemberId the member with the smallest heap
-   * @param diskEngineRevisionBytes like {@code revisionBytes}, but only among members whose store
-   *     is on disk; {@link #UNLIMITED} if there are none
-   * @param diskEngineMemberId the member that sets {@code diskEngineRevisionBytes}
-   * @param deleteBytes the heap that one revision may use now
+   * @param diskEngineMaxRevisionBytes like {@code maxRevisionHeapBytes}, but only among members
+   *     whose store is on disk; {@link #UNLIMITED} if there are none
+   * @param diskEngineMemberId the member that sets {@code diskEngineMaxRevisionBytes}
+   * @param maxDeleteHeapBytes the heap that one revision may use now
    * @param deleteMemberId the member with the least heap left for a revision
    * @param diskMemberId the member with the fullest disk
    * @param diskIndex the last log index included in the measurements of both the fullest disk and
    *     this member's disk
    */
   record ClusterLimits(
-      long revisionBytes,
+      long maxRevisionHeapBytes,
       boolean limitsDeletes,
       long heapMemberId,
-      long diskEngineRevisionBytes,
+      long diskEngineMaxRevisionBytes,
       long diskEngineMemberId,
-      long deleteBytes,
+      long maxDeleteHeapBytes,
       long deleteMemberId,
-      long diskBytes,
+      long maxDiskBytes,
       boolean diskFull,
       long copiesBelow,
       long diskMemberId,
@@ -107,13 +108,13 @@ public final class ClusterCapacity {
     /**
      * Whether clients, tables or a heap-resident store are using some of the memory for a revision.
      */
-    boolean heapShort() {
-      return deleteBytes < revisionBytes;
+    boolean isHeapLow() {
+      return maxDeleteHeapBytes < maxRevisionHeapBytes;
     }
 
     /** Whether space is so short that even single-key deletes must be checked. */
     boolean checksEveryDelete() {
-      return diskFull || (heapShort() && deleteBytes < SMALL_REVISION_BYTES);
+      return diskFull || (isHeapLow() && maxDeleteHeapBytes < SMALL_REVISION_BYTES);
     }
   }
 
@@ -144,20 +145,20 @@ public final class ClusterCapacity {
   /**
    * Creates an instance that initially knows only this member, and assumes an unlimited disk.
    *
-   * @param revisionBytes the heap that one revision's changes may use on this member
+   * @param maxRevisionHeapBytes the heap that one revision's changes may use on this member
    * @param unlentBytes how much of that heap clients have not borrowed, or {@link #UNLIMITED} if
    *     they have borrowed nothing
    * @param view supplies this member's latest view
    */
   public ClusterCapacity(
       long memberId,
-      long revisionBytes,
+      long maxRevisionHeapBytes,
       LongSupplier unlentBytes,
       SpaceQuota quota,
       Supplier<View> view) {
     this.memberId = memberId;
     this.quota = quota;
-    this.revisionBytes = revisionBytes;
+    this.maxRevisionHeapBytes = maxRevisionHeapBytes;
     this.unlentBytes = unlentBytes;
     this.view = view;
     reports.put(memberId, ownReport(UNLIMITED, false, 0));
@@ -195,7 +196,7 @@ public final class ClusterCapacity {
    * in the report.
    */
   void recordDiskHeadroom(long bytes) {
-    diskLimitBytes = Math.min(UNLIMITED, StoreStats.liveBytes(view.get()) + bytes);
+    diskLimitBytes = Math.min(UNLIMITED, StoreStats.logicalBytes(view.get()) + bytes);
   }
 
   /**
@@ -214,13 +215,16 @@ public final class ClusterCapacity {
     // Deleting all keys can double the size of a heap-resident store. If the heap has no room for
     // that, deletes are limited to the remaining heap, as they are for an on-disk store.
     long storeBytes = engine.heapResident() ? engine.stats().heapBytes() : 0;
-    long leftBytes = HeapLimit.PROCESS.maxBytesWithTombstones() - storeBytes;
+    long remainingHeapBytes = HeapLimit.PROCESS.maxBytesWithTombstones() - storeBytes;
     long unlent = Math.max(SMALL_REVISION_BYTES, unborrowedBytes());
-    long freeBytes = storeBytes > leftBytes ? Math.min(unlent, Math.max(1, leftBytes)) : unlent;
+    long freeBytes =
+        storeBytes > remainingHeapBytes
+            ? Math.min(unlent, Math.max(1, remainingHeapBytes))
+            : unlent;
     MemberCapacity.Builder own =
         MemberCapacity.newBuilder()
-            .setRevisionLimitBytes(revisionBytes)
-            .setRevisionBytes(Math.min(revisionBytes, freeBytes))
+            .setRevisionLimitBytes(maxRevisionHeapBytes)
+            .setRevisionBytes(Math.min(maxRevisionHeapBytes, freeBytes))
             .setHeapResident(engine.heapResident() && freeBytes == UNLIMITED)
             .setDiskBytes(diskBytes)
             .setDiskFull(full)
@@ -239,15 +243,15 @@ public final class ClusterCapacity {
    */
   private long unborrowedBytes() {
     long bytes = unlentBytes.getAsLong();
-    long tableBytes = TableLimits.borrowedBytes(view.get(), revisionBytes);
-    return tableBytes == 0 ? bytes : Math.min(bytes, revisionBytes) - tableBytes;
+    long tableBytes = TableLimits.borrowedBytes(view.get(), maxRevisionHeapBytes);
+    return tableBytes == 0 ? bytes : Math.min(bytes, maxRevisionHeapBytes) - tableBytes;
   }
 
   /** Returns how many more bytes of keys and values fit in this member's own store. */
   public long ownHeadroomBytes() {
     View currentView = view.get();
     return Math.min(quota.limitBytes(currentView), diskLimitBytes)
-        - StoreStats.liveBytes(currentView);
+        - StoreStats.logicalBytes(currentView);
   }
 
   /** Returns what this member reports to the others. */
@@ -285,14 +289,15 @@ public final class ClusterCapacity {
     for (AlarmMember alarm : currentView.alarms().list(AlarmType.NOSPACE)) {
       long id = alarm.getMemberID();
       if (!reports.containsKey(id) && currentView.members().get(id) != null) {
-        disks.put(id, UNREPORTED);
+        disks.put(id, UNREPORTED_CAPACITY);
       }
     }
-    long heapBytes = revisionBytes;
+    long heapBytes = maxRevisionHeapBytes;
     long heapId = memberId;
-    long diskEngineBytes = currentView.engine().base().heapResident() ? UNLIMITED : revisionBytes;
+    long diskEngineBytes =
+        currentView.engine().base().heapResident() ? UNLIMITED : maxRevisionHeapBytes;
     long diskEngineId = memberId;
-    long deleteBytes = revisionBytes;
+    long deleteBytes = maxRevisionHeapBytes;
     long deleteId = memberId;
     boolean limitsDeletes = false;
     for (Map.Entry<Long, Report> each : reports.entrySet()) {
@@ -418,7 +423,7 @@ public final class ClusterCapacity {
   long availableDiskBytes() {
     // Read this before the limits, because update() releases reservations last.
     long reserved = reservedBytes.get();
-    return Math.max(0, limits().diskBytes - reserved);
+    return Math.max(0, limits().maxDiskBytes - reserved);
   }
 
   /** Reserves disk space, or returns null if not enough is available. */
@@ -426,7 +431,7 @@ public final class ClusterCapacity {
     long reserved;
     do {
       reserved = reservedBytes.get();
-      if (reserved + bytes > limits().diskBytes) {
+      if (reserved + bytes > limits().maxDiskBytes) {
         return null;
       }
     } while (!reservedBytes.compareAndSet(reserved, reserved + bytes));

@@ -118,7 +118,7 @@ public final class CostEstimate {
    * by more than {@code bytes}. The worst case is a transaction of tiny puts, each of which creates
    * a key to delete.
    */
-  static long logBytesWithin(long bytes) {
+  static long maxLogBytesFor(long bytes) {
     long perPut =
         Math.max(
             bulkDeleteHeapBytes(1, SMALLEST_PUT_BYTES), bulkDeleteDiskBytes(1, SMALLEST_PUT_BYTES));

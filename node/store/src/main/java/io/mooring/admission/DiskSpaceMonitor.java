@@ -63,7 +63,7 @@ public final class DiskSpaceMonitor extends Periodic {
   static final long LOG_FLOOR_BYTES = 32 * MEBIBYTE;
 
   /** While a disk is nearly full, the engine is asked to release space every five seconds. */
-  static final int RELEASE_CHECKS = 50;
+  static final int CHECKS_PER_RELEASE = 50;
 
   /** The alarm clears after ten seconds above the floor, even without a margin. */
   static final int RECOVERY_CHECKS = 100;
@@ -75,7 +75,7 @@ public final class DiskSpaceMonitor extends Periodic {
   private static final int OUTSIDE_FILES_DIVISOR = 4;
 
   /** Number of maximum-size requests that the log may have to accept before the alarm is raised. */
-  private static final int LARGE_REQUESTS = 2;
+  private static final int RESERVED_LARGE_REQUESTS = 2;
 
   /** Placeholder statistics for an engine that is being closed or replaced. */
   private static final EngineStats NO_ENGINE = new EngineStats(0, 0, 0, 0, 0, 0, 0, 0);
@@ -97,7 +97,7 @@ public final class DiskSpaceMonitor extends Periodic {
   private final long maxRequestBytes;
 
   /** Checks remaining until the engine is next asked to release space. */
-  private int checksToRelease = RELEASE_CHECKS;
+  private int checksUntilRelease = CHECKS_PER_RELEASE;
 
   /** Consecutive checks that found the disks above their floors, up to {@link #RECOVERY_CHECKS}. */
   private int checksAboveFloor;
@@ -260,14 +260,14 @@ public final class DiskSpaceMonitor extends Periodic {
     Disk fuller = engine.knownFreeBytes() <= log.knownFreeBytes() ? engine : log;
     totalBytes = fuller.totalBytes;
     freeBytes = fuller.knownFreeBytes();
-    boolean lacksSpace = nearlyFull && !exempt;
-    long deleteBytes =
-        Math.min(deleteBytes(engine, growthBytes), deleteBytes(limit, limitGrowthBytes));
-    long roomBytes = Math.min(headroomBytes(engine, stats), headroomBytes(limit, stats));
-    capacity.recordDiskHeadroom(exempt ? ClusterCapacity.UNLIMITED : roomBytes);
+    boolean needsAlarm = nearlyFull && !exempt;
+    long maxDeleteBytes =
+        Math.min(maxDeleteBytes(engine, growthBytes), maxDeleteBytes(limit, limitGrowthBytes));
+    long headroomBytes = Math.min(headroomBytes(engine, stats), headroomBytes(limit, stats));
+    capacity.recordDiskHeadroom(exempt ? ClusterCapacity.UNLIMITED : headroomBytes);
     capacity.recordDiskMeasurement(
-        nearlyFull && !lacksSpace ? ClusterCapacity.UNLIMITED : deleteBytes, lacksSpace, index);
-    if (lacksSpace && !full) {
+        nearlyFull && !needsAlarm ? ClusterCapacity.UNLIMITED : maxDeleteBytes, needsAlarm, index);
+    if (needsAlarm && !full) {
       LOG.warn(
           "{}; raising the NOSPACE alarm, so all members reject writes that need space. Delete keys"
               + " and compact, or add capacity",
@@ -282,11 +282,11 @@ public final class DiskSpaceMonitor extends Periodic {
     } else if (!nearlyFull && wasNearlyFull) {
       LOG.info("the store has space again: {} MiB free on disk", freeBytes / MEBIBYTE);
     }
-    full = lacksSpace;
+    full = needsAlarm;
     if (!nearlyFull) {
-      checksToRelease = RELEASE_CHECKS;
-    } else if (--checksToRelease == 0) {
-      checksToRelease = RELEASE_CHECKS;
+      checksUntilRelease = CHECKS_PER_RELEASE;
+    } else if (--checksUntilRelease == 0) {
+      checksUntilRelease = CHECKS_PER_RELEASE;
       release(engine.knownFreeBytes());
     }
   }
@@ -330,7 +330,7 @@ public final class DiskSpaceMonitor extends Periodic {
    * worst-case growth estimate, may exceed the free space. Small deletes are still allowed in that
    * case, because they are the only way to recover.
    */
-  private static long deleteBytes(Disk engine, long growthBytes) {
+  private static long maxDeleteBytes(Disk engine, long growthBytes) {
     if (engine.totalBytes == 0) {
       return ClusterCapacity.UNLIMITED;
     }
@@ -376,7 +376,7 @@ public final class DiskSpaceMonitor extends Periodic {
    * request instead.
    */
   private long largeEntryBytes(Disk engine, Disk log) {
-    long bytes = LARGE_REQUESTS * Math.max(0, maxRequestBytes - Limits.REQUEST_BYTES);
+    long bytes = RESERVED_LARGE_REQUESTS * Math.max(0, maxRequestBytes - Limits.REQUEST_BYTES);
     return engine.totalBytes == log.totalBytes ? 0 : Math.min(bytes, log.totalBytes / 2);
   }
 

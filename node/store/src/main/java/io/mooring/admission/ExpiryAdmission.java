@@ -39,7 +39,7 @@ final class ExpiryAdmission implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(ExpiryAdmission.class);
 
   /** Delay before an expired lease that did not fit is measured again. */
-  static final long POSTPONED_NS = TimeUnit.SECONDS.toNanos(5);
+  static final long POSTPONE_DELAY_NS = TimeUnit.SECONDS.toNanos(5);
 
   /** The leases that fit, and the disk space needed to delete their keys. */
   private record AdmittedLeases(List<Long> ids, long diskBytes) {}
@@ -65,20 +65,22 @@ final class ExpiryAdmission implements Proposals {
     View view = consensus.view();
     ClusterLimits limits = capacity.limits();
     EngineState state = view.engine().base().state();
-    boolean diskAtRisk = CostEstimate.worstCaseDiskBytes(state) > limits.diskBytes();
+    boolean diskAtRisk = CostEstimate.worstCaseDiskBytes(state) > limits.maxDiskBytes();
     boolean heapAtRisk = CostEstimate.worstCaseHeapBytes(state) > maxHeapBytesPerLease(limits);
     if (!diskAtRisk && !heapAtRisk) {
       return consensus.propose(loop, command, deadlineNs);
     }
-    if (loop.nowNs() - postponedAtNs >= POSTPONED_NS) {
+    if (loop.nowNs() - postponedAtNs >= POSTPONE_DELAY_NS) {
       postponed.clear();
     }
     List<Long> candidates = new ArrayList<>(command.getExpireLeases().getIdsList());
     candidates.removeAll(postponed);
-    long diskBytes = diskAtRisk ? capacity.availableDiskBytes() : UNLIMITED;
+    long maxDiskBytes = diskAtRisk ? capacity.availableDiskBytes() : UNLIMITED;
     return readers
         .submit(
-            loop, () -> measure(view, limits, candidates, diskBytes), EtcdError.TOO_MANY_REQUESTS)
+            loop,
+            () -> measure(view, limits, candidates, maxDiskBytes),
+            EtcdError.TOO_MANY_REQUESTS)
         .compose(
             fitting -> proposeFitting(loop, command, fitting, deadlineNs),
             // Busy reader threads must not keep leases alive if the disk has space (P22).
@@ -93,21 +95,22 @@ final class ExpiryAdmission implements Proposals {
    * entry, so each lease may use the whole limit.
    */
   private static long maxHeapBytesPerLease(ClusterLimits limits) {
-    return limits.heapShort() ? limits.deleteBytes() : UNLIMITED;
+    return limits.isHeapLow() ? limits.maxDeleteHeapBytes() : UNLIMITED;
   }
 
   /** Runs on a reader thread. */
   private static AdmittedLeases measure(
-      View view, ClusterLimits limits, List<Long> ids, long diskBytes) {
+      View view, ClusterLimits limits, List<Long> ids, long maxDiskBytes) {
     List<Long> fitting = new ArrayList<>();
     long usedBytes = 0;
     try (Snapshot snapshot = view.engine().snapshot()) {
       for (long id : ids) {
         CostEstimate lease =
-            new CostEstimate(snapshot, limits, maxHeapBytesPerLease(limits), diskBytes - usedBytes);
+            new CostEstimate(
+                snapshot, limits, maxHeapBytesPerLease(limits), maxDiskBytes - usedBytes);
         if (lease.addLease(id).fits()) {
           fitting.add(id);
-          usedBytes += diskBytes == UNLIMITED ? 0 : lease.diskBytes();
+          usedBytes += maxDiskBytes == UNLIMITED ? 0 : lease.diskBytes();
         }
       }
     }
@@ -122,7 +125,7 @@ final class ExpiryAdmission implements Proposals {
       if (fitting.ids.isEmpty()) {
         return Future.failedFuture(
             new AdmissionErrors(memberId, capacity.limits())
-                .tooLittleDisk(command, 0, capacity.availableDiskBytes()));
+                .insufficientDisk(command, 0, capacity.availableDiskBytes()));
       }
     }
     Command admitted =

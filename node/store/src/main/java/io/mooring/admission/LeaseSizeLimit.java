@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 final class LeaseSizeLimit {
 
   /** Average number of measurements while a lease grows from empty to the limit. */
-  private static final int SAMPLES = 64;
+  private static final int SAMPLES_PER_LIMIT = 64;
 
   /**
    * All members' {@link LeaseWindow}s together hold at most 1/32 of the heap limit for one
@@ -50,18 +50,18 @@ final class LeaseSizeLimit {
   private final Set<Long> largeLeaseIds = ConcurrentHashMap.newKeySet();
 
   /** Returns the heap cost at which a lease is full. */
-  static long limitBytes(ClusterLimits limits) {
-    return limits.revisionBytes() - limits.revisionBytes() / 8;
+  static long fullThresholdBytes(ClusterLimits limits) {
+    return limits.maxRevisionHeapBytes() - limits.maxRevisionHeapBytes() / 8;
   }
 
   /** Returns the heap cost at which a lease is large. */
-  static long largeBytes(ClusterLimits limits) {
-    return limits.revisionBytes() / LARGE_DIVISOR;
+  static long largeThresholdBytes(ClusterLimits limits) {
+    return limits.maxRevisionHeapBytes() / LARGE_DIVISOR;
   }
 
   /** Returns the size of one member's {@link LeaseWindow}. */
   static long windowBytes(ClusterLimits limits, int memberCount) {
-    return limits.revisionBytes() / WINDOW_DIVISOR / memberCount;
+    return limits.maxRevisionHeapBytes() / WINDOW_DIVISOR / memberCount;
   }
 
   /**
@@ -101,7 +101,8 @@ final class LeaseSizeLimit {
     }
     return bytes > 0
         && limits.limitsDeletes()
-        && random.nextDouble() * limits.revisionBytes() < (double) bytes * SAMPLES * memberCount;
+        && random.nextDouble() * limits.maxRevisionHeapBytes()
+            < (double) bytes * SAMPLES_PER_LIMIT * memberCount;
   }
 
   /**
@@ -137,9 +138,9 @@ final class LeaseSizeLimit {
     }
     fullLeaseMeasuredAtNs.replace(leaseId, nowNs); // keeps concurrent puts from measuring it too
     CostEstimate lease =
-        new CostEstimate(snapshot, limits, limitBytes(limits), ClusterCapacity.UNLIMITED)
+        new CostEstimate(snapshot, limits, fullThresholdBytes(limits), ClusterCapacity.UNLIMITED)
             .addLease(leaseId);
-    if (lease.heapBytes() >= largeBytes(limits)) {
+    if (lease.heapBytes() >= largeThresholdBytes(limits)) {
       largeLeaseIds.add(leaseId);
     } else {
       largeLeaseIds.remove(leaseId);

@@ -50,7 +50,7 @@ final class LeaseWindow {
    * The thread that increments this from 0 slides the window, including on behalf of threads that
    * increment it in the meantime.
    */
-  private final AtomicInteger slidesDue = new AtomicInteger();
+  private final AtomicInteger pendingSlides = new AtomicInteger();
 
   // Confined to the thread that is sliding the window.
   private final Deque<Slot> inFlight = new ArrayDeque<>();
@@ -84,7 +84,7 @@ final class LeaseWindow {
   }
 
   private void slide() {
-    if (slidesDue.getAndIncrement() > 0) {
+    if (pendingSlides.getAndIncrement() > 0) {
       return;
     }
     do {
@@ -97,7 +97,7 @@ final class LeaseWindow {
         inFlightBytes += next.bytes;
         next.entered.complete();
       }
-    } while (slidesDue.decrementAndGet() > 0);
+    } while (pendingSlides.decrementAndGet() > 0);
   }
 
   private boolean fits(Slot slot) {

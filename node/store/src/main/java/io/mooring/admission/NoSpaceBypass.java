@@ -56,15 +56,15 @@ public final class NoSpaceBypass {
   }
 
   /** The reserve is 1/16 of the store's size when it was first found full. */
-  private static final int GROWTH_DIVISOR = 16;
+  private static final int RESERVE_DIVISOR = 16;
 
-  private static final long MIN_BYTES = 1 << 20;
+  private static final long MIN_RESERVE_BYTES = 1 << 20;
 
   /**
    * Several attempts may be needed, because other members can raise their alarms at any time, and
    * concurrent commands can clear them.
    */
-  private static final int ATTEMPTS = 5;
+  private static final int MAX_ATTEMPTS = 5;
 
   private static final long NOT_FULL = -1;
 
@@ -95,7 +95,7 @@ public final class NoSpaceBypass {
   Future<Outcome> propose(
       Loop loop, Command command, long deadlineNs, ClientWrite write, Claim claim) {
     Future<Outcome> outcome = attempt(loop, command, deadlineNs, write, claim);
-    for (int i = 1; i < ATTEMPTS; i++) {
+    for (int i = 1; i < MAX_ATTEMPTS; i++) {
       outcome =
           outcome.compose(
               applied ->
@@ -134,7 +134,8 @@ public final class NoSpaceBypass {
     // follows.
     long reserveBytes =
         Math.min(
-            Math.max(MIN_BYTES, baseBytes / GROWTH_DIVISOR), capacity.availableDiskBytes() / 2);
+            Math.max(MIN_RESERVE_BYTES, baseBytes / RESERVE_DIVISOR),
+            capacity.availableDiskBytes() / 2);
     long allowedBytes = claim == Claim.REMOVAL ? reserveBytes : reserveBytes / 2;
     return Math.max(0, usedBytes - baseBytes) + bytes <= allowedBytes;
   }

@@ -31,9 +31,9 @@ import org.slf4j.LoggerFactory;
  *   <li>its own alarm, once its disks have space and part of its quota has been free for {@link
  *       #CLEAR_DELAY_NS};
  *   <li>while it is the leader, the alarms of members that were removed, or that have been
- *       unreachable or lagging for {@link #UNREACHABLE_NS}. A member is lagging if its log doesn't
- *       contain its own alarm yet. Such members cannot clear their alarms themselves, and will
- *       raise them again if they return with a full store.
+ *       unreachable or lagging for {@link #UNREACHABLE_CLEAR_DELAY_NS}. A member is lagging if its
+ *       log doesn't contain its own alarm yet. Such members cannot clear their alarms themselves,
+ *       and will raise them again if they return with a full store.
  * </ul>
  *
  * <p>An alarm with any other member ID was raised by an operator, and stays until the operator
@@ -60,7 +60,7 @@ public final class SpaceAlarms extends Periodic {
   static final long DEFRAGMENTING_CLEAR_DELAY_NS = 5_000_000_000L;
 
   /** How long a member must be unreachable or lagging before its alarm is cleared. */
-  static final long UNREACHABLE_NS = 10_000_000_000L;
+  static final long UNREACHABLE_CLEAR_DELAY_NS = 10_000_000_000L;
 
   /**
    * At least 1/16 of the quota must be free before the alarm is cleared. A write that does not fit
@@ -190,7 +190,9 @@ public final class SpaceAlarms extends Periodic {
     boolean lagging = matchIndex != MemberLinks.UNKNOWN && matchIndex < raisedAt;
     boolean absent = lagging || links.connectedNs(raisedBy) < 0;
     return hasSeemedObsoleteFor(
-        raisedBy, isLeader && view.members().get(raisedBy) != null && absent, UNREACHABLE_NS);
+        raisedBy,
+        isLeader && view.members().get(raisedBy) != null && absent,
+        UNREACHABLE_CLEAR_DELAY_NS);
   }
 
   static AlarmMember alarmOf(long memberId) {

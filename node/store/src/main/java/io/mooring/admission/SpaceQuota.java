@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * raise. The store is full when it reaches either limit. Heap that clients have borrowed from the
  * store counts as used.
  *
- * @param liveBytes the user-defined quota, or 0 for none
- * @param heapBytes the heap limit, or 0 for none
+ * @param maxLiveBytes the user-defined quota, or 0 for none
+ * @param maxHeapBytes the heap limit, or 0 for none
  * @param clients the clients that may borrow from that heap, or null if none can
  */
-public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares clients) {
+public record SpaceQuota(long maxLiveBytes, long maxHeapBytes, @Nullable ClientShares clients) {
 
   /** No quota. */
   public static final SpaceQuota NONE = new SpaceQuota(0, 0);
@@ -33,10 +33,10 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
    * Added to both terms of {@code store size / heap usage}, because that ratio is otherwise
    * meaningless for a nearly empty store.
    */
-  private static final double PRIOR_BYTES = 1 << 20;
+  private static final double SMOOTHING_BYTES = 1 << 20;
 
-  public SpaceQuota(long liveBytes, long heapBytes) {
-    this(liveBytes, heapBytes, null);
+  public SpaceQuota(long maxLiveBytes, long maxHeapBytes) {
+    this(maxLiveBytes, maxHeapBytes, null);
   }
 
   /**
@@ -49,20 +49,20 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
         Math.max(0, configuredBytes), engine.defaultQuotaBytes(resources.heapBytes()));
   }
 
-  public SpaceQuota lentTo(ClientShares borrowers) {
-    return new SpaceQuota(liveBytes, heapBytes, borrowers);
+  public SpaceQuota withBorrowers(ClientShares borrowers) {
+    return new SpaceQuota(maxLiveBytes, maxHeapBytes, borrowers);
   }
 
   /** Returns this quota as it would be if clients had borrowed nothing. */
   SpaceQuota withoutLoans() {
-    return new SpaceQuota(liveBytes, heapBytes);
+    return new SpaceQuota(maxLiveBytes, maxHeapBytes);
   }
 
   /** Returns the lower of the two limits, or 0 if neither is set. */
   public long bytes() {
-    return liveBytes == 0 || heapBytes == 0
-        ? Math.max(liveBytes, heapBytes)
-        : Math.min(liveBytes, heapBytes);
+    return maxLiveBytes == 0 || maxHeapBytes == 0
+        ? Math.max(maxLiveBytes, maxHeapBytes)
+        : Math.min(maxLiveBytes, maxHeapBytes);
   }
 
   /**
@@ -72,13 +72,13 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
    * @return {@link ClusterCapacity#UNLIMITED} if there is no limit
    */
   long limitBytes(View view) {
-    long limitBytes = liveBytes == 0 ? ClusterCapacity.UNLIMITED : liveBytes;
-    if (heapBytes == 0) {
+    long limitBytes = maxLiveBytes == 0 ? ClusterCapacity.UNLIMITED : maxLiveBytes;
+    if (maxHeapBytes == 0) {
       return limitBytes;
     }
-    long storeBytes = StoreStats.liveBytes(view);
+    long storeBytes = StoreStats.logicalBytes(view);
     long usedHeapBytes = view.engine().stats().heapBytes();
-    double bytesPerHeap = (storeBytes + PRIOR_BYTES) / (usedHeapBytes + PRIOR_BYTES);
+    double bytesPerHeap = (storeBytes + SMOOTHING_BYTES) / (usedHeapBytes + SMOOTHING_BYTES);
     return Math.min(limitBytes, storeBytes + (long) (freeHeapBytes(view) * bytesPerHeap));
   }
 
@@ -87,22 +87,22 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
    * blocks.
    */
   public long usedBytes(View view) {
-    if (heapBytes == 0) {
-      return StoreStats.liveBytes(view);
+    if (maxHeapBytes == 0) {
+      return StoreStats.logicalBytes(view);
     }
     long freeBytes = freeHeapBytes(view);
-    if (liveBytes > 0) {
-      freeBytes = Math.min(freeBytes, liveBytes - StoreStats.liveBytes(view));
+    if (maxLiveBytes > 0) {
+      freeBytes = Math.min(freeBytes, maxLiveBytes - StoreStats.logicalBytes(view));
     }
     return bytes() - freeBytes;
   }
 
   private long freeHeapBytes(View view) {
-    return heapBytes - lentBytes() - view.engine().stats().heapBytes();
+    return maxHeapBytes - lentBytes() - view.engine().stats().heapBytes();
   }
 
   private long lentBytes() {
-    return clients == null || heapBytes == 0 ? 0 : clients.ledger().lentBytes(MemoryUse.STORE);
+    return clients == null || maxHeapBytes == 0 ? 0 : clients.ledger().lentBytes(MemoryUse.STORE);
   }
 
   /**

@@ -56,7 +56,7 @@ public final class TableLimits {
   private static final int DELETE_UNITS = 4;
 
   /** The minimum for each limit, even if the revision limit is tiny. */
-  private static final long MIN_BYTES = 1 << 20;
+  private static final long MIN_LIMIT_BYTES = 1 << 20;
 
   /** A grant with a {@link NoSpaceBypass.Claim} may exceed the lease limit by 1/16. */
   private static final int CLAIM_DIVISOR = 16;
@@ -67,7 +67,7 @@ public final class TableLimits {
    */
   private static final int PASSWORD_HASH_BYTES = 256;
 
-  private final LogThrottle warnings = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
+  private final LogThrottle warningThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
   private final long memberId;
 
   TableLimits(long memberId) {
@@ -77,16 +77,17 @@ public final class TableLimits {
   /**
    * Returns how much of the memory for a revision the tables use. Cheap; never blocks.
    *
-   * @param revisionBytes this member's heap limit for one revision
+   * @param maxRevisionHeapBytes this member's heap limit for one revision
    */
-  public static long borrowedBytes(View view, long revisionBytes) {
+  public static long borrowedBytes(View view, long maxRevisionHeapBytes) {
     // A heap-resident engine counts leases as part of its store.
     long leaseBytes = view.engine().base().heapResident() ? 0 : view.leases().size() * LEASE_BYTES;
-    return Math.max(0, leaseBytes + view.auth().heapBytes() - bytes(revisionBytes, FREE_UNITS));
+    return Math.max(
+        0, leaseBytes + view.auth().heapBytes() - unitsToBytes(maxRevisionHeapBytes, FREE_UNITS));
   }
 
-  private static long bytes(long revisionBytes, int units) {
-    return Math.max(MIN_BYTES, revisionBytes / REVISION_UNITS * units);
+  private static long unitsToBytes(long maxRevisionHeapBytes, int units) {
+    return Math.max(MIN_LIMIT_BYTES, maxRevisionHeapBytes / REVISION_UNITS * units);
   }
 
   /** Returns the error for a command that would grow a table beyond its limit, or null. */
@@ -109,7 +110,7 @@ public final class TableLimits {
     if (details == null) {
       return null;
     }
-    if (warnings.tryAcquire(loop.nowNs())) {
+    if (warningThrottle.tryAcquire(loop.nowNs())) {
       LOG.warn("rejecting requests: too little space in the heap for {}", details);
     }
     return MooringError.TOO_LITTLE_SPACE.error("the heap for " + details).exception();
@@ -117,17 +118,18 @@ public final class TableLimits {
 
   private @Nullable String checkLeases(
       long count, NoSpaceBypass.Claim claim, ClusterLimits limits) {
-    long revisionBytes = limits.diskEngineRevisionBytes();
-    long limit = bytes(revisionBytes, LEASE_UNITS) / LEASE_BYTES;
+    long maxRevisionHeapBytes = limits.diskEngineMaxRevisionBytes();
+    long limit = unitsToBytes(maxRevisionHeapBytes, LEASE_UNITS) / LEASE_BYTES;
     if (count >= (claim == NoSpaceBypass.Claim.NONE ? limit : limit + limit / CLAIM_DIVISOR)) {
       return "leases: the limit is "
           + limit
           + "; revoke unused leases, attach several keys to one lease, or raise -Xmx on all members"
           + new AdmissionErrors(memberId, limits).limitedBySuffix(limits.diskEngineMemberId());
     }
-    boolean borrows = count * LEASE_BYTES >= bytes(revisionBytes, FREE_UNITS);
-    boolean heapShort = limits.deleteBytes() < bytes(limits.revisionBytes(), DELETE_UNITS);
-    if (borrows && heapShort && claim == NoSpaceBypass.Claim.NONE) {
+    boolean borrows = count * LEASE_BYTES >= unitsToBytes(maxRevisionHeapBytes, FREE_UNITS);
+    boolean heapLow =
+        limits.maxDeleteHeapBytes() < unitsToBytes(limits.maxRevisionHeapBytes(), DELETE_UNITS);
+    if (borrows && heapLow && claim == NoSpaceBypass.Claim.NONE) {
       return "leases: clients and "
           + count
           + " leases are using it; revoke unused leases, close unused watchers and connections, or"
@@ -145,7 +147,7 @@ public final class TableLimits {
               command.getUserChangePassword().getHashedPassword().length() > PASSWORD_HASH_BYTES;
           default -> false;
         };
-    long limitBytes = bytes(limits.revisionBytes(), AUTH_UNITS);
+    long limitBytes = unitsToBytes(limits.maxRevisionHeapBytes(), AUTH_UNITS);
     if (!grows || auth.heapBytes() + command.getSerializedSize() <= limitBytes) {
       return null;
     }

@@ -100,14 +100,14 @@ public final class ApplyDriver implements Applier {
   /**
    * The driver's limits and helper threads.
    *
-   * @param slowNs the duration above which a command is logged and counted as slow; most such
-   *     commands are large deletes
-   * @param previousMemory accounts for the previous values that a batch collects for watchers
+   * @param slowThresholdNs the duration above which a command is logged and counted as slow; most
+   *     such commands are large deletes
+   * @param prevKvMemory accounts for the previous values that a batch collects for watchers
    * @param prefetchThreads see {@link Prefetcher}
    */
   public record Settings(
-      long slowNs,
-      MemoryAccount previousMemory,
+      long slowThresholdNs,
+      MemoryAccount prevKvMemory,
       Executor prefetchThreads,
       LargeDeleteDriver.Config largeDeletes) {}
 
@@ -137,7 +137,7 @@ public final class ApplyDriver implements Applier {
   private final CompactionWaiters compactionWaiters = new CompactionWaiters();
   private final LargeDeleteDriver largeDeletes;
   private final Prefetcher prefetcher;
-  private final long slowNs;
+  private final long slowThresholdNs;
 
   private @Nullable WriteBatch batch;
   private int batchEntries;
@@ -167,8 +167,8 @@ public final class ApplyDriver implements Applier {
     this.pins = pins;
     this.listener = listener;
     this.fatal = fatal;
-    slowNs = settings.slowNs();
-    effects = new EffectsRecorder(settings.previousMemory());
+    slowThresholdNs = settings.slowThresholdNs();
+    effects = new EffectsRecorder(settings.prevKvMemory());
     prefetcher = new Prefetcher(settings.prefetchThreads());
     largeDeletes =
         new LargeDeleteDriver(settings.largeDeletes(), loop, new LargeDeleteWriter(), fatal);
@@ -182,7 +182,7 @@ public final class ApplyDriver implements Applier {
    * interrupted. Any thread.
    */
   public void start() {
-    loop.execute(() -> guarded(this::scheduleMaintenance));
+    loop.execute(() -> runGuardedStep(this::scheduleMaintenance));
   }
 
   /** Returns the latest view. Any thread. */
@@ -225,8 +225,8 @@ public final class ApplyDriver implements Applier {
    * Sets the sink for new tokens. Tokens issued before this call, such as during log replay, remain
    * unknown to this member, and their users must log in again. Any thread.
    */
-  public void sendTokensTo(TokenSink sink) {
-    effects.sendTokensTo(sink);
+  public void setTokenSink(TokenSink sink) {
+    effects.setTokenSink(sink);
   }
 
   @Override
@@ -235,10 +235,10 @@ public final class ApplyDriver implements Applier {
   }
 
   /** Called when the engine has physically removed everything below a revision. Any thread. */
-  public void reclaimed(long revision) {
+  public void onReclaimed(long revision) {
     loop.execute(
         () ->
-            guarded(
+            runGuardedStep(
                 () -> {
                   // Run maintenance first, because it updates the engine's size. While that size
                   // marks the store as full, there are no writes, so nothing else would update it.
@@ -254,7 +254,7 @@ public final class ApplyDriver implements Applier {
    * even if no other commit follows. Any thread.
    */
   public void onEngineFlushed() {
-    loop.execute(() -> guarded(this::scheduleMaintenance));
+    loop.execute(() -> runGuardedStep(this::scheduleMaintenance));
   }
 
   /**
@@ -266,7 +266,7 @@ public final class ApplyDriver implements Applier {
    */
   public Future<ViewSnapshot> takeSnapshot(Loop caller) {
     Reply<ViewSnapshot> reply = Reply.on(caller);
-    loop.execute(() -> guarded(() -> takeSnapshot(reply)));
+    loop.execute(() -> runGuardedStep(() -> takeSnapshot(reply)));
     return reply.promise().future();
   }
 
@@ -300,7 +300,7 @@ public final class ApplyDriver implements Applier {
    */
   public Future<View> replaceEngine(Loop caller, MvccEngine next) {
     Reply<View> reply = Reply.on(caller);
-    onRealEngine(
+    runOnRealEngine(
         () -> {
           Check.that(batch == null, "the engine was replaced during a batch (R24)");
           Machine restored = Machine.restore(next);
@@ -330,7 +330,7 @@ public final class ApplyDriver implements Applier {
    */
   public Future<View> copyEngine(Loop caller, UnaryOperator<MvccEngine> copier) {
     Reply<View> reply = Reply.on(caller);
-    onRealEngine(
+    runOnRealEngine(
         () -> {
           Check.that(batch == null, "the engine was copied during a batch (R24)");
           engine = copier.apply(engine);
@@ -356,7 +356,7 @@ public final class ApplyDriver implements Applier {
    */
   public Future<Long> stop(Loop caller) {
     Reply<Long> reply = Reply.on(caller);
-    onRealEngine(
+    runOnRealEngine(
         () -> {
           stopped = true;
           compactionWaiters.failAll(EtcdError.STOPPED);
@@ -372,8 +372,8 @@ public final class ApplyDriver implements Applier {
    * Runs a step once all entries that have arrived are in the real engine rather than a preview.
    * Any thread.
    */
-  private void onRealEngine(Runnable step) {
-    loop.execute(() -> guarded(() -> runOrDefer(step)));
+  private void runOnRealEngine(Runnable step) {
+    loop.execute(() -> runGuardedStep(() -> runOrDefer(step)));
   }
 
   private void runOrDefer(Runnable step) {
@@ -385,13 +385,13 @@ public final class ApplyDriver implements Applier {
   }
 
   private void receive(List<CommittedBatch> batches) {
-    guarded(
+    runGuardedStep(
         () -> {
-          prefetcher.beginTurn(batches, engine, anySinkWantsPrevKv());
+          prefetcher.startPrefetch(batches, engine, anySinkWantsPrevKv());
           for (CommittedBatch committed : batches) {
             applyAll(committed);
           }
-          prefetcher.endTurn();
+          prefetcher.cancelPendingReads();
           commit();
         });
   }
@@ -430,7 +430,7 @@ public final class ApplyDriver implements Applier {
     if (command != null) {
       List<DeleteTarget> targets = largeDeletes.targetsOf(command, machine, batch());
       if (!targets.isEmpty()) {
-        if (!largeDeletes.acceptsLarge()) {
+        if (!largeDeletes.acceptsLargeDelete()) {
           return false;
         }
         commit();
@@ -439,7 +439,7 @@ public final class ApplyDriver implements Applier {
       }
     }
     apply(entry, command, reply);
-    largeDeletes.applied(entry);
+    largeDeletes.onApplied(entry);
     return true;
   }
 
@@ -464,8 +464,8 @@ public final class ApplyDriver implements Applier {
     Outcome outcome = machine.apply(open, entry.index(), entry.term(), command, effects, budget);
     long tookNs = loop.nowNs() - beganNs;
     batchBytes += budget.spentBytes();
-    meter.applied(command.getBodyCase(), outcome.rejection() == null, tookNs);
-    if (tookNs > slowNs) {
+    meter.recordApplied(command.getBodyCase(), outcome.rejection() == null, tookNs);
+    if (tookNs > slowThresholdNs) {
       meter.slowCommands.increment();
       // This command delayed the later ones, so log it to explain their latency.
       LOG.warn(
@@ -494,13 +494,14 @@ public final class ApplyDriver implements Applier {
    * Pins the revisions that the outcome's deferred reads need, if it has any. The engine has not
    * committed any later command yet, so no compaction can have removed them.
    */
-  private Outcome pinDeferredReads(Outcome outcome, MvccEngine in) {
+  private Outcome pinDeferredReads(Outcome outcome, MvccEngine sourceEngine) {
     DeferredReads reads = outcome.deferred();
     if (reads == null) {
       return outcome;
     }
     PinRegistry.Pin pin =
-        pins.tryPin(in, reads.lowestRevision(), "deferred reply", loop.nowNs() + DEFERRED_PIN_NS);
+        pins.tryPin(
+            sourceEngine, reads.lowestRevision(), "deferred reply", loop.nowNs() + DEFERRED_PIN_NS);
     return outcome.withPin(Check.present(pin, "the revision of a deferred read is gone"));
   }
 
@@ -554,7 +555,7 @@ public final class ApplyDriver implements Applier {
     batchBytes = 0;
     long beganNs = loop.nowNs();
     EngineState state = machine.commit(open);
-    meter.committed(loop.nowNs() - beganNs, effects.putBytes());
+    meter.recordCommit(loop.nowNs() - beganNs, effects.putBytes());
     Check.that(state.appliedIndex() == machine.appliedIndex(), "engine and machine differ (S9)");
     Check.that(state.revision() == machine.revision(), "engine and machine differ (M11)");
     publish(unlisted);
@@ -566,10 +567,12 @@ public final class ApplyDriver implements Applier {
     View before = view;
     View newView = machine.view(engine);
     Check.that(newView.revision() >= before.revision(), "the revision went backward (M7)");
-    Check.that(newView.compactRevision() >= before.compactRevision(), "the compact revision went backward (M6)");
+    Check.that(
+        newView.compactRevision() >= before.compactRevision(),
+        "the compact revision went backward (M6)");
     view = newView;
     if (newView.compactRevision() > before.compactRevision()) {
-      meter.compactionBegan(newView.compactRevision(), loop.nowNs());
+      meter.recordCompactionStart(newView.compactRevision(), loop.nowNs());
     }
     DeleteCause cause = unlisted == null ? DeleteCause.UNKNOWN : effects.deleteCause();
     EventBatch events =
@@ -580,12 +583,12 @@ public final class ApplyDriver implements Applier {
       boolean ignored = sink.offer(events);
     }
     for (ConfigurationChange change : configurationChanges) {
-      listener.configChangeApplied(change.index(), change.accepted(), change.newView());
+      listener.onConfigChangeApplied(change.index(), change.accepted(), change.newView());
     }
     configurationChanges.clear();
     // This must precede the lease changes. Lease expiry looks up each granted lease in the Raft
     // event loop's view, so a lease that was not there yet would be dropped and never expire.
-    listener.applied(newView);
+    listener.onApplied(newView);
     LeaseDelta delta = effects.takeLeaseDelta(newView.appliedIndex());
     if (delta != null) {
       for (LeaseSink sink : leaseSinks) {
@@ -605,7 +608,7 @@ public final class ApplyDriver implements Applier {
   }
 
   private void releaseCompactionWaiters(long reclaimedRevision) {
-    meter.reclaimed(reclaimedRevision, loop.nowNs());
+    meter.recordReclaimed(reclaimedRevision, loop.nowNs());
     if (!compactionWaiters.isEmpty()) {
       compactionWaiters.release(reclaimedRevision);
       replies.flush();
@@ -615,7 +618,7 @@ public final class ApplyDriver implements Applier {
   private void scheduleMaintenance() {
     if (!maintenanceScheduled) {
       maintenanceScheduled = true;
-      loop.timer(MAINTAIN_PAUSE_NS, () -> guarded(this::maintain));
+      loop.timer(MAINTAIN_PAUSE_NS, () -> runGuardedStep(this::maintain));
     }
   }
 
@@ -629,12 +632,12 @@ public final class ApplyDriver implements Applier {
     } else if (view.compactRevision() > Math.max(1, engine.reclaimedRevision())) {
       // Poll, because nothing signals that a pin or snapshot was released, and a full store gets no
       // more commits.
-      reclaimRetry = loop.timer(RECLAIM_RETRY_NS, () -> guarded(this::scheduleMaintenance));
+      reclaimRetry = loop.timer(RECLAIM_RETRY_NS, () -> runGuardedStep(this::scheduleMaintenance));
     }
   }
 
   /** Runs a step unless the driver has stopped. An exception stops the driver and the member. */
-  private void guarded(Runnable step) {
+  private void runGuardedStep(Runnable step) {
     if (stopped) {
       return;
     }
@@ -653,7 +656,7 @@ public final class ApplyDriver implements Applier {
 
     @Override
     public void runGuarded(Runnable step) {
-      guarded(step);
+      runGuardedStep(step);
     }
 
     @Override
@@ -673,16 +676,16 @@ public final class ApplyDriver implements Applier {
     }
 
     @Override
-    public void previewBegan(Machine preview, MvccEngine previewEngine) {
+    public void onPreviewStarted(Machine preview, MvccEngine previewEngine) {
       meter.largeDeleteRunning(true);
       machine = preview;
       engine = previewEngine;
     }
 
     @Override
-    public void deleted(
+    public void onDeleted(
         Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine real, long tookNs) {
-      if (tookNs > slowNs) {
+      if (tookNs > slowThresholdNs) {
         LOG.info(
             "deleting the keys of revision {} took {} ms in the background",
             outcome.revision(),
@@ -695,7 +698,7 @@ public final class ApplyDriver implements Applier {
     }
 
     @Override
-    public void previewEnded(Machine real, MvccEngine realEngine) {
+    public void onPreviewEnded(Machine real, MvccEngine realEngine) {
       Check.that(
           real.appliedIndex() == machine.appliedIndex()
               && real.revision() == machine.revision()
@@ -719,10 +722,10 @@ public final class ApplyDriver implements Applier {
 
     private static final int MAX_WAITING = 1_024;
 
-    private record Waiting(long revision, Reply<Outcome> reply, Outcome outcome) {}
+    private record Waiter(long revision, Reply<Outcome> reply, Outcome outcome) {}
 
-    private final PriorityQueue<Waiting> waiting =
-        new PriorityQueue<>(Comparator.comparingLong(Waiting::revision));
+    private final PriorityQueue<Waiter> waiting =
+        new PriorityQueue<>(Comparator.comparingLong(Waiter::revision));
 
     boolean isEmpty() {
       return waiting.isEmpty();
@@ -733,12 +736,12 @@ public final class ApplyDriver implements Applier {
       if (waiting.size() == MAX_WAITING) {
         replies.fail(reply, EtcdError.TIMEOUT.exception());
       } else {
-        waiting.add(new Waiting(revision, reply, outcome));
+        waiting.add(new Waiter(revision, reply, outcome));
       }
     }
 
     void release(long reclaimedRevision) {
-      for (Waiting first = waiting.peek();
+      for (Waiter first = waiting.peek();
           first != null && first.revision() <= reclaimedRevision;
           first = waiting.peek()) {
         waiting.remove();
@@ -747,8 +750,8 @@ public final class ApplyDriver implements Applier {
     }
 
     void failAll(WireError rejection) {
-      for (Waiting one : waiting) {
-        replies.fail(one.reply(), rejection.exception());
+      for (Waiter waiter : waiting) {
+        replies.fail(waiter.reply(), rejection.exception());
       }
       waiting.clear();
     }

@@ -17,7 +17,7 @@ public final class ApplyMeter {
   private final Map<Command.BodyCase, DurationsByResult> applyNs =
       new EnumMap<>(Command.BodyCase.class);
 
-  /** The number of commands that took longer than {@link ApplyDriver.Settings#slowNs}. */
+  /** The number of commands that took longer than {@link ApplyDriver.Settings#slowThresholdNs}. */
   public final LongAdder slowCommands = new LongAdder();
 
   /** The total size of the keys and values put since startup. */
@@ -52,7 +52,7 @@ public final class ApplyMeter {
     }
   }
 
-  void applied(Command.BodyCase kind, boolean succeeded, long tookNs) {
+  void recordApplied(Command.BodyCase kind, boolean succeeded, long tookNs) {
     durations(kind).record(succeeded, tookNs);
   }
 
@@ -60,7 +60,7 @@ public final class ApplyMeter {
     return Check.present(applyNs.get(kind), "no duration histogram for this command type");
   }
 
-  void committed(long tookNs, long batchPutBytes) {
+  void recordCommit(long tookNs, long batchPutBytes) {
     commitNs.record(tookNs);
     putBytes.add(batchPutBytes);
   }
@@ -77,7 +77,7 @@ public final class ApplyMeter {
   /**
    * Records that a compaction was applied. If another is still running, the two are timed as one.
    */
-  void compactionBegan(long revision, long nowNs) {
+  void recordCompactionStart(long revision, long nowNs) {
     if (compactingTo == 0) {
       compactionBeganNs = nowNs;
     }
@@ -85,7 +85,7 @@ public final class ApplyMeter {
   }
 
   /** Records that the engine has removed everything below a revision. */
-  void reclaimed(long revision, long nowNs) {
+  void recordReclaimed(long revision, long nowNs) {
     if (compactingTo != 0 && revision >= compactingTo) {
       compactingTo = 0;
       compactionMs.record((nowNs - compactionBeganNs) / 1_000_000);
@@ -99,7 +99,7 @@ public final class ApplyMeter {
   }
 
   /** Returns the total time that this member has spent applying lease expirations. */
-  public long expiryNs() {
+  public long totalExpiryNs() {
     return durations(Command.BodyCase.EXPIRE_LEASES).succeeded.sum();
   }
 

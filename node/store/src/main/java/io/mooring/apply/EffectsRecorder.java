@@ -39,10 +39,10 @@ final class EffectsRecorder implements Effects {
   /**
    * Begins a batch.
    *
-   * @param withPrevious whether any watcher wants previous values
+   * @param withPrevKv whether any watcher wants previous values
    */
-  void begin(boolean withPrevious) {
-    maxPrevKvBytes = withPrevious ? prevKvMemory.capacityBytes() : 0;
+  void begin(boolean withPrevKv) {
+    maxPrevKvBytes = withPrevKv ? prevKvMemory.capacityBytes() : 0;
     changeBytes = 0;
     putBytes = 0;
     currentRevision = 0;
@@ -127,31 +127,31 @@ final class EffectsRecorder implements Effects {
   }
 
   @Override
-  public void leaseGranted(long leaseId, long ttlSeconds) {
-    add(LeaseDelta.Kind.GRANTED, leaseId, ttlSeconds);
+  public void onLeaseGranted(long leaseId, long ttlSeconds) {
+    addLeaseChange(LeaseDelta.Kind.GRANTED, leaseId, ttlSeconds);
   }
 
   @Override
-  public void leaseRevoked(long leaseId) {
-    add(LeaseDelta.Kind.REVOKED, leaseId, 0);
+  public void onLeaseRevoked(long leaseId) {
+    addLeaseChange(LeaseDelta.Kind.REVOKED, leaseId, 0);
   }
 
   @Override
-  public void leaseCheckpointed(long leaseId, long remainingSeconds) {
-    add(LeaseDelta.Kind.CHECKPOINTED, leaseId, remainingSeconds);
+  public void onLeaseCheckpointed(long leaseId, long remainingSeconds) {
+    addLeaseChange(LeaseDelta.Kind.CHECKPOINTED, leaseId, remainingSeconds);
   }
 
   /** Sets the sink for new tokens. Any thread. */
-  void sendTokensTo(TokenSink sink) {
+  void setTokenSink(TokenSink sink) {
     tokens = sink;
   }
 
   @Override
-  public void tokenIssued(long index, IssueToken token, long authRevision) {
-    tokens.issued(index, token, authRevision);
+  public void onTokenIssued(long index, IssueToken token, long authRevision) {
+    tokens.onIssued(index, token, authRevision);
   }
 
-  private void add(LeaseDelta.Kind kind, long leaseId, long ttlSeconds) {
+  private void addLeaseChange(LeaseDelta.Kind kind, long leaseId, long ttlSeconds) {
     leaseChanges.add(new LeaseDelta.Change(kind, leaseId, ttlSeconds));
   }
 

@@ -45,7 +45,7 @@ public final class Prefetcher {
   public static final int THREADS = 8;
 
   /** Maximum number of keys to prefetch for one lease or range. */
-  private static final int GROUP_KEYS = 4_096;
+  private static final int MAX_GROUP_KEYS = 4_096;
 
   private final Executor threads;
 
@@ -74,9 +74,9 @@ public final class Prefetcher {
   /**
    * Starts reading the keys of entries that are about to be applied, if the store is cold.
    *
-   * @param allValues whether watchers want the previous values
+   * @param withPrevKv whether watchers want the previous values
    */
-  void beginTurn(List<CommittedBatch> batches, MvccEngine engine, boolean allValues) {
+  void startPrefetch(List<CommittedBatch> batches, MvccEngine engine, boolean withPrevKv) {
     if (!engine.base().isCold()) {
       return;
     }
@@ -92,24 +92,24 @@ public final class Prefetcher {
       reads.poll(); // the apply thread will get to the first key sooner
     }
     waiting = reads;
-    startTasks(reads.size(), reads, engine, allValues);
+    startTasks(reads.size(), reads, engine, withPrevKv);
   }
 
-  private void startTasks(int readCount, Deque<Read> reads, MvccEngine engine, boolean allValues) {
+  private void startTasks(int readCount, Deque<Read> reads, MvccEngine engine, boolean withPrevKv) {
     for (int tasks = Math.min(THREADS, readCount); tasks > 0; tasks--) {
-      threads.execute(() -> readAll(reads, engine, allValues));
+      threads.execute(() -> readAll(reads, engine, withPrevKv));
     }
   }
 
   /** Discards the reads whose entries were applied before a thread took them. */
-  void endTurn() {
+  void cancelPendingReads() {
     if (waiting != null) {
       waiting.clear();
       waiting = null;
     }
   }
 
-  private void readAll(Deque<Read> reads, MvccEngine engine, boolean allValues) {
+  private void readAll(Deque<Read> reads, MvccEngine engine, boolean withPrevKv) {
     if (reads.isEmpty()) {
       return;
     }
@@ -120,11 +120,11 @@ public final class Prefetcher {
           for (int i = keys.size() - 1; i >= 0; i--) {
             reads.addFirst(new Key(ByteString.copyFrom(keys.get(i)), group.withValues()));
           }
-          startTasks(keys.size() - 1, reads, engine, allValues);
+          startTasks(keys.size() - 1, reads, engine, withPrevKv);
         } else if (read instanceof Key keyRead && !keyRead.key().isEmpty()) {
           // The state machine rejects an empty key, and an engine might treat one as a fault.
           snapshot.get(
-              keyRead.key().toByteArray(), Long.MAX_VALUE, allValues || keyRead.withValue());
+              keyRead.key().toByteArray(), Long.MAX_VALUE, withPrevKv || keyRead.withValue());
         }
       }
     } catch (RuntimeException e) {
@@ -147,7 +147,7 @@ public final class Prefetcher {
   private static List<byte[]> firstKeys(Snapshot snapshot, KeyRange range) {
     List<byte[]> keys = new ArrayList<>();
     try (VersionCursor cursor = snapshot.range(range.from(), range.to(), Long.MAX_VALUE)) {
-      while (keys.size() < GROUP_KEYS && cursor.next()) {
+      while (keys.size() < MAX_GROUP_KEYS && cursor.next()) {
         byte[] key = new byte[cursor.key().remaining()];
         cursor.key().duplicate().get(key);
         keys.add(key);
@@ -158,7 +158,7 @@ public final class Prefetcher {
 
   private static Read readOfLease(long id) {
     return new Group(
-        snapshot -> LeaseRows.attachedKeys(snapshot, id, LeaseRows.emptyValue(), GROUP_KEYS),
+        snapshot -> LeaseRows.attachedKeys(snapshot, id, LeaseRows.emptyValue(), MAX_GROUP_KEYS),
         false);
   }
 

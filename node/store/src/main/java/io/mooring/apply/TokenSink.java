@@ -12,5 +12,5 @@ public interface TokenSink {
    * @param index the command's log index
    * @param authRevision the auth revision at that index
    */
-  void issued(long index, IssueToken token, long authRevision);
+  void onIssued(long index, IssueToken token, long authRevision);
 }

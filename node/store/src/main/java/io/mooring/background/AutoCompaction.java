@@ -156,7 +156,7 @@ public final class AutoCompaction {
    * Reports restored samples and space-based compactions to {@code age}. Call before {@link
    * #start}.
    */
-  public AutoCompaction reportingTo(HistoryAge age) {
+  public AutoCompaction withHistoryAge(HistoryAge age) {
     historyAge = age;
     return this;
   }
@@ -170,7 +170,7 @@ public final class AutoCompaction {
    * Persists the samples in a file if the retention is at least an hour. A shorter retention
    * elapses between restarts anyway, and would need frequent writes. Call before {@link #start}.
    */
-  public AutoCompaction savingTo(CompactionSampleFile samplesAcrossRestarts) {
+  public AutoCompaction withSampleFile(CompactionSampleFile samplesAcrossRestarts) {
     if (periodic && retention >= HOUR_NS) {
       file = samplesAcrossRestarts;
     }
@@ -187,7 +187,7 @@ public final class AutoCompaction {
     }
     loop.execute(
         () -> {
-          List<Long> restored = file == null ? List.of() : file.restored(intervalNs());
+          List<Long> restored = file == null ? List.of() : file.restoredRevisions(intervalNs());
           restored.forEach(this::addSample);
           if (historyAge != null) {
             historyAge.restore(restored, intervalNs());

@@ -105,7 +105,7 @@ public final class ClusterReporter extends Periodic {
               "this is member {}; {}: {}",
               names.of(memberId),
               describeVoterCount(current),
-              join(current.list()));
+              formatMembers(current.list()));
         });
   }
 
@@ -140,13 +140,13 @@ public final class ClusterReporter extends Periodic {
   }
 
   private void warnNoLeader(long nowNs) {
-    long lastedNs = nowNs - leaderLostAtNs;
+    long leaderlessNs = nowNs - leaderLostAtNs;
     nextWarningNs =
-        nowNs + Math.min(MAX_REPEAT_WARNING_NS, Math.max(REPEAT_WARNING_NS, lastedNs / 6));
-    String since = warned ? "still no leader after " + seconds(lastedNs) : "no leader";
+        nowNs + Math.min(MAX_REPEAT_WARNING_NS, Math.max(REPEAT_WARNING_NS, leaderlessNs / 6));
+    String prefix = warned ? "still no leader after " + formatSeconds(leaderlessNs) : "no leader";
     LOG.warn(
         "{}: writes and linearizable reads are blocked ({}){}",
-        since,
+        prefix,
         describeReachability(),
         warned ? describeFailedRequests() : "");
     warned = true;
@@ -182,7 +182,7 @@ public final class ClusterReporter extends Periodic {
           "leader is now {}, term {}, after {} without one{}",
           leader,
           status.term(),
-          seconds(nowNs - leaderLostAtNs),
+          formatSeconds(nowNs - leaderLostAtNs),
           describeFailedRequests());
     } else {
       LOG.info("leader is now {}, term {}", leader, status.term());
@@ -251,7 +251,7 @@ public final class ClusterReporter extends Periodic {
     }
   }
 
-  private String join(List<Member> members) {
+  private String formatMembers(List<Member> members) {
     return String.join(
         ", ",
         members.stream()
@@ -264,7 +264,7 @@ public final class ClusterReporter extends Periodic {
     return "the cluster has " + (voters == 1 ? "1 voting member" : voters + " voting members");
   }
 
-  private static String seconds(long ns) {
+  private static String formatSeconds(long ns) {
     double seconds = ns / 1e9;
     return seconds < 10
         ? String.format(Locale.ROOT, "%.1f s", seconds)

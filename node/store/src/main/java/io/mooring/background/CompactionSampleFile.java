@@ -63,7 +63,7 @@ public final class CompactionSampleFile {
    * Returns the revisions that the previous run saved, or an empty list if it used a different
    * sampling interval.
    */
-  List<Long> restored(long intervalNs) {
+  List<Long> restoredRevisions(long intervalNs) {
     boolean usable = !numbersAtStart.isEmpty() && numbersAtStart.get(0) == intervalNs;
     return usable ? numbersAtStart.subList(1, numbersAtStart.size()) : List.of();
   }

@@ -21,10 +21,10 @@ public final class DiskSpaceReclaimer extends Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceReclaimer.class);
 
   /** Disk space is low when the spare space is less than 4 times the size of the engine's files. */
-  private static final int FILES_FACTOR = 4;
+  private static final int LOW_SPACE_FACTOR = 4;
 
   /** Defragment when the overhead exceeds 1/8 of the logical data size. */
-  private static final int GARBAGE_DIVISOR = 8;
+  private static final int MAX_OVERHEAD_DIVISOR = 8;
 
   private final Loop loop;
   private final ReaderPool blockingPool;
@@ -61,7 +61,7 @@ public final class DiskSpaceReclaimer extends Periodic {
     long reclaimed = engine.reclaimedRevision();
     if (releasing
         || reclaimed <= releasedRevision
-        || spareBytes.getAsLong() / FILES_FACTOR >= engine.stats().diskBytes()) {
+        || spareBytes.getAsLong() / LOW_SPACE_FACTOR >= engine.stats().diskBytes()) {
       return;
     }
     releasing = true;
@@ -82,7 +82,7 @@ public final class DiskSpaceReclaimer extends Periodic {
   private MvccEngine release(MvccEngine engine) {
     engine.releaseSpace(freeBytes.getAsLong());
     long dataBytes = engine.state().logicalBytes();
-    if (engine.stats().diskBytesInUse() > dataBytes + dataBytes / GARBAGE_DIVISOR) {
+    if (engine.stats().diskBytesInUse() > dataBytes + dataBytes / MAX_OVERHEAD_DIVISOR) {
       engine.defragment();
     }
     return engine;

@@ -30,7 +30,7 @@ public final class HistoryAge extends Periodic {
    * The gap between two samples may be up to 1/32 of their age, so a year takes about a thousand
    * samples.
    */
-  private static final int PRECISION = 32;
+  private static final int SAMPLE_GAP_DIVISOR = 32;
 
   /** The revision that was current at a given time. */
   private record Sample(long revision, long atNs) {}
@@ -107,7 +107,7 @@ public final class HistoryAge extends Periodic {
         continue;
       }
       long nextNs = all.get(i + 1).atNs;
-      if (nextNs - kept.get(kept.size() - 1).atNs > (nowNs - nextNs) / PRECISION) {
+      if (nextNs - kept.get(kept.size() - 1).atNs > (nowNs - nextNs) / SAMPLE_GAP_DIVISOR) {
         kept.add(all.get(i));
       }
     }

@@ -28,8 +28,8 @@ public final class HistorySizes {
   /** Running totals are spaced 1/1024 of the store size apart. */
   private static final int SPACING_DIVISOR = 1_024;
 
-  private static final int SLICE_CHANGES = 4_096;
-  private static final long SLICE_BYTES = 8 << 20;
+  private static final int MAX_SLICE_CHANGES = 4_096;
+  private static final long MAX_SLICE_BYTES = 8 << 20;
 
   /** The cumulative bytes that the changes up to a revision have turned into history. */
   record Total(long revision, long bytes) {}
@@ -81,7 +81,7 @@ public final class HistorySizes {
             newTotals.add(new Total(revision, bytes));
             revision = changes.modRevision();
           }
-          if (count == SLICE_CHANGES || bytes - start.bytes >= SLICE_BYTES) {
+          if (count == MAX_SLICE_CHANGES || bytes - start.bytes >= MAX_SLICE_BYTES) {
             Position end = new Position(new Revision(revision, changes.modSub()), bytes);
             return new Slice(state, restarted, newTotals, end, false);
           }

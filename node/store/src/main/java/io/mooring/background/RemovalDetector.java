@@ -23,7 +23,7 @@ public final class RemovalDetector extends Periodic {
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** The last voter campaigns within two election timeouts, and the third is a safety margin. */
-  private static final int LAST_VOTER_TIMEOUTS = 3;
+  private static final int LAST_VOTER_ELECTION_TIMEOUTS = 3;
 
   private final Loop loop;
   private final Consensus consensus;
@@ -31,10 +31,10 @@ public final class RemovalDetector extends Periodic {
   private final long electionTimeoutNs;
   private final Runnable onRemoved;
 
-  /** Whether the removal has been applied. If so, it is reported at {@link #reportNs}. */
+  /** Whether the removal has been applied. If so, it is reported at {@link #reportAtNs}. */
   private boolean removalSeen;
 
-  private long reportNs;
+  private long reportAtNs;
 
   /**
    * Creates the task, which is idle until {@link #start}.
@@ -56,13 +56,14 @@ public final class RemovalDetector extends Periodic {
   protected void tick() {
     MemberTable members = consensus.view().members();
     removalSeen &= members.wasRemoved(memberId); // during replay, a recovery may undo a removal
-    if (removalSeen && loop.nowNs() - reportNs >= 0) {
+    if (removalSeen && loop.nowNs() - reportAtNs >= 0) {
       stop();
       onRemoved.run();
     } else if (!removalSeen && members.wasRemoved(memberId)) {
       removalSeen = true;
       boolean lastVoter = members.voters().size() == 1;
-      reportNs = loop.nowNs() + (lastVoter ? LAST_VOTER_TIMEOUTS * electionTimeoutNs : 0);
+      reportAtNs =
+          loop.nowNs() + (lastVoter ? LAST_VOTER_ELECTION_TIMEOUTS * electionTimeoutNs : 0);
     }
   }
 }

@@ -40,15 +40,15 @@ public final class BackupKeys {
    * Visits the keys that exist at the backup's last revision, in key order, even if they do not all
    * fit in the heap.
    *
-   * @param heapBytes the memory limit. The file is read once for each batch of keys of this size
+   * @param maxHeapBytes the memory limit. The file is read once for each batch of keys of this size
    */
-  public static void forEach(Path file, long heapBytes, Consumer<KeyValue> each)
+  public static void forEach(Path file, long maxHeapBytes, Consumer<KeyValue> visitor)
       throws IOException {
     checkFile(file);
     for (ByteString next = ByteString.EMPTY; next != null; ) {
       ByteString from = next;
-      Pass pass = new Pass(key -> ORDER.compare(key, from) >= 0, heapBytes);
-      pass.read(file).values().forEach(each);
+      Pass pass = new Pass(key -> ORDER.compare(key, from) >= 0, maxHeapBytes);
+      pass.read(file).values().forEach(visitor);
       next = pass.end;
     }
   }
@@ -75,9 +75,9 @@ public final class BackupKeys {
      */
     private @Nullable ByteString end;
 
-    Pass(Predicate<ByteString> keyFilter, long heapBytes) {
+    Pass(Predicate<ByteString> keyFilter, long maxHeapBytes) {
       this.keyFilter = keyFilter;
-      this.freeBytes = heapBytes;
+      this.freeBytes = maxHeapBytes;
     }
 
     Map<ByteString, KeyValue> read(Path file) throws IOException {
@@ -89,12 +89,13 @@ public final class BackupKeys {
       return keys;
     }
 
-    private void applyChange(StoredRevision at, ByteBuffer value) throws IOException {
-      if (at.tombstone()) {
-        freeBytes += bytesOf(keys.remove(ByteString.copyFrom(KeyValues.deletedKey(at, value))));
+    private void applyChange(StoredRevision revision, ByteBuffer value) throws IOException {
+      if (revision.tombstone()) {
+        freeBytes +=
+            bytesOf(keys.remove(ByteString.copyFrom(KeyValues.deletedKey(revision, value))));
         return;
       }
-      KeyValue version = KeyValues.parse(at, value);
+      KeyValue version = KeyValues.parse(revision, value);
       ByteString key = version.getKey();
       if (keyFilter.test(key) && (end == null || ORDER.compare(key, end) < 0)) {
         freeBytes += bytesOf(keys.put(key, version)) - bytesOf(version);

@@ -46,7 +46,7 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
       return new BackupStatus(
           (int) crc.getValue(),
           count.revision,
-          count.isKeyBucket,
+          count.liveKeys,
           database.byteCount(),
           metadata.storageVersion());
     }
@@ -55,7 +55,7 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
   /** Formats the status as a single line, like etcdutl. */
   public String simple() {
     return String.format(
-        Locale.ROOT, "%x, %d, %d, %s, %s", hash, revision, totalKey, size(), version);
+        Locale.ROOT, "%x, %d, %d, %s, %s", hash, revision, totalKey, formatSize(), version);
   }
 
   /** Formats the status as JSON, like etcdutl. */
@@ -67,7 +67,9 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
   /** Formats the status as a table. */
   public String table() {
     String[] names = {"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"};
-    String[] values = {Integer.toHexString(hash), "" + revision, "" + totalKey, size(), version};
+    String[] values = {
+      Integer.toHexString(hash), "" + revision, "" + totalKey, formatSize(), version
+    };
     StringBuilder rule = new StringBuilder();
     StringBuilder head = new StringBuilder("│");
     StringBuilder row = new StringBuilder("│");
@@ -91,7 +93,7 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
    * Formats the size in SI units (powers of 1000), with one decimal below 10, such as {@code 20 kB}
    * or {@code 1.6 MB}.
    */
-  private String size() {
+  private String formatSize() {
     String[] units = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
     double value = totalSize;
     int unit = 0;
@@ -113,20 +115,20 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
    * at or below the compact revision.
    */
   private static final class LiveKeyCounter {
-    private final long compacted;
+    private final long compactRevision;
     private long revision;
-    private long isKeyBucket;
+    private long liveKeys;
 
-    LiveKeyCounter(long compacted) {
-      this.compacted = compacted;
+    LiveKeyCounter(long compactRevision) {
+      this.compactRevision = compactRevision;
     }
 
     void add(StoredRevision at, ByteBuffer value) throws IOException {
       revision = at.main();
       if (at.tombstone()) {
-        isKeyBucket -= at.main() > compacted ? 1 : 0;
-      } else if (at.main() <= compacted || KeyValues.parse(at, value).getVersion() == 1) {
-        isKeyBucket++;
+        liveKeys -= at.main() > compactRevision ? 1 : 0;
+      } else if (at.main() <= compactRevision || KeyValues.parse(at, value).getVersion() == 1) {
+        liveKeys++;
       }
     }
   }

@@ -99,7 +99,11 @@ final class BackupStream implements AutoCloseable {
     while (chunks.isEmpty() && !allPagesWritten) {
       if (Check.present(writingPass, "not prepared").next()) {
         Check.present(writer, "not prepared").finish();
-        Check.that(writtenBytes == fileBytes, "the bytes written differ from the computed file size", writtenBytes, fileBytes);
+        Check.that(
+            writtenBytes == fileBytes,
+            "the bytes written differ from the computed file size",
+            writtenBytes,
+            fileBytes);
         allPagesWritten = true;
       }
     }
@@ -107,7 +111,7 @@ final class BackupStream implements AutoCloseable {
       digestSent = true;
       byte[] hash = digest.digest();
       WireBuffer message = beginChunk(hash.length, 0).message;
-      message.bytes(hash, 0, hash.length);
+      message.writeBytes(hash, 0, hash.length);
       endMessage(message);
       return new OutgoingBackup.Batch(List.of(message), /* last= */ true);
     }
@@ -143,7 +147,7 @@ final class BackupStream implements AutoCloseable {
       }
       int missingBytes = chunk.blobOffset + chunk.blobBytes - chunk.message.size();
       int length = Math.min(pages.remaining(), missingBytes);
-      chunk.message.bytes(pages.slice(pages.position(), length));
+      chunk.message.writeBytes(pages.slice(pages.position(), length));
       pages.position(pages.position() + length);
       writtenBytes += length;
       partialChunk = length < missingBytes ? chunk : null;
@@ -156,36 +160,36 @@ final class BackupStream implements AutoCloseable {
 
   private Chunk beginChunk(int blobBytes, long remainingBytes) {
     WireBuffer message = new WireBuffer(blobBytes + version.length + FRAMING_BYTES);
-    message.int64Field(SnapshotResponse.REMAINING_BYTES_FIELD_NUMBER, remainingBytes);
-    message.delimited(SnapshotResponse.BLOB_FIELD_NUMBER, blobBytes);
+    message.writeInt64Field(SnapshotResponse.REMAINING_BYTES_FIELD_NUMBER, remainingBytes);
+    message.beginDelimitedField(SnapshotResponse.BLOB_FIELD_NUMBER, blobBytes);
     return new Chunk(message, message.size(), blobBytes);
   }
 
   private void endMessage(WireBuffer message) {
-    message.bytesField(SnapshotResponse.VERSION_FIELD_NUMBER, version);
+    message.writeBytesField(SnapshotResponse.VERSION_FIELD_NUMBER, version);
   }
 
   private final class SizerSink implements EtcdDatabase.Sink {
     @Override
-    public void bucket(byte[] name) {
-      sizer.bucket(name.length);
+    public void beginBucket(byte[] name) {
+      sizer.beginBucket(name.length);
     }
 
     @Override
-    public void entry(ByteBuffer key, ByteBuffer value) {
-      sizer.entry(key.remaining(), value.remaining());
+    public void addEntry(ByteBuffer key, ByteBuffer value) {
+      sizer.addEntry(key.remaining(), value.remaining());
     }
   }
 
   private record WriterSink(BoltWriter writer) implements EtcdDatabase.Sink {
     @Override
-    public void bucket(byte[] name) {
-      writer.bucket(name);
+    public void beginBucket(byte[] name) {
+      writer.beginBucket(name);
     }
 
     @Override
-    public void entry(ByteBuffer key, ByteBuffer value) {
-      writer.entry(key, value);
+    public void addEntry(ByteBuffer key, ByteBuffer value) {
+      writer.addEntry(key, value);
     }
   }
 }

@@ -56,13 +56,13 @@ final class DatabaseHash implements EtcdDatabase.Sink, AutoCloseable {
   }
 
   @Override
-  public void bucket(byte[] name) {
+  public void beginBucket(byte[] name) {
     inMeta = new String(name, StandardCharsets.UTF_8).equals(META);
     crc.append(ByteBuffer.wrap(name));
   }
 
   @Override
-  public void entry(ByteBuffer key, ByteBuffer value) {
+  public void addEntry(ByteBuffer key, ByteBuffer value) {
     if (!inMeta || !IGNORED.contains(StandardCharsets.UTF_8.decode(key.duplicate()).toString())) {
       crc.append(key);
       crc.append(value);

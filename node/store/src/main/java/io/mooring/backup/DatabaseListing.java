@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 /** One pass over the buckets of an {@link EtcdDatabase}, in slices. */
 final class DatabaseListing {
 
-  private static final int SLICE_LEASES = 20_000;
+  private static final int MAX_SLICE_LEASES = 20_000;
 
   private final EtcdDatabase.Sink sink;
 
@@ -34,17 +34,17 @@ final class DatabaseListing {
     steps.add(
         () -> {
           smallBuckets.listBeforeKeys(sink);
-          sink.bucket("key".getBytes(StandardCharsets.US_ASCII));
+          sink.beginBucket("key".getBytes(StandardCharsets.US_ASCII));
           return true;
         });
     steps.addAll(versions);
     steps.add(
         () -> {
-          sink.bucket("lease".getBytes(StandardCharsets.US_ASCII));
+          sink.beginBucket("lease".getBytes(StandardCharsets.US_ASCII));
           return true;
         });
-    steps.add(() -> leases(leases));
-    steps.add(() -> leases(negativeLeases)); // the file orders IDs as unsigned numbers
+    steps.add(() -> listLeases(leases));
+    steps.add(() -> listLeases(negativeLeases)); // the file orders IDs as unsigned numbers
     steps.add(
         () -> {
           smallBuckets.listAfterLeases(sink);
@@ -61,12 +61,12 @@ final class DatabaseListing {
     return steps.isEmpty();
   }
 
-  private boolean leases(TreeCursor<Lease> at) {
-    for (int entries = 0; entries < SLICE_LEASES; entries++) {
-      if (!at.next()) {
+  private boolean listLeases(TreeCursor<Lease> cursor) {
+    for (int entries = 0; entries < MAX_SLICE_LEASES; entries++) {
+      if (!cursor.next()) {
         return true;
       }
-      SmallBuckets.listLease(at.value(), sink);
+      SmallBuckets.listLease(cursor.value(), sink);
     }
     return false;
   }

@@ -181,7 +181,7 @@ public final class DatabaseLoader {
     database.read(
         "lease",
         (key, value) -> {
-          Lease lease = lease(value);
+          Lease lease = parseLease(value);
           leases.add(lease.id());
           putRow(Table.LEASE, LeaseRows.key(lease.id()), LeaseRows.value(lease));
         });
@@ -242,10 +242,10 @@ public final class DatabaseLoader {
       return;
     }
     try (Snapshot loaded = engine.snapshot();
-        VersionCursor at = loaded.range(new byte[] {0}, null, Long.MAX_VALUE)) {
-      while (at.next()) {
-        if (leases.contains(at.leaseId())) {
-          byte[] row = LeaseRows.attachment(at.leaseId(), Buffers.toArray(at.key()));
+        VersionCursor cursor = loaded.range(new byte[] {0}, null, Long.MAX_VALUE)) {
+      while (cursor.next()) {
+        if (leases.contains(cursor.leaseId())) {
+          byte[] row = LeaseRows.attachment(cursor.leaseId(), Buffers.toArray(cursor.key()));
           batch().tablePut(Table.LEASE_KEY, row, LeaseRows.emptyValue());
           openBatchBytes += CHANGE_BYTES + row.length;
           if (openBatchBytes > BATCH_BYTES) {
@@ -308,17 +308,17 @@ public final class DatabaseLoader {
     }
   }
 
-  private static Lease lease(ByteBuffer value) throws IOException {
+  private static Lease parseLease(ByteBuffer value) throws IOException {
     UnknownFieldSet fields = parse("lease", value, UnknownFieldSet::parseFrom);
-    long id = number(fields, 1);
-    long ttl = number(fields, 2);
+    long id = readVarintField(fields, 1);
+    long ttl = readVarintField(fields, 2);
     if (id == 0 || ttl < 1) {
       throw BoltReader.corrupt("lease " + Long.toHexString(id) + " with a TTL of " + ttl + " s");
     }
-    return new Lease(id, ttl, Math.max(0, number(fields, 3)), RESTORED_INDEX_AND_TERM);
+    return new Lease(id, ttl, Math.max(0, readVarintField(fields, 3)), RESTORED_INDEX_AND_TERM);
   }
 
-  private static long number(UnknownFieldSet fields, int field) {
+  private static long readVarintField(UnknownFieldSet fields, int field) {
     List<Long> values = fields.getField(field).getVarintList();
     return values.isEmpty() ? 0 : values.get(values.size() - 1);
   }

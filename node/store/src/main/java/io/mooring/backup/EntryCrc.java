@@ -60,9 +60,9 @@ final class EntryCrc implements AutoCloseable {
   }
 
   /** Appends the entry of a change, and returns its size in bytes. */
-  long appendChange(ChangeCursor at) {
-    ByteBuffer key = entry.revision(at);
-    ByteBuffer value = entry.value(at);
+  long appendChange(ChangeCursor cursor) {
+    ByteBuffer key = entry.encodeKey(cursor);
+    ByteBuffer value = entry.encodeValue(cursor);
     int byteCount = key.remaining() + value.remaining();
     append(key);
     append(value);
@@ -70,23 +70,23 @@ final class EntryCrc implements AutoCloseable {
   }
 
   /** Collects the entry of a version for {@link #appendCollected}, and returns its size. */
-  long collect(VersionCursor at) {
-    ByteBuffer key = entry.revision(at.modRevision(), at.modSub());
-    ByteBuffer value = at.payload();
+  long collect(VersionCursor cursor) {
+    ByteBuffer key = entry.encodeKey(cursor.modRevision(), cursor.modSub());
+    ByteBuffer value = cursor.payload();
     int byteCount = key.remaining() + value.remaining();
     versionCrc.reset();
     versionCrc.update(key);
     versionCrc.update(value);
     digest.clear().putInt(byteCount).putInt((int) versionCrc.getValue());
-    sorter.add(at.modRevision(), at.modSub(), digest.flip());
+    sorter.add(cursor.modRevision(), cursor.modSub(), digest.flip());
     return byteCount;
   }
 
   /** Appends the collected entries in revision order. Call it at most once. */
   void appendCollected() {
     flush();
-    for (RevisionSorter.Cursor at = sorter.cursor(); at.next(); ) {
-      ByteBuffer body = at.body();
+    for (RevisionSorter.Cursor cursor = sorter.cursor(); cursor.next(); ) {
+      ByteBuffer body = cursor.body();
       int byteCount = body.getInt();
       chain.append(body.getInt(), byteCount);
     }

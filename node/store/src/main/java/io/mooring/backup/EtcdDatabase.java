@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 final class EtcdDatabase implements AutoCloseable {
 
   /** Maximum number of entries per slice. */
-  private static final int SLICE_ENTRIES = 20_000;
+  private static final int MAX_SLICE_ENTRIES = 20_000;
 
   /** A slice ends once its values reach this size. */
-  private static final long SLICE_BYTES = 1 << 20;
+  private static final long MAX_SLICE_BYTES = 1 << 20;
 
   private final PinnedHistory pinned;
   private final HistoryScan history;
@@ -41,10 +41,10 @@ final class EtcdDatabase implements AutoCloseable {
   interface Sink {
 
     /** Starts the next bucket. */
-    void bucket(byte[] name);
+    void beginBucket(byte[] name);
 
     /** Adds an entry to the current bucket. The buffers are valid only during the call. */
-    void entry(ByteBuffer key, ByteBuffer value);
+    void addEntry(ByteBuffer key, ByteBuffer value);
   }
 
   /**
@@ -60,7 +60,8 @@ final class EtcdDatabase implements AutoCloseable {
     this.view = pinned.view();
     this.smallBuckets = new SmallBuckets(view, /* clusterVersion= */ null);
     this.sorter = new RevisionSorter(memoryBytes, directory);
-    this.unsorted = view.compactRevision() > 0 ? history.compactedVersions(this::sort) : null;
+    this.unsorted =
+        view.compactRevision() > 0 ? history.compactedVersions(this::addToSorter) : null;
   }
 
   /**
@@ -74,9 +75,9 @@ final class EtcdDatabase implements AutoCloseable {
     return unsorted == null;
   }
 
-  private long sort(VersionCursor at) {
-    ByteBuffer payload = at.payload();
-    sorter.add(at.modRevision(), at.modSub(), payload);
+  private long addToSorter(VersionCursor cursor) {
+    ByteBuffer payload = cursor.payload();
+    sorter.add(cursor.modRevision(), cursor.modSub(), payload);
     return payload.remaining();
   }
 
@@ -85,28 +86,30 @@ final class EtcdDatabase implements AutoCloseable {
     Check.that(unsorted == null, "list() called before the old versions were sorted");
     RevisionSorter.Cursor old = sorter.cursor();
     HistoryScan.ChangeScan changes =
-        history.new ChangeScan(view.compactRevision(), view.revision(), at -> listChange(at, sink));
+        history
+        .new ChangeScan(
+            view.compactRevision(), view.revision(), cursor -> listChange(cursor, sink));
     return new DatabaseListing(
         view, smallBuckets, sink, List.of(() -> listOldVersions(old, sink), changes::next));
   }
 
-  private boolean listOldVersions(RevisionSorter.Cursor at, Sink sink) {
+  private boolean listOldVersions(RevisionSorter.Cursor cursor, Sink sink) {
     long bytes = 0;
-    for (int entries = 0; entries < SLICE_ENTRIES && bytes < SLICE_BYTES; entries++) {
-      if (!at.next()) {
+    for (int entries = 0; entries < MAX_SLICE_ENTRIES && bytes < MAX_SLICE_BYTES; entries++) {
+      if (!cursor.next()) {
         return true;
       }
-      ByteBuffer payload = at.body();
+      ByteBuffer payload = cursor.body();
       bytes += payload.remaining();
-      sink.entry(entry.revision(at.main(), at.sub()), payload);
+      sink.addEntry(entry.encodeKey(cursor.main(), cursor.sub()), payload);
     }
     return false;
   }
 
-  private long listChange(ChangeCursor at, Sink sink) {
-    ByteBuffer value = entry.value(at);
+  private long listChange(ChangeCursor cursor, Sink sink) {
+    ByteBuffer value = entry.encodeValue(cursor);
     int byteCount = value.remaining();
-    sink.entry(entry.revision(at), value);
+    sink.addEntry(entry.encodeKey(cursor), value);
     return byteCount;
   }
 

@@ -15,10 +15,10 @@ final class HistoryScan {
   /**
    * Maximum number of records per slice, which frees the thread for other reads after about 10 ms.
    */
-  private static final int SLICE_RECORDS = 20_000;
+  private static final int MAX_SLICE_RECORDS = 20_000;
 
   /** A slice ends once its keys and values reach this size. */
-  private static final long SLICE_BYTES = 1 << 20;
+  private static final long MAX_SLICE_BYTES = 1 << 20;
 
   private static final byte[] FIRST_KEY = {0};
 
@@ -35,7 +35,8 @@ final class HistoryScan {
    */
   VersionScan compactedVersions(VersionSink sink) {
     long compacted = history.view().compactRevision();
-    return new VersionScan(compacted, at -> at.modRevision() == compacted ? 0 : sink.version(at));
+    return new VersionScan(
+        compacted, cursor -> cursor.modRevision() == compacted ? 0 : sink.accept(cursor));
   }
 
   interface VersionSink {
@@ -44,7 +45,7 @@ final class HistoryScan {
      *
      * @return the number of bytes read from it
      */
-    long version(VersionCursor at);
+    long accept(VersionCursor cursor);
   }
 
   interface ChangeSink {
@@ -53,7 +54,7 @@ final class HistoryScan {
      *
      * @return the number of bytes read from it
      */
-    long change(ChangeCursor at);
+    long accept(ChangeCursor cursor);
   }
 
   /** A resumable scan of the versions of all keys at one revision. */
@@ -70,22 +71,22 @@ final class HistoryScan {
     /** Reads the next slice. Returns true when the scan is done. */
     boolean next() {
       byte[] next =
-          history.read(atRevision, snapshot -> slice(snapshot.range(from, null, atRevision)));
+          history.read(atRevision, snapshot -> readSlice(snapshot.range(from, null, atRevision)));
       if (next != null) {
         from = next;
       }
       return next == null;
     }
 
-    private byte @Nullable [] slice(VersionCursor opened) {
-      try (VersionCursor at = opened) {
+    private byte @Nullable [] readSlice(VersionCursor opened) {
+      try (VersionCursor cursor = opened) {
         long bytes = 0;
-        for (int records = 1; at.next(); records++) {
-          bytes += sink.version(at);
-          if (records == SLICE_RECORDS || bytes >= SLICE_BYTES) {
-            int length = at.key().remaining();
+        for (int records = 1; cursor.next(); records++) {
+          bytes += sink.accept(cursor);
+          if (records == MAX_SLICE_RECORDS || bytes >= MAX_SLICE_BYTES) {
+            int length = cursor.key().remaining();
             byte[] key = new byte[length];
-            at.key().get(key);
+            cursor.key().get(key);
             return Arrays.copyOf(key, length + 1); // the key's immediate successor
           }
         }
@@ -111,16 +112,17 @@ final class HistoryScan {
     /** Reads the next slice. Returns true when the scan is done. */
     boolean next() {
       return next.main() > toMain
-          || history.read(next.main(), snapshot -> slice(history.changes(snapshot, next, toMain)));
+          || history.read(
+              next.main(), snapshot -> readSlice(history.changes(snapshot, next, toMain)));
     }
 
-    private boolean slice(ChangeCursor opened) {
-      try (ChangeCursor at = opened) {
+    private boolean readSlice(ChangeCursor opened) {
+      try (ChangeCursor cursor = opened) {
         long bytes = 0;
-        for (int records = 1; at.next(); records++) {
-          bytes += sink.change(at);
-          if (records == SLICE_RECORDS || bytes >= SLICE_BYTES) {
-            next = new Revision(at.modRevision(), at.modSub() + 1);
+        for (int records = 1; cursor.next(); records++) {
+          bytes += sink.accept(cursor);
+          if (records == MAX_SLICE_RECORDS || bytes >= MAX_SLICE_BYTES) {
+            next = new Revision(cursor.modRevision(), cursor.modSub() + 1);
             return false;
           }
         }

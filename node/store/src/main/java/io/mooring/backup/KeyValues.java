@@ -12,34 +12,35 @@ final class KeyValues {
   private KeyValues() {}
 
   /** Decodes and validates a version. The result does not share the buffer. */
-  static KeyValue parse(StoredRevision at, ByteBuffer value) throws BoltException {
+  static KeyValue parse(StoredRevision revision, ByteBuffer value) throws BoltException {
     try {
       KeyValue found = KeyValue.parseFrom(value.duplicate());
       boolean valid =
           !found.getKey().isEmpty()
               && found.getVersion() > 0
               && found.getCreateRevision() > 0
-              && found.getCreateRevision() <= at.main()
-              && found.getModRevision() == at.main();
+              && found.getCreateRevision() <= revision.main()
+              && found.getModRevision() == revision.main();
       if (valid) {
         return found;
       }
     } catch (InvalidProtocolBufferException e) {
-      throw BoltReader.corrupt("the value at revision " + at + ": " + e.getMessage());
+      throw BoltReader.corrupt("the value at revision " + revision + ": " + e.getMessage());
     }
-    throw BoltReader.corrupt("the value at revision " + at + " belongs to a different revision");
+    throw BoltReader.corrupt(
+        "the value at revision " + revision + " belongs to a different revision");
   }
 
   /** Decodes the value of a tombstone, which contains only a key. */
-  static byte[] deletedKey(StoredRevision at, ByteBuffer value) throws BoltException {
+  static byte[] deletedKey(StoredRevision revision, ByteBuffer value) throws BoltException {
     try {
       KeyValue found = KeyValue.parseFrom(value.duplicate());
       if (!found.getKey().isEmpty()) {
         return found.getKey().toByteArray();
       }
     } catch (InvalidProtocolBufferException e) {
-      throw BoltReader.corrupt("the delete at revision " + at + ": " + e.getMessage());
+      throw BoltReader.corrupt("the delete at revision " + revision + ": " + e.getMessage());
     }
-    throw BoltReader.corrupt("the delete at revision " + at + " has no key");
+    throw BoltReader.corrupt("the delete at revision " + revision + " has no key");
   }
 }

@@ -84,9 +84,9 @@ public record KvHash(int hash, long compactRevision, long revision) {
       return null;
     }
 
-    private long collectVersion(VersionCursor at) {
+    private long collectVersion(VersionCursor cursor) {
       keyFound = true;
-      return at.modRevision() > compactRevision ? 0 : crc.collect(at);
+      return cursor.modRevision() > compactRevision ? 0 : crc.collect(cursor);
     }
 
     @Override

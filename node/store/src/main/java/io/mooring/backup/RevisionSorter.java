@@ -33,12 +33,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RevisionSorter implements AutoCloseable {
 
-  private static final int SUB_AT = Long.BYTES;
-  private static final int LENGTH_AT = SUB_AT + Integer.BYTES;
-  private static final int HEADER_BYTES = LENGTH_AT + Integer.BYTES;
+  private static final int SUB_OFFSET = Long.BYTES;
+  private static final int LENGTH_OFFSET = SUB_OFFSET + Integer.BYTES;
+  private static final int HEADER_BYTES = LENGTH_OFFSET + Integer.BYTES;
   private static final int INITIAL_BUFFER_BYTES = 64 << 10;
-  private static final int LARGEST_BUFFER_BYTES = 256 << 10;
-  private static final int SMALLEST_BUFFER_BYTES = 4 << 10;
+  private static final int MAX_BUFFER_BYTES = 256 << 10;
+  private static final int MIN_BUFFER_BYTES = 4 << 10;
 
   /**
    * Disk space that the temporary file leaves free for the Raft log and the engine, which share the
@@ -116,9 +116,13 @@ public final class RevisionSorter implements AutoCloseable {
     List<Run> runs = new ArrayList<>();
     runs.add(new MemoryRun());
     int bufferBytes = memoryBytes / (spilledRuns.size() + 1);
-    bufferBytes = Math.max(SMALLEST_BUFFER_BYTES, Math.min(LARGEST_BUFFER_BYTES, bufferBytes));
+    bufferBytes = Math.max(MIN_BUFFER_BYTES, Math.min(MAX_BUFFER_BYTES, bufferBytes));
     for (SpilledRun run : spilledRuns) {
-      runs.add(new FileRun(Check.present(file, "runs were spilled, but the temporary file is not open"), run, bufferBytes));
+      runs.add(
+          new FileRun(
+              Check.present(file, "runs were spilled, but the temporary file is not open"),
+              run,
+              bufferBytes));
     }
     return new Cursor(runs);
   }
@@ -140,9 +144,9 @@ public final class RevisionSorter implements AutoCloseable {
     try {
       FileChannel to = openFile();
       long from = fileBytes;
-      ByteBuffer buffer = ByteBuffer.allocate(LARGEST_BUFFER_BYTES);
+      ByteBuffer buffer = ByteBuffer.allocate(MAX_BUFFER_BYTES);
       for (int i = 0; i < count; i++) {
-        int recordBytes = HEADER_BYTES + memory.getInt(offsets[i] + LENGTH_AT);
+        int recordBytes = HEADER_BYTES + memory.getInt(offsets[i] + LENGTH_OFFSET);
         if (buffer.remaining() < recordBytes) {
           write(to, buffer.flip());
           buffer.clear();
@@ -213,14 +217,16 @@ public final class RevisionSorter implements AutoCloseable {
     int a = left;
     int b = middle;
     for (int at = left; at < right; at++) {
-      boolean first = b == right || (a < middle && isBefore(from[a], from[b]));
-      to[at] = first ? from[a++] : from[b++];
+      boolean takeLeft = b == right || (a < middle && isBefore(from[a], from[b]));
+      to[at] = takeLeft ? from[a++] : from[b++];
     }
   }
 
   private boolean isBefore(int left, int right) {
     int byMain = Long.compare(memory.getLong(left), memory.getLong(right));
-    return byMain != 0 ? byMain < 0 : memory.getInt(left + SUB_AT) < memory.getInt(right + SUB_AT);
+    return byMain != 0
+        ? byMain < 0
+        : memory.getInt(left + SUB_OFFSET) < memory.getInt(right + SUB_OFFSET);
   }
 
   /** Merges all runs. */
@@ -263,16 +269,16 @@ public final class RevisionSorter implements AutoCloseable {
     }
 
     public long main() {
-      return at().main();
+      return currentRun().main();
     }
 
     public int sub() {
-      return at().sub();
+      return currentRun().sub();
     }
 
     /** Returns the current record's body, which is valid until the next call to {@link #next}. */
     public ByteBuffer body() {
-      return at().body(this);
+      return currentRun().body(this);
     }
 
     /** Returns the shared buffer, sized for a body that does not fit in its run's buffer. */
@@ -283,7 +289,7 @@ public final class RevisionSorter implements AutoCloseable {
       return large.clear().limit(byteCount);
     }
 
-    private Run at() {
+    private Run currentRun() {
       return Check.present(current, "no current record");
     }
   }
@@ -291,7 +297,7 @@ public final class RevisionSorter implements AutoCloseable {
   /** A sorted run, positioned at a record whose header is in the buffer. */
   private abstract static class Run {
     final ByteBuffer bytes;
-    int at;
+    int recordOffset;
 
     Run(ByteBuffer bytes) {
       this.bytes = bytes;
@@ -303,15 +309,15 @@ public final class RevisionSorter implements AutoCloseable {
     abstract ByteBuffer body(Cursor cursor);
 
     long main() {
-      return bytes.getLong(at);
+      return bytes.getLong(recordOffset);
     }
 
     int sub() {
-      return bytes.getInt(at + SUB_AT);
+      return bytes.getInt(recordOffset + SUB_OFFSET);
     }
 
     int bodyBytes() {
-      return bytes.getInt(at + LENGTH_AT);
+      return bytes.getInt(recordOffset + LENGTH_OFFSET);
     }
   }
 
@@ -327,13 +333,13 @@ public final class RevisionSorter implements AutoCloseable {
       if (position == count) {
         return false;
       }
-      at = offsets[position++];
+      recordOffset = offsets[position++];
       return true;
     }
 
     @Override
     ByteBuffer body(Cursor cursor) {
-      return bytes.slice(at + HEADER_BYTES, bodyBytes());
+      return bytes.slice(recordOffset + HEADER_BYTES, bodyBytes());
     }
   }
 
@@ -364,7 +370,7 @@ public final class RevisionSorter implements AutoCloseable {
       if (nextRecordOffset + HEADER_BYTES > bufferOffset + bytes.limit()) {
         fill(nextRecordOffset);
       }
-      at = (int) (nextRecordOffset - bufferOffset);
+      recordOffset = (int) (nextRecordOffset - bufferOffset);
       nextRecordOffset += HEADER_BYTES + bodyBytes();
       return true;
     }
@@ -378,10 +384,10 @@ public final class RevisionSorter implements AutoCloseable {
         return body;
       }
       if (nextRecordOffset > bufferOffset + bytes.limit()) {
-        fill(bufferOffset + at);
-        at = 0;
+        fill(bufferOffset + recordOffset);
+        recordOffset = 0;
       }
-      return bytes.slice(at + HEADER_BYTES, byteCount);
+      return bytes.slice(recordOffset + HEADER_BYTES, byteCount);
     }
 
     private void fill(long from) {

@@ -24,11 +24,11 @@ public final class ScanMeter {
 
   private volatile long lastBackupUnixSeconds;
 
-  void defragmentationBegan() {
+  void recordDefragmentationStart() {
     defragmentations.incrementAndGet();
   }
 
-  void defragmentationEnded(long tookNs, boolean succeeded) {
+  void recordDefragmentationEnd(long tookNs, boolean succeeded) {
     defragmentations.decrementAndGet();
     if (succeeded) {
       defragmentationNs.record(tookNs);

@@ -65,60 +65,60 @@ final class SmallBuckets {
 
   /** Lists the buckets that sort before {@code key}, in ascending order. */
   void listBeforeKeys(EtcdDatabase.Sink sink) {
-    Map<byte[], byte[]> alarms = sorted();
+    Map<byte[], byte[]> alarms = newSortedMap();
     for (AlarmMember alarm : view.alarms().list(AlarmType.NONE)) {
       alarms.put(alarm.toByteArray(), NOTHING);
     }
     list("alarm", alarms, sink);
     list("auth", auth(), sink);
-    Map<byte[], byte[]> roles = sorted();
+    Map<byte[], byte[]> roles = newSortedMap();
     for (String name : view.auth().roleNames()) {
       Role role = Check.present(view.auth().role(name), "a listed role is missing");
       roles.put(role.getName().toByteArray(), role.toByteArray());
     }
     list("authRoles", roles, sink);
-    Map<byte[], byte[]> users = sorted();
+    Map<byte[], byte[]> users = newSortedMap();
     for (String name : view.auth().userNames()) {
       User user = Check.present(view.auth().user(name), "a listed user is missing");
       users.put(user.getName().toByteArray(), user.toByteArray());
     }
     list("authUsers", users, sink);
-    Map<byte[], byte[]> cluster = sorted();
+    Map<byte[], byte[]> cluster = newSortedMap();
     if (clusterVersion != null) {
-      cluster.put(text("clusterVersion"), text(clusterVersion));
+      cluster.put(utf8("clusterVersion"), utf8(clusterVersion));
     }
     list("cluster", cluster, sink);
   }
 
   private Map<byte[], byte[]> auth() {
     AuthTable table = view.auth();
-    Map<byte[], byte[]> auth = sorted();
+    Map<byte[], byte[]> auth = newSortedMap();
     if (table.enabled() || table.state().getDisabledRevision() > 0) {
-      auth.put(text("authEnabled"), new byte[] {(byte) (table.enabled() ? 1 : 0)});
+      auth.put(utf8("authEnabled"), new byte[] {(byte) (table.enabled() ? 1 : 0)});
     }
-    auth.put(text("authRevision"), number(table.revision()));
+    auth.put(utf8("authRevision"), bigEndian(table.revision()));
     return auth;
   }
 
   /** Adds an entry to the {@code lease} bucket. */
   static void listLease(Lease lease, EtcdDatabase.Sink sink) {
     WireBuffer value = new WireBuffer(3 * 11);
-    value.int64Field(1, lease.id());
-    value.int64Field(2, lease.ttlSeconds());
-    value.int64Field(3, lease.remainingSeconds());
-    sink.entry(ByteBuffer.wrap(number(lease.id())), ByteBuffer.wrap(value.toByteArray()));
+    value.writeInt64Field(1, lease.id());
+    value.writeInt64Field(2, lease.ttlSeconds());
+    value.writeInt64Field(3, lease.remainingSeconds());
+    sink.addEntry(ByteBuffer.wrap(bigEndian(lease.id())), ByteBuffer.wrap(value.toByteArray()));
   }
 
   /** Lists the buckets that sort after {@code lease}, in ascending order. */
   void listAfterLeases(EtcdDatabase.Sink sink) {
-    Map<byte[], byte[]> members = sorted();
+    Map<byte[], byte[]> members = newSortedMap();
     for (Member member : view.members().list()) {
-      members.put(text(Long.toHexString(member.getID())), text(json(member).encode()));
+      members.put(utf8(Long.toHexString(member.getID())), utf8(json(member).encode()));
     }
     list("members", members, sink);
-    Map<byte[], byte[]> removed = sorted();
+    Map<byte[], byte[]> removed = newSortedMap();
     for (long id : view.members().removed()) {
-      removed.put(text(Long.toHexString(id)), text("removed"));
+      removed.put(utf8(Long.toHexString(id)), utf8("removed"));
     }
     list("members_removed", removed, sink);
     list("meta", meta(), sink);
@@ -129,14 +129,14 @@ final class SmallBuckets {
     if (!view.members().learners().isEmpty()) {
       configuration.put("learners", ids(view.members().learners()));
     }
-    Map<byte[], byte[]> meta = sorted();
-    meta.put(text("confState"), text(configuration.put("auto_leave", false).encode()));
-    meta.put(text("consistent_index"), number(view.appliedIndex()));
-    meta.put(text("term"), number(view.appliedTerm()));
+    Map<byte[], byte[]> meta = newSortedMap();
+    meta.put(utf8("confState"), utf8(configuration.put("auto_leave", false).encode()));
+    meta.put(utf8("consistent_index"), bigEndian(view.appliedIndex()));
+    meta.put(utf8("term"), bigEndian(view.appliedTerm()));
     if (view.compactRevision() >= 0) {
-      byte[] revision = Buffers.toArray(new StoredEntry().revision(view.compactRevision(), 0));
-      meta.put(text("finishedCompactRev"), revision);
-      meta.put(text("scheduledCompactRev"), revision);
+      byte[] revision = Buffers.toArray(new StoredEntry().encodeKey(view.compactRevision(), 0));
+      meta.put(utf8("finishedCompactRev"), revision);
+      meta.put(utf8("scheduledCompactRev"), revision);
     }
     return meta;
   }
@@ -167,20 +167,20 @@ final class SmallBuckets {
     return new BigInteger(Long.toUnsignedString(id));
   }
 
-  private static Map<byte[], byte[]> sorted() {
+  private static Map<byte[], byte[]> newSortedMap() {
     return new TreeMap<>(Arrays::compareUnsigned);
   }
 
-  private static byte[] number(long value) {
+  private static byte[] bigEndian(long value) {
     return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
   }
 
-  private static byte[] text(String value) {
+  private static byte[] utf8(String value) {
     return value.getBytes(StandardCharsets.UTF_8);
   }
 
   private static void list(String bucket, Map<byte[], byte[]> entries, EtcdDatabase.Sink sink) {
-    sink.bucket(text(bucket));
-    entries.forEach((key, value) -> sink.entry(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
+    sink.beginBucket(utf8(bucket));
+    entries.forEach((key, value) -> sink.addEntry(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
   }
 }

@@ -36,7 +36,7 @@ public final class StoreScans {
    * How long a scan's history stays pinned after a slice is submitted. A slice only ever waits for
    * a free thread.
    */
-  private static final long PIN_NS = TimeUnit.MINUTES.toNanos(1);
+  private static final long PIN_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(1);
 
   /** The delay before retrying a close that the reader pool rejected. */
   private static final long CLOSE_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -191,7 +191,7 @@ public final class StoreScans {
     }
     ReaderPool coldReaders = readers::offerCold; // there may be only two regular reader threads
     long beganNs = loop.nowNs();
-    meter.defragmentationBegan();
+    meter.recordDefragmentationStart();
     return coldReaders
         .submit(loop, () -> defragment(view.engine()), EtcdError.TOO_MANY_REQUESTS)
         .compose(bytesBefore -> rewrite.run(loop, bytesBefore))
@@ -199,7 +199,7 @@ public final class StoreScans {
         .andThen(
             done -> {
               running.decrementAndGet();
-              meter.defragmentationEnded(loop.nowNs() - beganNs, done.succeeded());
+              meter.recordDefragmentationEnd(loop.nowNs() - beganNs, done.succeeded());
             });
   }
 
@@ -241,7 +241,8 @@ public final class StoreScans {
       return null;
     }
     PinnedHistory history =
-        PinnedHistory.of(view, pins, readers, owner, loop.nowNs() + PIN_NS, this::releaseSlot);
+        PinnedHistory.of(
+            view, pins, readers, owner, loop.nowNs() + PIN_TIMEOUT_NS, this::releaseSlot);
     if (history == null) {
       releaseSlot();
     }
@@ -290,7 +291,7 @@ public final class StoreScans {
       promise.fail(EtcdError.REQUEST_CANCELED.exception());
       return;
     }
-    extendPin.accept(loop.nowNs() + PIN_NS);
+    extendPin.accept(loop.nowNs() + PIN_TIMEOUT_NS);
     readers
         .submit(loop, slice, EtcdError.TOO_MANY_REQUESTS)
         .onFailure(promise::fail)

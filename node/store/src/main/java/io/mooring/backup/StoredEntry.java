@@ -24,14 +24,14 @@ final class StoredEntry {
   private byte[] tombstone = new byte[256];
 
   /** Returns a version's bucket key, which is valid until the next call. */
-  ByteBuffer revision(long main, int sub) {
+  ByteBuffer encodeKey(long main, int sub) {
     revision.clear().putLong(main).put((byte) '_').putLong(sub);
     return revision.flip();
   }
 
   /** Returns a change's bucket key, which is valid until the next call. */
-  ByteBuffer revision(ChangeCursor change) {
-    revision(change.modRevision(), change.modSub());
+  ByteBuffer encodeKey(ChangeCursor change) {
+    encodeKey(change.modRevision(), change.modSub());
     if (change.tombstone()) {
       revision.limit(REVISION_BYTES + 1).put(REVISION_BYTES, (byte) 't');
     }
@@ -41,7 +41,7 @@ final class StoredEntry {
   /**
    * Returns a change's bucket value, which is valid until the next call or until the cursor moves.
    */
-  ByteBuffer value(ChangeCursor change) {
+  ByteBuffer encodeValue(ChangeCursor change) {
     if (!change.tombstone()) {
       return change.payload();
     }

@@ -1,6 +1,6 @@
 package io.mooring.damage;
 
-import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareResponse;
 import io.mooring.base.Check;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,13 +47,14 @@ public final class ComparisonDecision {
   /**
    * What a member knows about its cluster.
    *
-   * @param marked the members that have reported corruption and have not rejoined since
+   * @param markedCorrupt the members that have reported corruption and have not rejoined since
    * @param lagging the members that need a Raft snapshot, which this member has declined to send
-   * @param alarmed whether the CORRUPT alarm is active
+   * @param alarmRaised whether the CORRUPT alarm is active
    */
-  public record Cluster(List<Long> voters, Set<Long> marked, Set<Long> lagging, boolean alarmed) {
+  public record Cluster(
+      List<Long> voters, Set<Long> markedCorrupt, Set<Long> lagging, boolean alarmRaised) {
     private boolean needsStore(long memberId) {
-      return marked.contains(memberId) || lagging.contains(memberId);
+      return markedCorrupt.contains(memberId) || lagging.contains(memberId);
     }
   }
 
@@ -76,16 +77,16 @@ public final class ComparisonDecision {
       Cluster cluster,
       HashMismatch before,
       long index,
-      Map<Long, CompareAnswer> hashes) {
+      Map<Long, CompareResponse> hashes) {
     if (index < before.index()) {
       return new Conclusion(Verdict.DISPUTED, before);
     }
-    CompareAnswer localVote =
+    CompareResponse localVote =
         Check.present(hashes.get(memberId), "this member's hash is missing from the comparison");
     HashMismatch hashMismatch = withoutObsoleteDissent(cluster, before);
-    List<CompareAnswer> agreeing = new ArrayList<>();
+    List<CompareResponse> agreeing = new ArrayList<>();
     for (long voterId : cluster.voters) {
-      CompareAnswer vote = hashes.get(voterId);
+      CompareResponse vote = hashes.get(voterId);
       if (vote != null && vote.getHash() == localVote.getHash()) {
         agreeing.add(vote);
         hashMismatch = hashMismatch.without(voterId);
@@ -119,18 +120,23 @@ public final class ComparisonDecision {
     remainingDissenters
         .entrySet()
         .removeIf(
-            it -> cluster.marked.contains(it.getKey()) && (!it.getValue() || cluster.alarmed));
+            it ->
+                cluster.markedCorrupt.contains(it.getKey())
+                    && (!it.getValue() || cluster.alarmRaised));
     return new HashMismatch(hashMismatch.index(), remainingDissenters);
   }
 
   /** Returns the verdict for a member that has verified its store but that no majority confirms. */
   private static Verdict verdictAfterVerification(
-      long memberId, Cluster cluster, HashMismatch hashMismatch, Map<Long, CompareAnswer> hashes) {
-    List<CompareAnswer> verified = new ArrayList<>();
+      long memberId,
+      Cluster cluster,
+      HashMismatch hashMismatch,
+      Map<Long, CompareResponse> hashes) {
+    List<CompareResponse> verified = new ArrayList<>();
     int undecided = 0;
     boolean lostDissenter = false;
     for (long voterId : cluster.voters) {
-      CompareAnswer vote = hashes.get(voterId);
+      CompareResponse vote = hashes.get(voterId);
       if (vote != null && vote.getVerified()) {
         verified.add(vote);
       } else if (vote == null && cluster.needsStore(voterId)) {
@@ -145,7 +151,7 @@ public final class ComparisonDecision {
       return Verdict.OUTVOTED;
     }
     boolean disagree =
-        verified.stream().map(CompareAnswer::getHash).distinct().count() > 1
+        verified.stream().map(CompareResponse::getHash).distinct().count() > 1
             || (lostDissenter && cluster.voters.contains(memberId));
     return disagree && largest + undecided < quorum ? Verdict.NO_MAJORITY : Verdict.DISPUTED;
   }
@@ -155,11 +161,11 @@ public final class ComparisonDecision {
   }
 
   /** Returns the size of the largest group of members that independently computed the same hash. */
-  private static long largestIndependentGroup(List<CompareAnswer> votes) {
+  private static long largestIndependentGroup(List<CompareResponse> votes) {
     Map<Long, Long> sizes =
         votes.stream()
             .filter(vote -> !vote.getInherited())
-            .collect(Collectors.groupingBy(CompareAnswer::getHash, Collectors.counting()));
+            .collect(Collectors.groupingBy(CompareResponse::getHash, Collectors.counting()));
     return sizes.values().stream().max(Long::compare).orElse(0L);
   }
 }

@@ -1,8 +1,8 @@
 package io.mooring.damage;
 
-import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.api.internalpb.RepairRequest.Need;
+import io.mooring.api.internalpb.RepairResponse;
 import io.mooring.base.LogThrottle;
 import io.mooring.base.StartupException;
 import io.mooring.eventloop.Loop;
@@ -27,9 +27,9 @@ public final class RepairSearch {
   /** RPCs to the other members. The futures complete on the event loop, within the timeout. */
   public interface RepairRpcs {
     /** Returns the IDs of the other members, as reported by any that respond. Never fails. */
-    Future<List<Long>> members(long timeoutNs);
+    Future<List<Long>> fetchMemberIds(long timeoutNs);
 
-    Future<RepairAnswer> ask(long memberId, RepairRequest request, long timeoutNs);
+    Future<RepairResponse> requestRepair(long memberId, RepairRequest request, long timeoutNs);
   }
 
   private final Loop loop;
@@ -82,7 +82,7 @@ public final class RepairSearch {
     if (outcome.future().isComplete()) {
       return;
     }
-    rpcs.members(timeoutNs())
+    rpcs.fetchMemberIds(timeoutNs())
         .compose(this::askAll)
         .onComplete(
             asked -> {
@@ -105,21 +105,24 @@ public final class RepairSearch {
     long helperId = members.get(Math.floorMod(helperIndex, members.size()));
     RepairRequest notice =
         request.getNeed() == Need.OPERATOR ? request : RepairRequest.getDefaultInstance();
-    List<Future<RepairAnswer>> responses = new ArrayList<>();
+    List<Future<RepairResponse>> responses = new ArrayList<>();
     for (long memberId : members) {
       responses.add(
-          memberId == helperId ? askHelper(helperId) : rpcs.ask(memberId, notice, timeoutNs()));
+          memberId == helperId
+              ? askHelper(helperId)
+              : rpcs.requestRepair(memberId, notice, timeoutNs()));
     }
     return Future.join(responses);
   }
 
-  private Future<RepairAnswer> askHelper(long helperId) {
-    return rpcs.ask(helperId, request, timeoutNs())
-        .otherwise(RepairAnswer.newBuilder().setObstacle("it did not respond in time").build())
+  private Future<RepairResponse> askHelper(long helperId) {
+    return rpcs.requestRepair(helperId, request, timeoutNs())
+        .otherwise(
+            RepairResponse.newBuilder().setFailureReason("it did not respond in time").build())
         .onSuccess(response -> onHelperResponse("member " + Long.toHexString(helperId), response));
   }
 
-  private void onHelperResponse(String helper, RepairAnswer response) {
+  private void onHelperResponse(String helper, RepairResponse response) {
     if (response.getRemoved()) {
       outcome.tryFail(
           new StartupException(
@@ -127,10 +130,11 @@ public final class RepairSearch {
                   + " data directory"));
     } else if (response.getOtherHistory()) {
       outcome.tryFail(Corruption.contradictedAt(request.getCommitted().getIndex()).exception());
-    } else if (!response.getObstacle().isEmpty()) {
+    } else if (!response.getFailureReason().isEmpty()) {
       helperIndex++;
       progress =
-          waitingMessage(helper + " is not a usable source, because " + response.getObstacle());
+          waitingMessage(
+              helper + " is not a usable source, because " + response.getFailureReason());
     } else if (request.getNeed() == Need.QUORUM) {
       outcome.tryComplete();
     } else {

@@ -1,7 +1,7 @@
 package io.mooring.damage;
 
-import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.api.internalpb.RepairResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.raft.Consensus;
@@ -63,7 +63,7 @@ public final class RepairService {
   }
 
   /** Handles a request whose greeting has already been accepted. */
-  public Future<RepairAnswer> respond(RepairRequest request, long deadlineNs) {
+  public Future<RepairResponse> respond(RepairRequest request, long deadlineNs) {
     long memberId = request.getGreeting().getFrom();
     if (consensus.view().members().get(memberId) == null) {
       return Future.succeededFuture(respond("it does not know this member"));
@@ -112,9 +112,9 @@ public final class RepairService {
    * @param term the term that this member's Raft log has at the requester's commit index; 0 if
    *     unknown
    */
-  private RepairAnswer offerStore(RepairRequest request, long term) {
+  private RepairResponse offerStore(RepairRequest request, long term) {
     if (term != 0 && term != request.getCommitted().getTerm()) {
-      return RepairAnswer.newBuilder().setOtherHistory(true).build();
+      return RepairResponse.newBuilder().setOtherHistory(true).build();
     }
     if (consensus.view().appliedIndex() < request.getMinIndex()) {
       return respond("it has not applied index " + request.getMinIndex() + " yet");
@@ -126,7 +126,7 @@ public final class RepairService {
     return respond(sending ? "" : "its last transfer failed; see its server log");
   }
 
-  private static RepairAnswer respond(String obstacle) {
-    return RepairAnswer.newBuilder().setObstacle(obstacle).build();
+  private static RepairResponse respond(String failureReason) {
+    return RepairResponse.newBuilder().setFailureReason(failureReason).build();
   }
 }

@@ -4,8 +4,8 @@ import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
-import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.internalpb.CompareRequest;
+import io.mooring.api.internalpb.CompareResponse;
 import io.mooring.damage.ComparisonDecision.Cluster;
 import io.mooring.damage.ComparisonDecision.Conclusion;
 import io.mooring.damage.ComparisonDecision.Verdict;
@@ -58,7 +58,7 @@ public final class StateComparison extends Periodic {
     /**
      * Requests a member's hash. The future succeeds or fails on the event loop, within the timeout.
      */
-    Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs);
+    Future<CompareResponse> compare(long memberId, CompareRequest request, long timeoutNs);
   }
 
   /** Persistent metadata about this member's store. No method blocks. */
@@ -177,10 +177,10 @@ public final class StateComparison extends Periodic {
   }
 
   /** Handles another member's comparison request. */
-  public CompareAnswer respond(CompareRequest request) {
-    Checkpoint localCheckpoint = checkpoint(request.getIndex());
+  public CompareResponse respond(CompareRequest request) {
+    Checkpoint localCheckpoint = findCheckpoint(request.getIndex());
     if (localCheckpoint == null || request.getConstruction() != StateHash.HASH_VERSION) {
-      return CompareAnswer.getDefaultInstance();
+      return CompareResponse.getDefaultInstance();
     }
     long requesterId = request.getGreeting().getFrom();
     boolean dissents = request.getHash() != localCheckpoint.hash();
@@ -204,7 +204,7 @@ public final class StateComparison extends Periodic {
   @Override
   protected void tick() {
     View view = consensus.view();
-    Checkpoint localCheckpoint = checkpoint(nextCheckpointIndex);
+    Checkpoint localCheckpoint = findCheckpoint(nextCheckpointIndex);
     nextCheckpointIndex = view.hashCheckpoint().index();
     dissenters.removeIf(id -> view.members().get(id) == null);
     updateMismatch(ComparisonDecision.withoutObsoleteDissent(cluster(), hashMismatch));
@@ -227,8 +227,8 @@ public final class StateComparison extends Periodic {
             .setIndex(localCheckpoint.index())
             .setHash(localCheckpoint.hash())
             .build();
-    Map<Long, CompareAnswer> hashes = new TreeMap<>();
-    List<Future<CompareAnswer>> responses = new ArrayList<>();
+    Map<Long, CompareResponse> hashes = new TreeMap<>();
+    List<Future<CompareResponse>> responses = new ArrayList<>();
     roundInProgress = true;
     for (Member member : members) {
       long id = member.getID();
@@ -244,13 +244,13 @@ public final class StateComparison extends Periodic {
               roundInProgress = false;
               hashes.values().removeIf(response -> !response.getKnown());
               // A Raft snapshot may have replaced the state during the round.
-              if (localCheckpoint.equals(checkpoint(localCheckpoint.index()))) {
+              if (localCheckpoint.equals(findCheckpoint(localCheckpoint.index()))) {
                 conclude(localCheckpoint, hashes);
               }
             });
   }
 
-  private void conclude(Checkpoint localCheckpoint, Map<Long, CompareAnswer> hashes) {
+  private void conclude(Checkpoint localCheckpoint, Map<Long, CompareResponse> hashes) {
     hashes.forEach(
         (id, response) -> {
           if (response.getHash() == localCheckpoint.hash()) {
@@ -349,8 +349,8 @@ public final class StateComparison extends Periodic {
         loop.nowNs() + INTERVAL_NS);
   }
 
-  private CompareAnswer vote(Checkpoint localCheckpoint) {
-    return CompareAnswer.newBuilder()
+  private CompareResponse vote(Checkpoint localCheckpoint) {
+    return CompareResponse.newBuilder()
         .setKnown(true)
         .setHash(localCheckpoint.hash())
         .setVerified(verification != null && verification.succeeded())
@@ -358,14 +358,14 @@ public final class StateComparison extends Periodic {
         .build();
   }
 
-  private @Nullable Checkpoint checkpoint(long index) {
+  private @Nullable Checkpoint findCheckpoint(long index) {
     return consensus.view().checkpoints().stream()
         .filter(it -> it.index() == index)
         .findAny()
         .orElse(null);
   }
 
-  private static String describe(Checkpoint localCheckpoint, Map<Long, CompareAnswer> hashes) {
+  private static String describe(Checkpoint localCheckpoint, Map<Long, CompareResponse> hashes) {
     StringJoiner text = new StringJoiner(", ", "at index " + localCheckpoint.index() + " (", ")");
     hashes.forEach(
         (id, response) ->

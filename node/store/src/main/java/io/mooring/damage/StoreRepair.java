@@ -120,7 +120,7 @@ public final class StoreRepair implements ReplacementStoreReceiver.Installer {
       directories.markComplete(last);
       if (fit == RepairDecision.Fit.RESTART_LOG) {
         HardState hardState = log.hardState();
-        log.restart(
+        log.resetToSnapshot(
             last, hardState.term() >= last.term() ? hardState : new HardState(last.term(), 0));
       }
       directories.switchToNext();

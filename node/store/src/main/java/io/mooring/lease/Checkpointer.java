@@ -60,7 +60,7 @@ final class Checkpointer {
    */
   void schedule(int slot, long fromNs) {
     if (hasLongTtl(slot)) {
-      queue.ensureDueBy(slot, fromNs + interval.ns(loop.nowNs()));
+      queue.ensureDueBy(slot, fromNs + interval.currentNs(loop.nowNs()));
     }
   }
 
@@ -79,7 +79,7 @@ final class Checkpointer {
     if (!hasLongTtl(slot)) {
       return true;
     }
-    long intervalNs = interval.ns(loop.nowNs());
+    long intervalNs = interval.currentNs(loop.nowNs());
     long remainingNs = queue.deadlineNs(slot) - nowNs;
     // Round up, because a checkpointed TTL may be too long but must never be too short.
     long remainingSeconds = (remainingNs + Lessor.secondsToNanos(1) - 1) / Lessor.secondsToNanos(1);
@@ -212,7 +212,7 @@ final class Checkpointer {
       sinceNs = nowNs;
     }
 
-    long ns(long nowNs) {
+    long currentNs(long nowNs) {
       long tenureNs = leaderId == 0 ? 0 : nowNs - sinceNs;
       return Math.min(maxNs, Math.max(MIN_NS, Math.max(previousTenureNs, tenureNs) / 2));
     }

@@ -47,7 +47,7 @@ final class DeadlineQueue {
 
   private static final int PAGE_BITS = 12;
   private static final int PAGE_SLOTS = 1 << PAGE_BITS;
-  private static final int MAP_BITS = 6;
+  private static final int SHARD_BITS = 6;
 
   /** A fixed-size block of consecutive slots. */
   private static final class Page {
@@ -65,7 +65,7 @@ final class DeadlineQueue {
     final int[] heapPosition = new int[PAGE_SLOTS];
   }
 
-  private final Long2IntOpenHashMap[] slots = new Long2IntOpenHashMap[1 << MAP_BITS];
+  private final Long2IntOpenHashMap[] slotsById = new Long2IntOpenHashMap[1 << SHARD_BITS];
   private final List<Page> pages = new ArrayList<>();
   private int[] heap = new int[64];
   private int size;
@@ -84,11 +84,11 @@ final class DeadlineQueue {
 
   /** Returns the slot of the lease with this ID, or {@link #NOT_FOUND}. */
   int find(long leaseId) {
-    return slots(leaseId).get(leaseId);
+    return shardOf(leaseId).get(leaseId);
   }
 
-  private Long2IntOpenHashMap slots(long leaseId) {
-    return slots[(int) (HashCommon.mix(leaseId) >>> (Long.SIZE - MAP_BITS))];
+  private Long2IntOpenHashMap shardOf(long leaseId) {
+    return slotsById[(int) (HashCommon.mix(leaseId) >>> (Long.SIZE - SHARD_BITS))];
   }
 
   /**
@@ -122,7 +122,7 @@ final class DeadlineQueue {
     if (size == heap.length) {
       heap = Arrays.copyOf(heap, size + (size >> 1));
     }
-    slots(leaseId).put(leaseId, slot);
+    shardOf(leaseId).put(leaseId, slot);
     Page page = page(slot);
     int at = offsetInPage(slot);
     page.ids[at] = leaseId;
@@ -137,7 +137,7 @@ final class DeadlineQueue {
 
   /** Removes the lease with this ID, if there is one. */
   void cancel(long leaseId) {
-    int slot = slots(leaseId).remove(leaseId);
+    int slot = shardOf(leaseId).remove(leaseId);
     if (slot == NOT_FOUND) {
       return;
     }
@@ -153,9 +153,9 @@ final class DeadlineQueue {
   }
 
   void clear() {
-    for (int i = 0; i < slots.length; i++) {
-      slots[i] = new Long2IntOpenHashMap();
-      slots[i].defaultReturnValue(NOT_FOUND);
+    for (int i = 0; i < slotsById.length; i++) {
+      slotsById[i] = new Long2IntOpenHashMap();
+      slotsById[i].defaultReturnValue(NOT_FOUND);
     }
     pages.clear();
     pause = Pause.NONE;
@@ -200,7 +200,8 @@ final class DeadlineQueue {
    * Extends a deadline. The due time is unchanged, except that it is capped at the new deadline.
    */
   void extend(int slot, long deadline) {
-    Check.that(deadline - deadlineNs(slot) >= 0, "a lease deadline must not move earlier (P18)", id(slot));
+    Check.that(
+        deadline - deadlineNs(slot) >= 0, "a lease deadline must not move earlier (P18)", id(slot));
     page(slot).deadlineNs[offsetInPage(slot)] = deadline;
     if (dueNs(slot) - deadline > 0) {
       setDueTime(slot, deadline);
@@ -258,8 +259,8 @@ final class DeadlineQueue {
    * @param pairs receives each lease's ID, followed by its remaining nanoseconds
    * @return the next slot to read, or {@link #NOT_FOUND} after the last one
    */
-  int readRemaining(int fromSlot, int slots, long nowNs, LongArrayList pairs) {
-    int end = Math.min(fromSlot + slots, slotsUsed);
+  int readRemaining(int fromSlot, int maxSlots, long nowNs, LongArrayList pairs) {
+    int end = Math.min(fromSlot + maxSlots, slotsUsed);
     for (int slot = fromSlot; slot < end; slot++) {
       int position = heapPosition(slot);
       if (position >= 0 && position < size && heap[position] == slot) { // the slot is in use

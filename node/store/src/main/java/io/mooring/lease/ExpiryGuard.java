@@ -55,7 +55,7 @@ final class ExpiryGuard {
   private static final Logger LOG = LoggerFactory.getLogger(ExpiryGuard.class);
 
   /** Minimum interval between reviews of the deferrals, and between batches of routine lookups. */
-  private static final long REVIEW_NS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long REVIEW_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** How often a held lease's keys are reread, because its client may have acquired a lock. */
   private static final long KEYS_MAX_AGE_NS = TimeUnit.SECONDS.toNanos(1);
@@ -64,7 +64,7 @@ final class ExpiryGuard {
    * How long a lease that was {@linkplain RunningOutLease#noticedLate noticed late} may wait for
    * its key lookup.
    */
-  private static final long KEYS_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
+  private static final long MAX_KEYS_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Clock clock;
   private final DeadlineQueue queue;
@@ -89,7 +89,7 @@ final class ExpiryGuard {
   /** The key groups that have at least one lease that is running out. */
   private final Map<Group, FailureRatio> groups = new LinkedHashMap<>();
 
-  private long reviewedNs;
+  private long lastReviewNs;
 
   /** The number of leases that are {@link RunningOutLease#inGracePeriod}. */
   private int leasesInGracePeriod;
@@ -139,10 +139,10 @@ final class ExpiryGuard {
   }
 
   /** Enables the guard. Must be called before any lease is renewed. */
-  void enable(ExpiryGuardSettings enabled) {
-    settings = enabled;
+  void enable(ExpiryGuardSettings newSettings) {
+    settings = newSettings;
     lookups =
-        new LeaseKeyLookups<>(enabled.keys(), lease -> queue.id(lease.slot), this::onKeysRead);
+        new LeaseKeyLookups<>(newSettings.keys(), lease -> queue.id(lease.slot), this::onKeysRead);
     nextWarningNs = clock.nowNs();
     reset();
   }
@@ -162,7 +162,7 @@ final class ExpiryGuard {
       streakStartNs.clear();
       runningOut.clear();
       groups.clear();
-      reviewedNs = clock.nowNs();
+      lastReviewNs = clock.nowNs();
       leasesInGracePeriod = 0;
       meter.held = 0;
     }
@@ -320,8 +320,8 @@ final class ExpiryGuard {
   }
 
   private static FailureRatio newGroupRatio(Group group) {
-    String what = "keys under " + TextFormat.escapeBytes(group.prefix());
-    return FailureRatio.ofLeases(what, group.rule().percent(), 1);
+    String description = "keys under " + TextFormat.escapeBytes(group.prefix());
+    return FailureRatio.ofLeases(description, group.rule().percent(), 1);
   }
 
   private void leaveGroup(GroupContribution contribution, boolean keepsKeys) {
@@ -401,7 +401,7 @@ final class ExpiryGuard {
     RunningOutLease lease = runningOut(slot);
     return lease.noticedLate
         && lease.kind == null
-        && nowNs - lease.beganNs < KEYS_WAIT_NS
+        && nowNs - lease.beganNs < MAX_KEYS_WAIT_NS
         && policyDeferralNs(lease, Kind.RELAYED_LEASE, false, nowNs) > 0;
   }
 
@@ -426,11 +426,11 @@ final class ExpiryGuard {
    * processed.
    */
   void review(long nowNs) {
-    if (settings == null || nowNs - reviewedNs < REVIEW_NS) {
+    if (settings == null || nowNs - lastReviewNs < REVIEW_INTERVAL_NS) {
       return;
     }
-    reviewedNs = nowNs;
-    lookups().start();
+    lastReviewNs = nowNs;
+    lookups().startNextBatch();
     int heldInGroups = 0; // a lease counts once in each of its groups
     for (FailureRatio ratio : groups.values()) {
       heldInGroups +=

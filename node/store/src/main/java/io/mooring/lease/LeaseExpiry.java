@@ -78,7 +78,7 @@ public final class LeaseExpiry implements LeaseSink {
    *
    * @param ids the lease IDs; must not be modified
    * @param requestedNs when the request was made, on the lease deadline clock
-   * @param timeoutNs when the request stops waiting for a leader, on the event loop's clock
+   * @param deadlineNs when the request stops waiting for a leader, on the event loop's clock
    * @param confirmation the request's own leadership confirmation, or null if it needs a ReadIndex
    * @param reply receives one result per ID
    */
@@ -87,7 +87,7 @@ public final class LeaseExpiry implements LeaseSink {
       Kind kind,
       long[] ids,
       long requestedNs,
-      long timeoutNs,
+      long deadlineNs,
       @Nullable Confirmation confirmation,
       Reply<long[]> reply) {}
 
@@ -209,7 +209,7 @@ public final class LeaseExpiry implements LeaseSink {
    * If this member is the leader, starts the TTLs without waiting for the next tick. Must be called
    * after {@link #start}.
    */
-  public void clientPortsOpened() {
+  public void onClientPortsOpened() {
     loop.execute(
         () -> {
           if (!stopped) {
@@ -298,8 +298,8 @@ public final class LeaseExpiry implements LeaseSink {
   private Future<long[]> submit(
       Loop caller, Kind kind, long[] ids, @Nullable Confirmation confirmation) {
     Reply<long[]> reply = Reply.on(caller);
-    long timeoutNs = loop.nowNs() + timing.requestTimeoutNs();
-    if (!requests.offer(new Request(kind, ids, clock.nowNs(), timeoutNs, confirmation, reply))) {
+    long deadlineNs = loop.nowNs() + timing.requestTimeoutNs();
+    if (!requests.offer(new Request(kind, ids, clock.nowNs(), deadlineNs, confirmation, reply))) {
       reply.promise().fail(BackPressure.Reason.RENEWALS.exception());
     }
     return reply.promise().future();
@@ -408,9 +408,9 @@ public final class LeaseExpiry implements LeaseSink {
    * @return true once the expired leases have been revoked on this member; false if this member is
    *     not the leader, or loses leadership first
    */
-  public Future<Boolean> settled(Loop caller) {
+  public Future<Boolean> awaitSettled(Loop caller) {
     Promise<Boolean> result = caller.promise();
-    loop.execute(() -> settle(result, 0, () -> false));
+    loop.execute(() -> pollUntilSettled(result, 0, () -> false));
     return result.future();
   }
 
@@ -418,7 +418,7 @@ public final class LeaseExpiry implements LeaseSink {
    * Polls a {@link Lessor#settledCondition}. {@code term} is 0 until a new leader starts tracking
    * deadlines.
    */
-  private void settle(Promise<Boolean> result, long term, BooleanSupplier isSettled) {
+  private void pollUntilSettled(Promise<Boolean> result, long term, BooleanSupplier isSettled) {
     if (!stopped) {
       expireDue();
       replies.flush();
@@ -427,11 +427,11 @@ public final class LeaseExpiry implements LeaseSink {
     if (!isLeader || (term != 0 && term != lessor.term())) {
       result.complete(false);
     } else if (term == 0 && lessor.term() != 0) {
-      settle(result, lessor.term(), lessor.settledCondition());
+      pollUntilSettled(result, lessor.term(), lessor.settledCondition());
     } else if (isSettled.getAsBoolean()) {
       result.complete(true);
     } else {
-      loop.timer(SETTLE_POLL_NS, () -> settle(result, term, isSettled));
+      loop.timer(SETTLE_POLL_NS, () -> pollUntilSettled(result, term, isSettled));
     }
   }
 
@@ -467,7 +467,7 @@ public final class LeaseExpiry implements LeaseSink {
       lessor.onPause(pauseNs);
       OutageHistory observed = outages;
       if (observed != null) {
-        observed.paused(pauseNs);
+        observed.onPause(pauseNs);
       }
     }
   }
@@ -659,7 +659,7 @@ public final class LeaseExpiry implements LeaseSink {
       Request request = batch.remove();
       leases += request.ids.length;
       int before = toClear.size();
-      int[] slots = lessor.slots(request.ids);
+      int[] slots = lessor.findOrAddSlots(request.ids);
       if (request.kind == Kind.RENEW) {
         for (int i = 0; i < slots.length; i++) {
           if (lessor.hasCheckpoint(slots[i])) {
@@ -694,7 +694,7 @@ public final class LeaseExpiry implements LeaseSink {
                 requeue(batch);
               } else {
                 detectPauseOrJump();
-                batch.forEach(request -> serve(request, lessor.slots(request.ids)));
+                batch.forEach(request -> serve(request, lessor.findOrAddSlots(request.ids)));
               }
               replies.flush();
               confirmIfRequestsWaiting();
@@ -767,7 +767,7 @@ public final class LeaseExpiry implements LeaseSink {
     if (request.kind != Kind.RENEW) {
       return false;
     }
-    int[] slots = lessor.slots(request.ids);
+    int[] slots = lessor.findOrAddSlots(request.ids);
     for (int i = 0; i < slots.length; i++) {
       if (affected.contains(request.ids[i]) || lessor.hasCheckpoint(slots[i])) {
         return false;
@@ -805,7 +805,7 @@ public final class LeaseExpiry implements LeaseSink {
       detectPauseOrJump();
       for (Request request : batch) {
         if (request.kind == Kind.RENEW) {
-          for (int slot : lessor.slots(request.ids)) {
+          for (int slot : lessor.findOrAddSlots(request.ids)) {
             lessor.extend(slot, request.requestedNs);
           }
         }
@@ -836,7 +836,7 @@ public final class LeaseExpiry implements LeaseSink {
     Iterator<Request> all = waiting.iterator();
     while (all.hasNext()) {
       Request request = all.next();
-      if (anotherMemberIsLeader || nowNs - request.timeoutNs >= 0) {
+      if (anotherMemberIsLeader || nowNs - request.deadlineNs >= 0) {
         all.remove();
         replies.fail(request.reply, reason.exception());
       }

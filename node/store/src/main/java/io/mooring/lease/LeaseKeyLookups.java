@@ -21,7 +21,7 @@ final class LeaseKeyLookups<L> {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaseKeyLookups.class);
 
-  private static final int BATCH_LEASES = 1_000;
+  private static final int MAX_BATCH_LEASES = 1_000;
 
   private final LeaseKeys keys;
   private final ToLongFunction<L> idOf;
@@ -49,8 +49,8 @@ final class LeaseKeyLookups<L> {
   }
 
   /**
-   * Queues a lease behind all urgent ones. Each call to {@link #start} reads at most one routine
-   * batch.
+   * Queues a lease behind all urgent ones. Each call to {@link #startNextBatch} reads at most one
+   * routine batch.
    */
   void addRoutine(L lease) {
     routine.add(lease);
@@ -67,17 +67,18 @@ final class LeaseKeyLookups<L> {
   }
 
   /** Starts the next batch, unless one is in flight. If a batch fails, the next call retries it. */
-  void start() {
+  void startNextBatch() {
     Set<L> queue = urgent.isEmpty() ? routine : urgent;
     if (inFlight || queue.isEmpty()) {
       return;
     }
     List<L> batch = new ArrayList<>();
-    for (Iterator<L> next = queue.iterator(); next.hasNext() && batch.size() < BATCH_LEASES; ) {
-      batch.add(next.next());
+    for (Iterator<L> iterator = queue.iterator();
+        iterator.hasNext() && batch.size() < MAX_BATCH_LEASES; ) {
+      batch.add(iterator.next());
     }
     inFlight = true;
-    keys.of(batch.stream().mapToLong(idOf).toArray())
+    keys.lookUp(batch.stream().mapToLong(idOf).toArray())
         .onComplete(
             done -> {
               inFlight = false;
@@ -96,7 +97,7 @@ final class LeaseKeyLookups<L> {
       }
     }
     if (!urgent.isEmpty()) {
-      start();
+      startNextBatch();
     }
   }
 }

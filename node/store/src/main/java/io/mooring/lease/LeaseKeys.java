@@ -41,5 +41,5 @@ public interface LeaseKeys {
    * @return the summaries, in the order of the IDs. Completes on the lease event loop; a failure
    *     may be transient
    */
-  Future<List<Summary>> of(long[] leaseIds);
+  Future<List<Summary>> lookUp(long[] leaseIds);
 }

@@ -10,12 +10,12 @@ import java.util.concurrent.TimeUnit;
  * @param electionTimeoutNs added to every lease's deadline when this member becomes the leader,
  *     because leases cannot be renewed during an election
  * @param requestTimeoutNs how long a request waits for a leader, or for a revocation in progress
- * @param batchLeases the maximum number of leases that one proposal revokes. Batches shrink when
- *     they are slow to apply
- * @param proposalsInFlight the maximum number of expiry proposals in flight
+ * @param maxLeasesPerExpiry the maximum number of leases that one proposal revokes. Batches shrink
+ *     when they are slow to apply
+ * @param maxProposalsInFlight the maximum number of expiry proposals in flight
  * @param maxCheckpointIntervalNs the maximum interval between a lease's checkpoints. The interval
  *     shrinks when the leader changes frequently
- * @param checkpointLeases the maximum number of leases in one checkpoint proposal
+ * @param maxLeasesPerCheckpoint the maximum number of leases in one checkpoint proposal
  * @param minCheckpointTtlSeconds the minimum TTL for a lease to be checkpointed. A shorter lease
  *     restarts with its full TTL when the leader changes. That barely delays its expiry, and saves
  *     writes right after the change, when a registry renews all its leases anyway
@@ -27,10 +27,10 @@ public record LeaseTiming(
     long tickNs,
     long electionTimeoutNs,
     long requestTimeoutNs,
-    int batchLeases,
-    int proposalsInFlight,
+    int maxLeasesPerExpiry,
+    int maxProposalsInFlight,
     long maxCheckpointIntervalNs,
-    int checkpointLeases,
+    int maxLeasesPerCheckpoint,
     long minCheckpointTtlSeconds,
     int leasesPerTask,
     int maxWaiting) {

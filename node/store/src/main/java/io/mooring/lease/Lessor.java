@@ -127,7 +127,7 @@ final class Lessor {
     this.timing = timing;
     this.meter = meter;
     this.checkpointer = new Checkpointer(loop, proposals, timing, queue);
-    this.batchSize = new BatchSize(expiryApplyNs, timing.batchLeases());
+    this.batchSize = new BatchSize(expiryApplyNs, timing.maxLeasesPerExpiry());
     this.guard = new ExpiryGuard(clock, queue, meter);
   }
 
@@ -280,7 +280,7 @@ final class Lessor {
    * its deltas, and deltas may be lost. For the same reason, the queue may contain an older lease
    * with the same ID.
    */
-  private int slot(LeaseTable table, long leaseId) {
+  private int findOrAddSlot(LeaseTable table, long leaseId) {
     Lease lease = table.get(leaseId);
     if (lease == null) {
       return DeadlineQueue.NOT_FOUND;
@@ -297,11 +297,11 @@ final class Lessor {
    * Looks up the slots to pass to the methods below. They are valid until the next lookup or event
    * loop task.
    */
-  int[] slots(long[] leaseIds) {
+  int[] findOrAddSlots(long[] leaseIds) {
     LeaseTable table = consensus.view().leases();
     int[] slots = new int[leaseIds.length];
     for (int i = 0; i < slots.length; i++) {
-      slots[i] = slot(table, leaseIds[i]);
+      slots[i] = findOrAddSlot(table, leaseIds[i]);
     }
     return slots;
   }
@@ -412,7 +412,7 @@ final class Lessor {
     LeaseTable table = consensus.view().leases();
     for (TreeCursor<Lease> all = table.cursor(); all.next(); ) {
       long id = all.value().id();
-      slot(table, id); // adds the lease if its grant delta has not arrived yet
+      findOrAddSlot(table, id); // adds the lease if its grant delta has not arrived yet
       if (queue.expiresBy(id, nowNs)) {
         overdue.add(id);
       }
@@ -519,23 +519,23 @@ final class Lessor {
         queue.setDueTime(
             slot, nowNs + timing.tickNs()); // a renewal that arrived in time is in progress
       } else {
-        mustWait = !expire(slot, nowNs);
+        mustWait = !tryExpire(slot, nowNs);
       }
       return !mustWait
           && expired.size() < batchSize.leases()
-          && checkpoints.size() < timing.checkpointLeases();
+          && checkpoints.size() < timing.maxLeasesPerCheckpoint();
     }
 
     /**
      * Collects a lease for revocation, or postpones it for the expiry guard. Returns false if the
      * whole queue has to wait.
      */
-    private boolean expire(int slot, long nowNs) {
+    private boolean tryExpire(int slot, long nowNs) {
       if (queue.deadlineNs(slot) - confirmedNs > 0) {
         awaitsConfirmation = true;
         return false;
       }
-      if (revocationsInFlight >= timing.proposalsInFlight()) {
+      if (revocationsInFlight >= timing.maxProposalsInFlight()) {
         return false; // resumes when a proposal completes
       }
       if (!queue.hasFlag(slot, REVOKING)) {
@@ -571,14 +571,14 @@ final class Lessor {
               }
               revocationsInFlight--;
               boolean applied = done.succeeded() && done.result().rejection() == null;
-              expiryCompleted(ids, applied);
+              onExpiryCompleted(ids, applied);
               if (applied) {
                 processDue();
               }
             });
   }
 
-  private void expiryCompleted(List<Long> ids, boolean applied) {
+  private void onExpiryCompleted(List<Long> ids, boolean applied) {
     // The state machine may stop early to limit the work per command. The leases that it did not
     // revoke are due again immediately. After a failure, all are due again one tick later.
     long retryNs = clock.nowNs() + (applied ? 0 : timing.tickNs());
@@ -611,7 +611,7 @@ final class Lessor {
    */
   private long nextPostponedDueNs(long nowNs) {
     long soonNs = nowNs + timing.tickNs();
-    long nextNs = lastPostponedDueNs + timing.tickNs() / timing.checkpointLeases();
+    long nextNs = lastPostponedDueNs + timing.tickNs() / timing.maxLeasesPerCheckpoint();
     lastPostponedDueNs = nextNs - soonNs > 0 ? nextNs : soonNs;
     return lastPostponedDueNs;
   }
@@ -640,9 +640,9 @@ final class Lessor {
     return checkpointer.clear(ids, knownIndex);
   }
 
-  static long secondsToNanos(long count) {
-    Check.that(count > 0, "a TTL must be positive", count);
-    return TimeUnit.SECONDS.toNanos(count); // the longest TTL, 9e9 s, just fits in a long
+  static long secondsToNanos(long seconds) {
+    Check.that(seconds > 0, "a TTL must be positive", seconds);
+    return TimeUnit.SECONDS.toNanos(seconds); // the longest TTL, 9e9 s, just fits in a long
   }
 
   /**
@@ -699,11 +699,11 @@ final class Lessor {
       if (revoked == 0) {
         return;
       }
-      long nowNs = expiryApplyNs.getAsLong();
-      long leasesWithinBudget = revoked * BUDGET_NS / Math.max(1, nowNs - lastExpiryApplyNs);
+      long totalApplyNs = expiryApplyNs.getAsLong();
+      long leasesWithinBudget = revoked * BUDGET_NS / Math.max(1, totalApplyNs - lastExpiryApplyNs);
       int growthLimit = proposed < leases ? leases : Math.min(2 * leases, maxLeases);
       leases = (int) Math.max(1, Math.min(growthLimit, leasesWithinBudget));
-      lastExpiryApplyNs = nowNs;
+      lastExpiryApplyNs = totalApplyNs;
       revoked = 0;
     }
   }

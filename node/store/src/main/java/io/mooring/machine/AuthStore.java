@@ -139,7 +139,7 @@ final class AuthStore {
     }
     ByteString password = ByteString.EMPTY;
     if (!request.getOptions().getNoPassword()) {
-      ByteString decodedHash = passwordHash(request.getHashedPassword());
+      ByteString decodedHash = decodePasswordHash(request.getHashedPassword());
       if (decodedHash == null) {
         return CommandResult.rejected(EtcdError.NO_PASSWORD_USER);
       }
@@ -184,7 +184,7 @@ final class AuthStore {
     }
     ByteString password = ByteString.EMPTY;
     if (!user.getOptions().getNoPassword()) {
-      ByteString decodedHash = passwordHash(request.getHashedPassword());
+      ByteString decodedHash = decodePasswordHash(request.getHashedPassword());
       if (decodedHash == null) {
         return CommandResult.rejected(EtcdError.NO_PASSWORD_USER);
       }
@@ -374,7 +374,7 @@ final class AuthStore {
    * Decodes a bcrypt hash from the Base64 form that clients and proposers send. Returns null if it
    * is not valid Base64.
    */
-  private static @Nullable ByteString passwordHash(String base64) {
+  private static @Nullable ByteString decodePasswordHash(String base64) {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(base64));
     } catch (IllegalArgumentException e) {

@@ -31,26 +31,26 @@ public interface Effects extends ChangeSink {
             long revision, byte[] key, byte @Nullable [] previous, boolean previousKnown) {}
 
         @Override
-        public void leaseGranted(long leaseId, long ttlSeconds) {}
+        public void onLeaseGranted(long leaseId, long ttlSeconds) {}
 
         @Override
-        public void leaseRevoked(long leaseId) {}
+        public void onLeaseRevoked(long leaseId) {}
 
         @Override
-        public void leaseCheckpointed(long leaseId, long remainingSeconds) {}
+        public void onLeaseCheckpointed(long leaseId, long remainingSeconds) {}
       };
 
   /** Called when a lease has been granted. */
-  void leaseGranted(long leaseId, long ttlSeconds);
+  void onLeaseGranted(long leaseId, long ttlSeconds);
 
   /** Called when a lease has been revoked and its keys deleted. */
-  void leaseRevoked(long leaseId);
+  void onLeaseRevoked(long leaseId);
 
   /**
    * Called when a lease has been checkpointed. If a renewal cleared the checkpoint, {@code
    * remainingSeconds} is the full TTL.
    */
-  void leaseCheckpointed(long leaseId, long remainingSeconds);
+  void onLeaseCheckpointed(long leaseId, long remainingSeconds);
 
   /**
    * Called when a token has been issued. Tokens are not part of the replicated state; each member
@@ -59,5 +59,5 @@ public interface Effects extends ChangeSink {
    * @param index the command's log index
    * @param authRevision the auth revision at that index
    */
-  default void tokenIssued(long index, IssueToken token, long authRevision) {}
+  default void onTokenIssued(long index, IssueToken token, long authRevision) {}
 }

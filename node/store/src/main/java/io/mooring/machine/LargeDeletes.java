@@ -22,7 +22,7 @@ final class LargeDeletes {
   /**
    * The maximum length of the common prefix to try for a lease's keys. Each byte costs one lookup.
    */
-  private static final int PREFIX_BYTES = 64;
+  private static final int MAX_PREFIX_BYTES = 64;
 
   private LargeDeletes() {}
 
@@ -100,7 +100,7 @@ final class LargeDeletes {
    * unaffected.
    */
   private static KeyRange commonPrefix(VersionReader reader, long leaseId, byte[] first) {
-    for (int length = Math.min(first.length, PREFIX_BYTES); ; length--) {
+    for (int length = Math.min(first.length, MAX_PREFIX_BYTES); ; length--) {
       KeyRange prefix = KeyRange.ofPrefix(ByteString.copyFrom(first, 0, length));
       byte[] end = prefix.to();
       if (end == null || LeaseRows.attachedKeys(reader, leaseId, end, 1).isEmpty()) {

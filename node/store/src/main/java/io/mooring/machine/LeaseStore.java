@@ -68,7 +68,7 @@ final class LeaseStore {
       return EtcdError.LEASE_EXISTS;
     }
     store(batch, new Lease(request.getID(), request.getTTL(), 0, index));
-    effects.leaseGranted(request.getID(), request.getTTL());
+    effects.onLeaseGranted(request.getID(), request.getTTL());
     return null;
   }
 
@@ -76,8 +76,9 @@ final class LeaseStore {
    * Records that a lease has a new key, which makes its next renewal recheck permissions on its
    * keys.
    */
-  void keyAttached(long leaseId) {
-    leases.put(Check.present(get(leaseId), "key attached to an unknown lease (L1)").withKeyAttached());
+  void onKeyAttached(long leaseId) {
+    leases.put(
+        Check.present(get(leaseId), "key attached to an unknown lease (L1)").withKeyAttached());
     table = null;
   }
 
@@ -86,7 +87,7 @@ final class LeaseStore {
     Lease removed = Check.present(leases.remove(leaseId), "revoking an unknown lease");
     hash.tableDelete(batch, Table.LEASE, LeaseRows.key(leaseId), LeaseRows.value(removed));
     table = null;
-    effects.leaseRevoked(leaseId);
+    effects.onLeaseRevoked(leaseId);
   }
 
   /**
@@ -105,7 +106,7 @@ final class LeaseStore {
       if (remaining == 0 || remaining < lease.effectiveSeconds()) {
         Lease changed = lease.withRemaining(remaining);
         store(batch, changed);
-        effects.leaseCheckpointed(lease.id(), changed.effectiveSeconds());
+        effects.onLeaseCheckpointed(lease.id(), changed.effectiveSeconds());
       }
     }
   }

@@ -113,7 +113,9 @@ public final class Machine {
    */
   public Machine preview(MvccEngine engine) {
     EngineState state = engine.state();
-    Check.that(state.appliedIndex() == appliedIndex, "applied index mismatch between engine and state machine (S9)");
+    Check.that(
+        state.appliedIndex() == appliedIndex,
+        "applied index mismatch between engine and state machine (S9)");
     StateHash unknown = StateHash.unknown();
     return new Machine(
         state,
@@ -278,7 +280,7 @@ public final class Machine {
         auth.table(),
         Caller.of(command),
         Access.of(command),
-        (leaseId, test) -> LeaseRows.allAttached(batch, leaseId, test));
+        (leaseId, test) -> LeaseRows.allAttachedMatch(batch, leaseId, test));
   }
 
   /**
@@ -444,7 +446,7 @@ public final class Machine {
       WriteBatch batch, long index, AuthCommand command, Effects effects) {
     CommandResult result = auth.apply(batch, index, command);
     if (command.hasIssueToken() && result.rejection() == null) {
-      effects.tokenIssued(index, command.getIssueToken(), auth.table().revision());
+      effects.onTokenIssued(index, command.getIssueToken(), auth.table().revision());
     }
     return outcomeOf(result);
   }
@@ -456,7 +458,7 @@ public final class Machine {
   }
 
   private KeyWriter keyWriter(WriteBatch batch, Effects effects) {
-    return new KeyWriter(batch, revision, effects, hash, leases::keyAttached);
+    return new KeyWriter(batch, revision, effects, hash, leases::onKeyAttached);
   }
 
   private Outcome finish(KeyWriter writer, MessageLite response) {

@@ -2,10 +2,10 @@ package io.mooring.membership;
 
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
-import io.mooring.api.internalpb.InitAnswer;
 import io.mooring.api.internalpb.InitRequest;
-import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.InitResponse;
 import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.base.LogThrottle;
@@ -61,14 +61,14 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
 
   private static final int MAX_URL_CHARS = 1_024;
 
-  private static final long REPEAT_LOG_NS = TimeUnit.SECONDS.toNanos(30);
+  private static final long WAIT_LOG_INTERVAL_NS = TimeUnit.SECONDS.toNanos(30);
 
   /** Calls peer URLs. The futures complete on the loop, and fail after the timeout. */
   public interface Calls {
 
     Future<ClusterDescription> describe(String url, DescribeCluster request, long timeoutNs);
 
-    Future<JoinAnswer> join(String url, JoinRequest request, long timeoutNs);
+    Future<JoinResponse> join(String url, JoinRequest request, long timeoutNs);
   }
 
   private final Loop loop;
@@ -82,13 +82,13 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
   private final Set<String> learnedUrls = new LinkedHashSet<>();
 
   /** The {@code mooring init} requests that the next round will respond to. */
-  private final List<Promise<InitAnswer>> pendingInitRequests = new ArrayList<>();
+  private final List<Promise<InitResponse>> pendingInitRequests = new ArrayList<>();
 
   /** The first cluster that this member has seen, together with the learned URLs. */
   private KnownCluster knownCluster;
 
   private long startedNs;
-  private final LogThrottle waitLogThrottle = new LogThrottle(REPEAT_LOG_NS);
+  private final LogThrottle waitLogThrottle = new LogThrottle(WAIT_LOG_INTERVAL_NS);
   private volatile String waitingFor = "contacting the other members";
 
   /**
@@ -168,9 +168,9 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     // A member that knows of a cluster withholds its ID, so that no caller can bootstrap another.
     boolean bootstrapsWithCaller =
         knownCluster.getClusterId() == 0
-            && request.getFoundingDigest().equals(self.bootstrapDigest());
-    if (bootstrapsWithCaller || request.getNewcomerId() == self.member().getID()) {
-      response.setNewcomer(self.member());
+            && request.getBootstrapDigest().equals(self.bootstrapDigest());
+    if (bootstrapsWithCaller || request.getJoiningMemberId() == self.member().getID()) {
+      response.setJoiningMember(self.member());
     }
     return Future.succeededFuture(response.build());
   }
@@ -180,11 +180,12 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
    * never persisted.
    */
   @Override
-  public Future<InitAnswer> init(InitRequest request, boolean certified) {
+  public Future<InitResponse> init(InitRequest request, boolean hasPeerCertificate) {
     if (result.future().isComplete()) {
       return Future.failedFuture("this member is starting");
     }
-    if (!certified && !request.getTokenDigest().equals(JoiningMember.tokenDigest(self.token()))) {
+    if (!hasPeerCertificate
+        && !request.getTokenDigest().equals(JoiningMember.tokenDigest(self.token()))) {
       return Future.succeededFuture(
           rejection(
               "it has a different initial-cluster-token, and no peer certificate was presented"));
@@ -195,7 +196,7 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
               "it is not the first of the initial members "
                   + String.join(", ", self.initialMembers().keySet())));
     }
-    Promise<InitAnswer> response = loop.promise();
+    Promise<InitResponse> response = loop.promise();
     pendingInitRequests.add(response);
     return response.future();
   }
@@ -205,7 +206,7 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
    * disks, this is the only way to find the members that joined later.
    */
   @Override
-  public void greeted(PeerGreeting greeting) {
+  public void onGreeting(PeerGreeting greeting) {
     learn(greeting.getClusterId(), greeting.getPeerUrlsList());
   }
 
@@ -238,10 +239,10 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     urls.addAll(self.member().getPeerURLsList());
     DescribeCluster request =
         ClusterAnnouncer.announcement(knownCluster, self.token()).toBuilder()
-            .setFoundingDigest(self.bootstrapDigest())
-            .setNewcomerId(self.member().getID())
+            .setBootstrapDigest(self.bootstrapDigest())
+            .setJoiningMemberId(self.member().getID())
             .build();
-    List<Promise<InitAnswer>> roundInits = List.copyOf(pendingInitRequests);
+    List<Promise<InitResponse>> roundInits = List.copyOf(pendingInitRequests);
     pendingInitRequests.clear();
     Map<String, ClusterDescription> responses = new TreeMap<>();
     Map<String, String> tlsFaults = new TreeMap<>();
@@ -268,7 +269,7 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
   private void decide(
       Map<String, ClusterDescription> responses,
       Map<String, String> tlsFaults,
-      List<Promise<InitAnswer>> roundInits) {
+      List<Promise<InitResponse>> roundInits) {
     if (result.future().isComplete()) {
       return;
     }
@@ -292,7 +293,7 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
               .build();
       calls
           .join(joinStep.leaderUrl(), request, JOIN_TIMEOUTS * electionTimeoutNs)
-          .onComplete(response -> onResponse(joinStep, response));
+          .onComplete(response -> onJoinResponse(joinStep, response));
     } else {
       result.complete(step);
     }
@@ -302,31 +303,31 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     return loop.nowNs() - startedNs >= LISTEN_TIMEOUTS * electionTimeoutNs;
   }
 
-  private InitAnswer initResponse(Step step) {
+  private InitResponse initResponse(Step step) {
     if (knownCluster.getClusterId() != 0) {
       return rejection(
           String.format(
               Locale.ROOT, "it already knows of cluster %x", knownCluster.getClusterId()));
     }
     return step instanceof StartAsMember startAsMember
-        ? InitAnswer.newBuilder().setClusterId(startAsMember.clusterId()).build()
-        : InitAnswer.newBuilder().setObstacle(((Wait) step).reason()).build();
+        ? InitResponse.newBuilder().setClusterId(startAsMember.clusterId()).build()
+        : InitResponse.newBuilder().setFailureReason(((Wait) step).reason()).build();
   }
 
-  private static InitAnswer rejection(String reason) {
-    return InitAnswer.newBuilder().setRefusal(reason).build();
+  private static InitResponse rejection(String reason) {
+    return InitResponse.newBuilder().setRejection(reason).build();
   }
 
-  private void onResponse(RequestJoin joinStep, AsyncResult<JoinAnswer> response) {
+  private void onJoinResponse(RequestJoin joinStep, AsyncResult<JoinResponse> response) {
     String waiting = "waiting for the leader at " + joinStep.leaderUrl() + ": ";
     if (response.failed()) {
       retryLater(waiting + response.cause().getMessage());
     } else if (response.result().getRemoved()) {
       result.tryComplete(new IdAlreadyUsed());
-    } else if (response.result().getObstacle().isEmpty()) {
+    } else if (response.result().getFailureReason().isEmpty()) {
       retryLater("the leader has added this member as a learner");
     } else {
-      retryLater(waiting + response.result().getObstacle());
+      retryLater(waiting + response.result().getFailureReason());
     }
   }
 

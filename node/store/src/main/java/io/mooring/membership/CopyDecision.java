@@ -44,7 +44,7 @@ public final class CopyDecision {
     }
 
     private List<String> addresses() {
-      return PeerAddresses.reachable(peerUrls).stream()
+      return PeerAddresses.parseReachable(peerUrls).stream()
           .map(
               url ->
                   MemberUrl.socketPath(url) != null

@@ -129,16 +129,16 @@ public final class JoinDecision {
     }
     Map.Entry<String, ClusterDescription> leader =
         responses.entrySet().stream()
-            .filter(response -> response.getValue().getLeads())
+            .filter(response -> response.getValue().getIsLeader())
             .max(Comparator.comparingLong(response -> response.getValue().getAppliedIndex()))
             .orElse(null);
     if (leader == null) {
-      return new Wait(noLeader(newest, responses));
+      return new Wait(noLeaderReason(newest, responses));
     }
     for (Map.Entry<String, ClusterDescription> other : responses.entrySet()) {
       // A recovered member keeps its cluster ID, and the old cluster's other members may have
       // returned.
-      if (other.getValue().getLeads() && !ids(other.getValue()).equals(ids(leader.getValue()))) {
+      if (other.getValue().getIsLeader() && !ids(other.getValue()).equals(ids(leader.getValue()))) {
         return new Wait(
             ("the members at %s and %s are leaders of clusters with different membership; stop the"
                     + " wrong cluster")
@@ -153,7 +153,7 @@ public final class JoinDecision {
     // could get a voter removed while that voter restarts.
     for (String url : self.member().getPeerURLsList()) {
       ClusterDescription own = responses.get(url);
-      if (own == null || !own.getNewcomer().equals(self.member())) {
+      if (own == null || !own.getJoiningMember().equals(self.member())) {
         return new Wait("this member cannot reach itself at its peer URL " + url);
       }
     }
@@ -195,7 +195,7 @@ public final class JoinDecision {
         .orElse(null);
   }
 
-  private static String noLeader(
+  private static String noLeaderReason(
       ClusterDescription cluster, Map<String, ClusterDescription> responses) {
     List<String> missing = new ArrayList<>();
     for (Member member : cluster.getMembersList()) {
@@ -218,7 +218,7 @@ public final class JoinDecision {
             .formatted(waiting, String.join(", ", missing));
   }
 
-  private static String whyUnresponsive(List<String> urls, Findings findings) {
+  private static String unresponsiveReason(List<String> urls, Findings findings) {
     return urls.stream()
         .filter(findings.tlsFaults::containsKey)
         .map(url -> "TLS connection to " + url + " failed: " + findings.tlsFaults.get(url))
@@ -247,7 +247,7 @@ public final class JoinDecision {
       if (id != 0) {
         initialMembers.add(Member.newBuilder().setID(id).addAllPeerURLs(urls).build());
       } else if (responses.isEmpty()) {
-        missing.add("%s (%s)".formatted(name, whyUnresponsive(urls, findings)));
+        missing.add("%s (%s)".formatted(name, unresponsiveReason(urls, findings)));
       } else {
         missing.add(
             name
@@ -286,7 +286,7 @@ public final class JoinDecision {
    */
   private static long idOf(String name, List<ClusterDescription> responses) {
     return responses.stream()
-        .map(ClusterDescription::getNewcomer)
+        .map(ClusterDescription::getJoiningMember)
         .filter(initialMember -> initialMember.getName().equals(name))
         .mapToLong(Member::getID)
         .findFirst()

@@ -2,8 +2,8 @@ package io.mooring.membership;
 
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.Command;
-import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -67,11 +67,11 @@ public final class JoinService {
   private final LongPredicate isReceivingSnapshot;
   private final Prober prober;
   private final long probeTimeoutNs;
-  private final long stallNs;
+  private final long stallTimeoutNs;
 
   private Map<Long, LearnerProgress> learners = Map.of();
   private boolean busy;
-  private BiConsumer<Command, Future<Outcome>> observer = (command, outcome) -> {};
+  private BiConsumer<Command, Future<Outcome>> proposalListener = (command, outcome) -> {};
 
   /**
    * A learner's match index as seen by the leader of {@code term}, and since when it has been
@@ -102,19 +102,20 @@ public final class JoinService {
     this.isReceivingSnapshot = isReceivingSnapshot;
     this.prober = prober;
     this.probeTimeoutNs = PROBE_TIMEOUTS * electionTimeoutNs;
-    this.stallNs = STALL_TIMEOUTS * electionTimeoutNs;
+    this.stallTimeoutNs = STALL_TIMEOUTS * electionTimeoutNs;
   }
 
   /**
    * Sets a listener that is called on the loop for each change that this service proposes. Must be
    * set before the first request.
    */
-  public void onProposal(BiConsumer<Command, Future<Outcome>> listener) {
-    observer = listener;
+  public void setProposalListener(BiConsumer<Command, Future<Outcome>> listener) {
+    proposalListener = listener;
   }
 
   /** Serves {@link LeaderDecision#join}. The future never fails. */
-  public Future<JoinAnswer> join(JoinRequest request, boolean hasPeerCertificate, long deadlineNs) {
+  public Future<JoinResponse> join(
+      JoinRequest request, boolean hasPeerCertificate, long deadlineNs) {
     return serve(
             facts -> LeaderDecision.join(settings, facts, request, hasPeerCertificate, null),
             deadlineNs)
@@ -123,13 +124,13 @@ public final class JoinService {
                 step instanceof Probe probe
                     ? probeAndJoin(probe, request, hasPeerCertificate, deadlineNs)
                     : Future.succeededFuture(step))
-        .map(JoinService::respond);
+        .map(JoinService::toResponse);
   }
 
   /** Serves {@link LeaderDecision#promote}. The future never fails. */
-  public Future<JoinAnswer> promote(long learnerId, long deadlineNs) {
+  public Future<JoinResponse> promote(long learnerId, long deadlineNs) {
     return serve(facts -> LeaderDecision.promote(settings, facts, learnerId), deadlineNs)
-        .map(JoinService::respond);
+        .map(JoinService::toResponse);
   }
 
   /**
@@ -166,7 +167,7 @@ public final class JoinService {
       return rejection("the leader is handling another join request");
     }
     busy = true;
-    return step(decision, deadlineNs)
+    return decide(decision, deadlineNs)
         .recover(cause -> rejection(String.valueOf(cause.getMessage())))
         .andThen(responded -> busy = false);
   }
@@ -175,7 +176,7 @@ public final class JoinService {
    * Makes one decision after a linearizable read. The read confirms that there is a quorum, and
    * ensures that the view includes the changes made by earlier leaders.
    */
-  private Future<Step> step(Function<Facts, Step> decision, long deadlineNs) {
+  private Future<Step> decide(Function<Facts, Step> decision, long deadlineNs) {
     return consensus
         .linearizable(loop, deadlineNs)
         .compose(
@@ -183,7 +184,7 @@ public final class JoinService {
               if (consensus.status().leaderId() != memberId) {
                 return rejection("the leader has changed");
               }
-              Step step = decision.apply(facts(view));
+              Step step = decision.apply(gatherFacts(view));
               return step instanceof Change change
                   ? proposeChange(change, decision, deadlineNs)
                   : Future.succeededFuture(step);
@@ -194,15 +195,15 @@ public final class JoinService {
       Change change, Function<Facts, Step> decision, long deadlineNs) {
     LOG.info("{}", change.description());
     Future<Outcome> proposed = consensus.propose(loop, change.command(), deadlineNs);
-    observer.accept(change.command(), proposed);
+    proposalListener.accept(change.command(), proposed);
     return proposed.compose(
         outcome ->
             outcome.rejection() == null
-                ? step(decision, deadlineNs)
+                ? decide(decision, deadlineNs)
                 : rejection(outcome.rejection().text()));
   }
 
-  private Facts facts(View view) {
+  private Facts gatherFacts(View view) {
     MemberTable members = view.members();
     Set<Long> connected = new HashSet<>(Set.of(memberId));
     members.list().stream()
@@ -231,7 +232,7 @@ public final class JoinService {
         progress = new LearnerProgress(term, matchIndex, nowNs);
       }
       currentProgress.put(learner, progress);
-      if (nowNs - progress.sinceNs >= stallNs) {
+      if (nowNs - progress.sinceNs >= stallTimeoutNs) {
         stalled.add(learner);
       }
     }
@@ -243,9 +244,9 @@ public final class JoinService {
     return Future.succeededFuture(new Reject(reason));
   }
 
-  private static JoinAnswer respond(Step last) {
+  private static JoinResponse toResponse(Step last) {
     return last instanceof Reject reject
-        ? JoinAnswer.newBuilder().setObstacle(reject.reason()).build()
-        : JoinAnswer.newBuilder().setRemoved(last instanceof Removed).build();
+        ? JoinResponse.newBuilder().setFailureReason(reject.reason()).build()
+        : JoinResponse.newBuilder().setRemoved(last instanceof Removed).build();
   }
 }

@@ -237,7 +237,7 @@ public final class LeaderDecision {
         urls.stream()
             .map(probed::get)
             .filter(Objects::nonNull)
-            .map(response -> response.getNewcomer().getID())
+            .map(response -> response.getJoiningMember().getID())
             .distinct()
             .toList();
     return ids.equals(List.of(joiningMember.getID()));

@@ -2,7 +2,7 @@ package io.mooring.membership;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
-import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.raft.Consensus;
@@ -35,14 +35,14 @@ public final class LearnerPromotion {
   private final Loop loop;
   private final long memberId;
   private final Consensus consensus;
-  private final LongFunction<Future<JoinAnswer>> requestPromotion;
+  private final LongFunction<Future<JoinResponse>> requestPromotion;
   private final long electionTimeoutNs;
   private final Promise<Void> promoted;
 
   /** When the last successful read began. */
   private long caughtUpNs;
 
-  private long keepsUpSinceNs;
+  private long keepingUpSinceNs;
   private String lastRejection = "";
 
   /**
@@ -55,7 +55,7 @@ public final class LearnerPromotion {
       Loop loop,
       long memberId,
       Consensus consensus,
-      LongFunction<Future<JoinAnswer>> requestPromotion,
+      LongFunction<Future<JoinResponse>> requestPromotion,
       long electionTimeoutNs) {
     this.loop = loop;
     this.memberId = memberId;
@@ -76,10 +76,10 @@ public final class LearnerPromotion {
           LOG.info(
               "this member is a learner; it will request promotion once it has caught up with the"
                   + " leader");
-          keepsUpSinceNs = loop.nowNs();
+          keepingUpSinceNs = loop.nowNs();
           // The learner may be far behind, so the time before its first successful read counts as
           // lag.
-          caughtUpNs = keepsUpSinceNs - MAX_LAG_TIMEOUTS * electionTimeoutNs;
+          caughtUpNs = keepingUpSinceNs - MAX_LAG_TIMEOUTS * electionTimeoutNs;
           read();
         });
     return promoted.future();
@@ -107,16 +107,16 @@ public final class LearnerPromotion {
   private boolean hasKeptUp(long readBeganNs) {
     long nowNs = loop.nowNs();
     if (nowNs - caughtUpNs > MAX_LAG_TIMEOUTS * electionTimeoutNs) {
-      keepsUpSinceNs = nowNs;
+      keepingUpSinceNs = nowNs;
     }
     caughtUpNs = readBeganNs;
-    return nowNs - keepsUpSinceNs >= KEEP_UP_TIMEOUTS * electionTimeoutNs;
+    return nowNs - keepingUpSinceNs >= KEEP_UP_TIMEOUTS * electionTimeoutNs;
   }
 
-  private void onResponse(AsyncResult<JoinAnswer> response) {
+  private void onResponse(AsyncResult<JoinResponse> response) {
     String reason =
         response.succeeded()
-            ? response.result().getObstacle()
+            ? response.result().getFailureReason()
             : String.valueOf(response.cause().getMessage());
     if (!reason.isEmpty() && !reason.equals(lastRejection)) {
       LOG.warn("this member has not been promoted yet: {}", reason);

@@ -165,7 +165,7 @@ public final class DeferralPolicy {
     }
     if (getsGracePeriod(overdue)) {
       for (Outage outage : outages) {
-        deferralNs = Math.max(deferralNs, graceNs(overdue, outage, nowNs));
+        deferralNs = Math.max(deferralNs, remainingGraceNs(overdue, outage, nowNs));
       }
     }
     return deferralNs;
@@ -193,10 +193,10 @@ public final class DeferralPolicy {
    * uses a working member. An outage after the deadline cannot be the cause, so a flapping link
    * cannot extend a grace period.
    */
-  private static long graceNs(Overdue overdue, Outage outage, long nowNs) {
-    long afterSeenNs = outage.beganNs - overdue.lastSeenNs;
-    boolean seenSince = afterSeenNs < 0 && overdue.history != History.INHERITED;
-    if (seenSince || afterSeenNs > overdue.ttlNs) {
+  private static long remainingGraceNs(Overdue overdue, Outage outage, long nowNs) {
+    long lastSeenToOutageNs = outage.beganNs - overdue.lastSeenNs;
+    boolean seenAfterOutageBegan = lastSeenToOutageNs < 0 && overdue.history != History.INHERITED;
+    if (seenAfterOutageBegan || lastSeenToOutageNs > overdue.ttlNs) {
       return 0;
     }
     return outage.clientsBackAtNs - nowNs + Math.min(overdue.ttlNs, MAX_DEFERRAL_NS);

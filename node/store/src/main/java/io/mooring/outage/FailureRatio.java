@@ -35,8 +35,8 @@ public final class FailureRatio {
 
   private final String groupDescription;
   private final String warningText;
-  private final int percent;
-  private final int minLoss;
+  private final int maxLossPercent;
+  private final int alwaysAllowedLoss;
 
   private long healthy;
   private long unresponsiveWeight;
@@ -59,33 +59,35 @@ public final class FailureRatio {
   /** The later of {@link #exceededAtNs} and the time of the last late renewal. */
   private long reconnectingAtNs;
 
-  private FailureRatio(String groupDescription, String warningText, int percent, int minLoss) {
+  private FailureRatio(
+      String groupDescription, String warningText, int maxLossPercent, int alwaysAllowedLoss) {
     this.groupDescription = groupDescription;
     this.warningText = warningText;
-    this.percent = percent;
-    this.minLoss = minLoss;
+    this.maxLossPercent = maxLossPercent;
+    this.alwaysAllowedLoss = alwaysAllowedLoss;
   }
 
   /**
    * Creates an empty group of leases or their keys.
    *
    * @param groupDescription a plural noun for what is counted, for the server log
-   * @param percent the percentage of the group that may be lost; 100 never defers expiry
-   * @param minLoss a loss that is always allowed, regardless of the percentage
+   * @param maxLossPercent the percentage of the group that may be lost; 100 never defers expiry
+   * @param alwaysAllowedLoss a loss that is always allowed, regardless of the percentage
    */
-  public static FailureRatio ofLeases(String groupDescription, int percent, int minLoss) {
+  public static FailureRatio ofLeases(
+      String groupDescription, int maxLossPercent, int alwaysAllowedLoss) {
     String warningText =
         "were not renewed in time; deferring their expiry for up to %s times their TTL"
             .formatted(DeferralPolicy.DEFERRAL_TTLS);
-    return new FailureRatio(groupDescription, warningText, percent, minLoss);
+    return new FailureRatio(groupDescription, warningText, maxLossPercent, alwaysAllowedLoss);
   }
 
   /** Creates an empty group of probed instances. See {@link #ofLeases} for the parameters. */
-  public static FailureRatio ofProbes(String groupDescription, int percent) {
+  public static FailureRatio ofProbes(String groupDescription, int maxLossPercent) {
     String warningText =
         "are not responding to probes; keeping their status for up to %s s"
             .formatted(TimeUnit.NANOSECONDS.toSeconds(DeferralPolicy.MAX_DEFERRAL_NS));
-    return new FailureRatio(groupDescription, warningText, percent, 1);
+    return new FailureRatio(groupDescription, warningText, maxLossPercent, 1);
   }
 
   /** Adds {@code count}, which may be negative, to the size of the healthy part. */
@@ -137,7 +139,7 @@ public final class FailureRatio {
 
   /** Starts, continues or stops deferring expiry, and returns whether the group counts as lost. */
   public boolean updateDeferral(long nowNs) {
-    boolean exceeded = unresponsiveCount > 1 && loss() > limit();
+    boolean exceeded = unresponsiveCount > 1 && loss() > maxLoss();
     if (exceeded) {
       exceededAtNs = nowNs;
       reconnectingAtNs = nowNs;
@@ -169,8 +171,10 @@ public final class FailureRatio {
     return Math.min(unresponsiveWeight, baselines.lastKey() - healthy);
   }
 
-  private long limit() {
+  private long maxLoss() {
     long size = healthy + unresponsiveWeight;
-    return Math.max(minLoss, (deferring ? Math.min(size, sizeAtDeferral) : size) * percent / 100);
+    return Math.max(
+        alwaysAllowedLoss,
+        (deferring ? Math.min(size, sizeAtDeferral) : size) * maxLossPercent / 100);
   }
 }

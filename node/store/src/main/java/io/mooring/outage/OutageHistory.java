@@ -99,7 +99,7 @@ public final class OutageHistory {
   }
 
   /** Records a pause that the {@link PauseDetector} has detected, and that has just ended. */
-  public void paused(long lengthNs) {
+  public void onPause(long lengthNs) {
     if (hasKnownLeader && lengthNs >= minPauseNs) {
       long nowNs = clock.nowNs();
       pastOutages.add(Outage.ofCluster(nowNs - lengthNs, nowNs));

@@ -11,17 +11,17 @@ public interface AppliedListener {
 
   /**
    * Called on the apply thread for each applied CONFIG entry, in log order, and before {@link
-   * #applied} is called with a view that includes the entry.
+   * #onApplied} is called with a view that includes the entry.
    *
    * @param index the entry's index
    * @param accepted whether the state machine let the change take effect
    * @param membership the members after this entry, according to the member table (R21)
    */
-  default void configChangeApplied(long index, boolean accepted, Membership membership) {}
+  default void onConfigChangeApplied(long index, boolean accepted, Membership membership) {}
 
   /**
    * Called when the entries up to {@code view.appliedIndex()} have been applied and the view has
    * been published. Runs on the apply thread after each engine commit, before any response is sent.
    */
-  void applied(View view);
+  void onApplied(View view);
 }

@@ -38,7 +38,7 @@ final class AppliedViewSignal {
   }
 
   /** Publishes a view, and wakes the loop if it is waiting. Called on the apply thread. */
-  void published(View newView) {
+  void publish(View newView) {
     Check.that(newView.appliedIndex() >= view.appliedIndex(), "applied index decreased (R9)");
     view = newView;
     if (awaited) {
@@ -54,7 +54,7 @@ final class AppliedViewSignal {
    * @return whether the loop is waiting and a newer view has already arrived, in which case the
    *     loop must continue immediately
    */
-  boolean await(boolean waiting, long processedIndex) {
+  boolean setWaitingAndCheck(boolean waiting, long processedIndex) {
     awaited = waiting;
     return waiting && view.appliedIndex() > processedIndex;
   }

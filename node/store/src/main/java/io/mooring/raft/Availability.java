@@ -14,7 +14,8 @@ import java.util.concurrent.TimeUnit;
 public final class Availability {
 
   /** Longer than an election, so a member that has no leader for this long is partitioned. */
-  private static final long LEADERLESS_NS = TimeUnit.SECONDS.toNanos(Limits.LEADERLESS_SECONDS);
+  private static final long LEADERLESS_THRESHOLD_NS =
+      TimeUnit.SECONDS.toNanos(Limits.LEADERLESS_SECONDS);
 
   private Availability() {}
 
@@ -41,11 +42,11 @@ public final class Availability {
 
   /** Returns whether readers that rely on a current state must use another member. */
   public static boolean rejectsReads(Consensus member) {
-    return leaderlessForReadsNs(member) >= LEADERLESS_NS;
+    return leaderlessForReadsNs(member) >= LEADERLESS_THRESHOLD_NS;
   }
 
   /** Returns whether registrations and heartbeats must use another member. */
   public static boolean rejectsWrites(Consensus member) {
-    return member.leaderlessNs() >= LEADERLESS_NS;
+    return member.leaderlessNs() >= LEADERLESS_THRESHOLD_NS;
   }
 }

@@ -43,8 +43,9 @@ public final class CommandEntry {
       case COMMAND -> entry.data();
       case CONFIG -> {
         ConfigChange change =
-            Check.present(ConfigChange.decode(entry.data()), "cannot decode configuration change (R18)");
-        yield change.isLeave() ? null : change.context();
+            Check.present(
+                ConfigChange.decode(entry.data()), "cannot decode configuration change (R18)");
+        yield change.isLeaveJoint() ? null : change.context();
       }
     };
   }

@@ -82,7 +82,7 @@ final class ConcurrencyLimiter {
   private int slow;
   private boolean anyLate;
   private int missed;
-  private long slowTimeoutsNs;
+  private long slowTimeoutSumNs;
 
   /** Returns whether to admit a write that has {@code ahead} writes in front of it. */
   boolean admits(int ahead, long nowNs) {
@@ -98,13 +98,13 @@ final class ConcurrencyLimiter {
   }
 
   /** Counts a write that was applied, and returns whether it was slow. */
-  boolean applied(long tookNs, long timeoutNs, boolean abandoned) {
+  boolean recordApplied(long tookNs, long timeoutNs, boolean abandoned) {
     long allowedNs = abandoned ? timeoutNs / 2 : timeoutNs;
     boolean isSlow = tookNs > allowedNs / TARGET_TIMEOUT_DIVISOR;
     completed += measuring ? 1 : 0;
     if (isSlow) {
       slow++;
-      slowTimeoutsNs += allowedNs;
+      slowTimeoutSumNs += allowedNs;
       lastTimeoutNs = timeoutNs;
       missed += abandoned ? 1 : 0;
       anyLate |= abandoned || tookNs > timeoutNs / 2;
@@ -113,13 +113,13 @@ final class ConcurrencyLimiter {
   }
 
   /** Counts a write whose deadline passed after it was proposed. */
-  void expired(long timeoutNs) {
+  void recordExpired(long timeoutNs) {
     expired++;
     slow++;
     anyLate = true;
     missed++;
     lastTimeoutNs = timeoutNs;
-    slowTimeoutsNs += timeoutNs;
+    slowTimeoutSumNs += timeoutNs;
   }
 
   /**
@@ -145,14 +145,15 @@ final class ConcurrencyLimiter {
 
   private void resize(int pending, long elapsedNs, long nowNs) {
     if (isOverloaded(pending, elapsedNs)) {
-      long newTargetNs = Math.max(MIN_INTERVAL_NS, slowTimeoutsNs / slow / TARGET_TIMEOUT_DIVISOR);
+      long newTargetNs =
+          Math.max(MIN_INTERVAL_NS, slowTimeoutSumNs / slow / TARGET_TIMEOUT_DIVISOR);
       targetWaitNs = limit == UNLIMITED ? newTargetNs : Math.min(targetWaitNs, newTargetNs);
       overloadedAtNs = nowNs;
     } else if (limit == UNLIMITED || hasRecovered(nowNs)) {
       limit = UNLIMITED;
       return;
     }
-    double estimatedLimit = completedAllTimeouts * probe(elapsedNs) / elapsedNs;
+    double estimatedLimit = completedAllTimeouts * advanceProbe(elapsedNs) / elapsedNs;
     // Lower throughput with no late writes indicates a lack of CPU time or demand rather than a
     // long queue, so it does not reduce the limit.
     if (limit == UNLIMITED || anyLate || estimatedLimit > limit) {
@@ -164,7 +165,7 @@ final class ConcurrencyLimiter {
   }
 
   /** Advances the probe by one interval, and returns the permitted wait in nanoseconds. */
-  private double probe(long elapsedNs) {
+  private double advanceProbe(long elapsedNs) {
     probeProgress += (double) elapsedNs / (completed == 0 ? STARVED_PROBE_NS : PROBE_NS);
     if (limit == UNLIMITED || missed > completed / WRITES_PER_TOLERATED_MISS || probeProgress > 1) {
       probeProgress = 0;
@@ -179,7 +180,7 @@ final class ConcurrencyLimiter {
     return (missed > 0 || peakPending > previousPeakPending + MIN_WRITES)
         && 2 * slow > completed + expired
         && queued > MIN_WRITES
-        && waitNs > slowTimeoutsNs / 2.0 / slow;
+        && waitNs > slowTimeoutSumNs / 2.0 / slow;
   }
 
   private void beginInterval(boolean measure, long nowNs) {
@@ -193,6 +194,6 @@ final class ConcurrencyLimiter {
     slow = 0;
     anyLate = false;
     missed = 0;
-    slowTimeoutsNs = 0;
+    slowTimeoutSumNs = 0;
   }
 }

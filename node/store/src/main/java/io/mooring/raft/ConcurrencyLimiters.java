@@ -57,22 +57,22 @@ final class ConcurrencyLimiters {
   }
 
   /** Counts a write that was applied. Call {@link #adjust} after the last write of a batch. */
-  void applied(long tookNs, long timeoutNs, boolean abandoned) {
+  void recordApplied(long tookNs, long timeoutNs, boolean abandoned) {
     completed++;
     ConcurrencyLimiter limiter = limiterFor(timeoutNs);
-    if (limiter.applied(tookNs, timeoutNs, abandoned)) {
-      measure(limiter);
+    if (limiter.recordApplied(tookNs, timeoutNs, abandoned)) {
+      startMeasuring(limiter);
     }
   }
 
   /** Counts a write whose deadline passed after it was proposed. */
-  void expired(long timeoutNs) {
+  void recordExpired(long timeoutNs) {
     ConcurrencyLimiter limiter = limiterFor(timeoutNs);
-    limiter.expired(timeoutNs);
-    measure(limiter);
+    limiter.recordExpired(timeoutNs);
+    startMeasuring(limiter);
   }
 
-  private void measure(ConcurrencyLimiter limiter) {
+  private void startMeasuring(ConcurrencyLimiter limiter) {
     if (!measuring.contains(limiter)) {
       measuring.add(limiter);
     }

@@ -39,7 +39,7 @@ public interface Consensus extends Proposals {
    * Whether client writes are currently rejected because too many committed entries are waiting to
    * be applied on this member. Never blocks.
    */
-  boolean backlogged();
+  boolean isBacklogged();
 
   /**
    * Performs a linearizable read.

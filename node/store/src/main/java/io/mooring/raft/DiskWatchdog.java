@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 final class DiskWatchdog {
 
   /** The same threshold as etcd's "slow fdatasync" warning. */
-  private static final long SLOW_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SLOW_THRESHOLD_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** Minimum interval between warnings of the same kind. */
   private static final long WARNING_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
@@ -64,11 +64,11 @@ final class DiskWatchdog {
   void tick(int writeAgeTicks, long currentTransferee) {
     nowNs += tickNs;
     if (writeAgeTicks < ticks) {
-      finished(ticks * tickNs);
+      onWriteFinished(ticks * tickNs);
     }
     ticks = writeAgeTicks;
     long unfinishedNs = ticks * tickNs;
-    if (unfinishedNs >= SLOW_NS) {
+    if (unfinishedNs >= SLOW_THRESHOLD_NS) {
       if (currentTransferee != 0 && currentTransferee != transferee) {
         warned = true;
         warn.accept(
@@ -88,8 +88,8 @@ final class DiskWatchdog {
     transferee = currentTransferee;
   }
 
-  private void finished(long tookNs) {
-    if (tookNs < SLOW_NS) {
+  private void onWriteFinished(long tookNs) {
+    if (tookNs < SLOW_THRESHOLD_NS) {
       return;
     }
     slowWrites++;
@@ -103,7 +103,7 @@ final class DiskWatchdog {
               .formatted(
                   TimeUnit.NANOSECONDS.toMillis(tookNs),
                   slowWrites,
-                  TimeUnit.NANOSECONDS.toMillis(SLOW_NS)));
+                  TimeUnit.NANOSECONDS.toMillis(SLOW_THRESHOLD_NS)));
       slowWrites = 0;
     }
     warned = false;

@@ -34,7 +34,7 @@ public record FailureTolerance(int voters, int votersUp, int learners) {
   }
 
   /** Returns how many more voters may fail, or 0 if quorum is already lost. */
-  public int failures() {
+  public int toleratedFailures() {
     return Math.max(0, votersUp - quorum());
   }
 
@@ -42,13 +42,13 @@ public record FailureTolerance(int voters, int votersUp, int learners) {
    * Returns the number of failures that a cluster of this size tolerates when all members vote and
    * are up. Learners count, because a learner usually replaces a voter that was removed.
    */
-  public int expectedFailures() {
+  public int expectedToleratedFailures() {
     return Math.max(0, voters + learners - 1) / 2;
   }
 
   /** Returns whether the cluster tolerates fewer failures than its size would allow. */
   public boolean isReduced() {
-    return failures() < expectedFailures();
+    return toleratedFailures() < expectedToleratedFailures();
   }
 
   /** Returns a two-sentence summary for operators. */
@@ -63,7 +63,7 @@ public record FailureTolerance(int voters, int votersUp, int learners) {
     if (votersUp < quorum()) {
       return up + "Quorum requires " + quorum() + ".";
     }
-    if (failures() == 0) {
+    if (toleratedFailures() == 0) {
       return up
           + (votersUp < voters ? "One more" : "Any")
           + " failure will cause a loss of quorum.";
@@ -71,8 +71,8 @@ public record FailureTolerance(int voters, int votersUp, int learners) {
     return "%sThe cluster can tolerate %s%s."
         .formatted(
             up,
-            count(failures(), "failure"),
-            isReduced() ? " instead of " + expectedFailures() : "");
+            count(toleratedFailures(), "failure"),
+            isReduced() ? " instead of " + expectedToleratedFailures() : "");
   }
 
   private static String count(int number, String noun) {

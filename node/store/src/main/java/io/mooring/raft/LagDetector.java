@@ -19,7 +19,7 @@ final class LagDetector {
 
   private static final long PROBE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
   private static final long MIN_STALE_NS = TimeUnit.SECONDS.toNanos(Limits.STALE_STATE_SECONDS);
-  private static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(Limits.LEADERLESS_SECONDS);
+  private static final long MAX_CATCH_UP_NS = TimeUnit.SECONDS.toNanos(Limits.LEADERLESS_SECONDS);
 
   /**
    * A tick that is delayed by more than this indicates a pause, during which the member could not
@@ -37,7 +37,7 @@ final class LagDetector {
   /** The samples that this member has not caught up with, oldest first. */
   private final ArrayDeque<Sample> samples = new ArrayDeque<>();
 
-  private final long staleNs;
+  private final long staleThresholdNs;
   private final long maxTickNs;
 
   /** The state includes everything that the leader had applied by this time. */
@@ -53,7 +53,8 @@ final class LagDetector {
 
   LagDetector(DriverConfig config, long nowNs) {
     // A follower may wait up to two election timeouts before it replaces a hung leader.
-    this.staleNs = Math.max(MIN_STALE_NS, 2 * config.tickNs() * config.core().electionTicks());
+    this.staleThresholdNs =
+        Math.max(MIN_STALE_NS, 2 * config.tickNs() * config.core().electionTicks());
     this.maxTickNs = config.tickNs() + MAX_TICK_DELAY_NS;
     this.upToDateAtNs = nowNs;
     this.probedAtNs = nowNs;
@@ -66,7 +67,7 @@ final class LagDetector {
   }
 
   /** Records the leader's applied index from its response to a ReadIndex request. */
-  void leaderApplied(long index, long requestedNs) {
+  void recordLeaderApplied(long index, long requestedNs) {
     boolean due =
         samples.isEmpty() || requestedNs - samples.getLast().requestedNs >= SAMPLE_INTERVAL_NS;
     if (due && samples.size() < MAX_SAMPLES) {
@@ -75,7 +76,7 @@ final class LagDetector {
   }
 
   /** Records this member's applied index. */
-  void applied(long index) {
+  void recordApplied(long index) {
     while (!samples.isEmpty() && samples.element().leaderAppliedIndex <= index) {
       markUpToDate(samples.remove().requestedNs);
     }
@@ -85,7 +86,7 @@ final class LagDetector {
   void markUpToDate(long timeNs) {
     if (timeNs - upToDateAtNs > 0) {
       upToDateAtNs = timeNs;
-      if (catchingUpNs > 0 && tickedAtNs - timeNs < staleNs) {
+      if (catchingUpNs > 0 && tickedAtNs - timeNs < staleThresholdNs) {
         reset();
       }
     }
@@ -96,9 +97,9 @@ final class LagDetector {
     long ageNs = nowNs - upToDateAtNs;
     if (leaderlessNs >= MIN_STALE_NS) {
       reset(); // readers already see "no leader", and catching up with the next one takes time
-    } else if (ageNs >= staleNs) {
+    } else if (ageNs >= staleThresholdNs) {
       catchingUpNs += Math.min(nowNs - tickedAtNs, maxTickNs);
-      lagNs = catchingUpNs >= CATCH_UP_NS ? ageNs : 0;
+      lagNs = catchingUpNs >= MAX_CATCH_UP_NS ? ageNs : 0;
     }
     tickedAtNs = nowNs;
   }

@@ -29,7 +29,7 @@ final class LogReplay {
   private static final long CHUNK_BYTES = 8L << 20;
 
   /** Maximum total size of the applied entries kept in memory for slightly lagging members. */
-  private static final long RETAINED_BYTES = 16L << 20;
+  private static final long MAX_RETAINED_BYTES = 16L << 20;
 
   private final SegmentLog openedLog;
   private final LogWriter log;
@@ -61,7 +61,7 @@ final class LogReplay {
    */
   LogReplay(
       RaftLimits limits, LogWriter log, Applier applier, View view, Consumer<Runnable> errorGuard) {
-    this.openedLog = log.opened();
+    this.openedLog = log.openedLog();
     this.log = log;
     this.applier = applier;
     this.errorGuard = errorGuard;
@@ -72,7 +72,7 @@ final class LogReplay {
     this.base = singleMember ? lastDispatched : openedLog.entryBeforeAnchorSegment();
     this.reader = openedLog.reader(base.index() + 1);
     this.chunkBytes = Math.min(CHUNK_BYTES, limits.maxApplyingBytes());
-    this.maxRetainedBytes = singleMember ? 0 : Math.min(RETAINED_BYTES, limits.retainedBytes());
+    this.maxRetainedBytes = singleMember ? 0 : Math.min(MAX_RETAINED_BYTES, limits.retainedBytes());
   }
 
   /**
@@ -89,7 +89,7 @@ final class LogReplay {
    * driver passes the latest view when it handles a notification. A late notification can therefore
    * deliver the next view before that view's own notification does.
    */
-  void applied(View view) {
+  void onApplied(View view) {
     if (applying && view.appliedIndex() == lastDispatched.index()) {
       applying = false;
       readNext();

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * the configuration that the cluster reported until it has applied the entries that produced that
  * configuration.
  *
- * <p>Confined to the Raft event loop, except for {@link #configChangeApplied}.
+ * <p>Confined to the Raft event loop, except for {@link #onConfigChangeApplied}.
  */
 final class MembershipSync {
 
@@ -60,7 +60,7 @@ final class MembershipSync {
   }
 
   /** Enqueues an applied change. Must be called in log order. Any thread. */
-  void configChangeApplied(long index, boolean accepted, Membership membership) {
+  void onConfigChangeApplied(long index, boolean accepted, Membership membership) {
     changes.add(new Change(index, accepted, membership));
   }
 
@@ -68,7 +68,7 @@ final class MembershipSync {
    * Returns the configuration that the core must have, given the member table after log replay or a
    * snapshot installation.
    */
-  Configuration afterReplay(Membership membership) {
+  Configuration adoptConfiguration(Membership membership) {
     if (membership.voters().isEmpty()) {
       return Check.present(joining, "the member table is empty, and no cluster to join (R21)");
     }
@@ -77,7 +77,7 @@ final class MembershipSync {
   }
 
   /** Discards the changes applied during replay, because the core starts with their result. */
-  void replayed() {
+  void onReplayed() {
     changes.clear();
   }
 
@@ -85,7 +85,7 @@ final class MembershipSync {
    * Discards the changes covered by an installed snapshot, because the core gets their result from
    * the snapshot.
    */
-  void installed(long index) {
+  void onSnapshotInstalled(long index) {
     changes.removeIf(change -> change.index <= index);
   }
 

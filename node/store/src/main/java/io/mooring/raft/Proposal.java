@@ -48,15 +48,15 @@ record Proposal(
      */
     private static final long ABANDON_CHECK_AFTER_NS = 1_000_000;
 
-    void proposed(long nowNs) {
+    void recordProposed(long nowNs) {
       if (write != null) {
-        write.proposed(nowNs - beganNs);
+        write.recordProposed(nowNs - beganNs);
       }
     }
 
-    void committed(long nowNs, long logWriteNs) {
+    void recordCommitted(long nowNs, long logWriteNs) {
       if (write != null) {
-        write.committed(nowNs - beganNs, logWriteNs);
+        write.recordCommitted(nowNs - beganNs, logWriteNs);
       }
     }
 

@@ -63,7 +63,7 @@ final class ProposalInbox {
       @Nullable LagLimit lagLimit,
       long applyGap) {
     boolean isPrivileged = isPrivileged(command) || (write != null && write.isPrivileged());
-    if (isPrivileged ? applyGap > config.maxApplyGapPrivileged() : backlogged(applyGap)) {
+    if (isPrivileged ? applyGap > config.maxApplyGapPrivileged() : isBacklogged(applyGap)) {
       return BackPressure.Reason.APPLY_LAG.exception();
     }
     // As in etcd, a membership change waits as long as its client does.
@@ -86,9 +86,9 @@ final class ProposalInbox {
       return BackPressure.Reason.WRITE_MEMORY.exception();
     }
     byte[] entry = CommandEntry.encode(config.core().memberId(), config.processEpoch(), command);
-    Proposal.Waiter waiting = new Proposal.Waiter(reply, nowNs, nowNs + timeoutNs, write);
+    Proposal.Waiter waiter = new Proposal.Waiter(reply, nowNs, nowNs + timeoutNs, write);
     Mailbox<Proposal> queue = isPrivileged ? privileged : ordinary;
-    if (!queue.offer(new Proposal(entry, change, isPrivileged, lagLimit, waiting), reply.loop())) {
+    if (!queue.offer(new Proposal(entry, change, isPrivileged, lagLimit, waiter), reply.loop())) {
       memory.release(bytes);
       return BackPressure.Reason.WAITING_WRITES.exception();
     }
@@ -96,12 +96,12 @@ final class ProposalInbox {
   }
 
   /** Whether ordinary writes are rejected because apply is too far behind. */
-  boolean backlogged(long applyGap) {
+  boolean isBacklogged(long applyGap) {
     return applyGap > config.maxApplyGap();
   }
 
   /** The number of writes that the Raft event loop has not dequeued yet. */
-  int waiting() {
+  int queuedCount() {
     return ordinary.size() + privileged.size();
   }
 

@@ -69,8 +69,8 @@ final class ProposalQueue {
   /** Queued membership changes, which the core accepts one at a time. */
   private final ArrayDeque<Proposal> queuedChanges = new ArrayDeque<>();
 
-  private final Long2ObjectOpenHashMap<InLog> inLog = new Long2ObjectOpenHashMap<>();
-  private long inLogBytes;
+  private final Long2ObjectOpenHashMap<Proposed> proposed = new Long2ObjectOpenHashMap<>();
+  private long proposedBytes;
   private final ArrayDeque<Applying> applying = new ArrayDeque<>();
   private long sequence;
 
@@ -92,13 +92,13 @@ final class ProposalQueue {
    * @param term the term in which it was proposed, or {@link #UNKNOWN_TERM} if the log cannot prove
    *     that it was lost
    */
-  private record InLog(Proposal proposal, long term) {}
+  private record Proposed(Proposal proposal, long term) {}
 
   /** Higher than any term, so that such a write is never proposed again. */
   private static final long UNKNOWN_TERM = Long.MAX_VALUE;
 
   /** A write to which the apply thread will respond, unless its deadline passes first. */
-  private record Applying(long index, Waiter waiting) {}
+  private record Applying(long index, Waiter waiter) {}
 
   ProposalQueue(DriverConfig config, MemoryAccount inboxMemory, ReplyBatch replies) {
     this.config = config;
@@ -116,7 +116,7 @@ final class ProposalQueue {
   /** Adds a turn's writes, rejecting those that exceed a limit. */
   void add(List<Proposal> arrived) {
     for (Proposal proposal : arrived) {
-      if (queued.size() + queuedChanges.size() + inLog.size() >= config.maxWaiting()) {
+      if (queued.size() + queuedChanges.size() + proposed.size() >= config.maxWaiting()) {
         reject(proposal, BackPressure.Reason.WAITING_WRITES.exception());
       } else if (tryAcquire(proposal)) {
         (proposal.change() == null ? queued : queuedChanges).add(proposal);
@@ -128,7 +128,7 @@ final class ProposalQueue {
   }
 
   private void publishPending() {
-    limiters.setPending(queued.size() + inLog.size() + applying.size());
+    limiters.setPending(queued.size() + proposed.size() + applying.size());
   }
 
   private boolean tryAcquire(Proposal proposal) {
@@ -145,10 +145,10 @@ final class ProposalQueue {
     return first;
   }
 
-  private void addToLog(Proposal proposal, long term, long nowNs) {
-    proposal.waiter().proposed(nowNs);
-    inLog.put(++sequence, new InLog(proposal, term));
-    inLogBytes += proposal.entry().length;
+  private void trackProposed(Proposal proposal, long term, long nowNs) {
+    proposal.waiter().recordProposed(nowNs);
+    proposed.put(++sequence, new Proposed(proposal, term));
+    proposedBytes += proposal.entry().length;
   }
 
   private void reject(Proposal proposal, RuntimeException reason) {
@@ -172,11 +172,11 @@ final class ProposalQueue {
         }
         return;
       }
-      ProposeResult proposed = raft.propose(sequence + 1, entries);
-      for (int i = 0; i < proposed.accepted(); i++) {
-        addToLog(removeFirst(queued), softState.term(), nowNs);
+      ProposeResult result = raft.propose(sequence + 1, entries);
+      for (int i = 0; i < result.accepted(); i++) {
+        trackProposed(removeFirst(queued), softState.term(), nowNs);
       }
-      Rejection rejection = proposed.rejection();
+      Rejection rejection = result.rejection();
       if (rejection == null) {
         continue; // there may be more writes after one whose call has closed
       }
@@ -199,7 +199,7 @@ final class ProposalQueue {
    */
   private List<ProposedEntry> nextEntries(boolean isLeader, long nowNs) {
     List<ProposedEntry> entries = new ArrayList<>(queued.size());
-    long bytes = inLogBytes;
+    long bytes = proposedBytes;
     for (Proposal proposal : queued) {
       bytes += proposal.entry().length;
       boolean fits = isLeader || bytes <= config.maxWaitingBytes() || proposal.privileged();
@@ -231,20 +231,20 @@ final class ProposalQueue {
       MembershipChange change = Check.present(first.change(), "not a membership change");
       Rejection rejection =
           raft.proposeConfChange(
-              sequence + 1, new ConfigChange(List.of(step(change)), first.entry()));
+              sequence + 1, new ConfigChange(List.of(toConfigStep(change)), first.entry()));
       if (rejection != null && isTemporary(rejection)) {
         return;
       }
       removeFirst(queuedChanges);
       if (rejection == null) {
-        addToLog(first, raft.softState().term(), nowNs);
+        trackProposed(first, raft.softState().term(), nowNs);
       } else {
         reject(first, error(rejection));
       }
     }
   }
 
-  private static ConfigChange.Step step(MembershipChange change) {
+  private static ConfigChange.Step toConfigStep(MembershipChange change) {
     ConfigChange.Kind kind =
         switch (change.kind()) {
           case ADD_VOTER -> ConfigChange.Kind.ADD_VOTER;
@@ -276,7 +276,7 @@ final class ProposalQueue {
    *
    * @param logWriteNs the duration of the last log write
    */
-  CommittedBatch committed(List<Entry> entries, long nowNs, long logWriteNs) {
+  CommittedBatch onCommitted(List<Entry> entries, long nowNs, long logWriteNs) {
     List<@Nullable Reply<Outcome>> callers = new ArrayList<>(entries.size());
     for (Entry entry : entries) {
       if (entry.term() > committedTerm) {
@@ -284,26 +284,26 @@ final class ProposalQueue {
         requeueLost();
       }
       byte[] command = CommandEntry.command(entry);
-      Waiter waiting = null;
+      Waiter waiter = null;
       if (command != null
           && CommandEntry.isFrom(command, config.core().memberId(), config.processEpoch())) {
-        waiting = removeFromLog(CommandEntry.sequence(command));
+        waiter = removeProposed(CommandEntry.sequence(command));
       }
-      callers.add(waiting == null ? null : waiting.reply());
-      if (waiting != null) {
-        waiting.committed(nowNs, logWriteNs);
-        applying.add(new Applying(entry.index(), waiting));
+      callers.add(waiter == null ? null : waiter.reply());
+      if (waiter != null) {
+        waiter.recordCommitted(nowNs, logWriteNs);
+        applying.add(new Applying(entry.index(), waiter));
       }
     }
     return new CommittedBatch(entries, callers);
   }
 
-  private @Nullable Waiter removeFromLog(long number) {
-    InLog found = inLog.remove(number);
+  private @Nullable Waiter removeProposed(long number) {
+    Proposed found = proposed.remove(number);
     if (found == null) {
       return null;
     }
-    inLogBytes -= found.proposal.entry().length;
+    proposedBytes -= found.proposal.entry().length;
     return found.proposal.waiter();
   }
 
@@ -313,7 +313,7 @@ final class ProposalQueue {
    */
   private void requeueLost() {
     long[] lost =
-        inLog.long2ObjectEntrySet().stream()
+        proposed.long2ObjectEntrySet().stream()
             .filter(each -> each.getValue().term < committedTerm)
             .mapToLong(Long2ObjectMap.Entry::getLongKey)
             .sorted()
@@ -324,10 +324,10 @@ final class ProposalQueue {
   }
 
   private void requeue(long number) {
-    InLog found = inLog.remove(number);
+    Proposed found = proposed.remove(number);
     if (found != null) {
       Proposal proposal = found.proposal;
-      inLogBytes -= proposal.entry().length;
+      proposedBytes -= proposal.entry().length;
       queuedMemory.acquire(proposal.entry().length);
       (proposal.change() == null ? queued : queuedChanges).addFirst(proposal.copy());
     }
@@ -337,11 +337,11 @@ final class ProposalQueue {
    * Handles the leader's rejection of forwarded writes. They are requeued if a retry can succeed,
    * and otherwise fail as if this member had rejected them.
    */
-  void rejected(Message.ProposalsRejected message) {
+  void onRejected(Message.ProposalsRejected message) {
     Rejection rejection = message.rejection();
     long first = message.firstNumber();
     for (long number = first + message.count() - 1; number >= first; number--) {
-      InLog found = inLog.get(number);
+      Proposed found = proposed.get(number);
       if (found == null) {
         continue; // already timed out or requeued, or sent before a restart
       }
@@ -350,8 +350,8 @@ final class ProposalQueue {
         changesPaused |= found.proposal.change() != null;
         requeue(number);
       } else {
-        Waiter waiting = Check.present(removeFromLog(number), "no such write");
-        replies.fail(waiting.reply(), error(rejection));
+        Waiter waiter = Check.present(removeProposed(number), "no such write");
+        replies.fail(waiter.reply(), error(rejection));
       }
     }
   }
@@ -368,18 +368,18 @@ final class ProposalQueue {
    * Called when a Raft snapshot has replaced the state. The snapshot may include writes whose
    * entries this queue never saw, so the outcome of all proposed writes stays unknown.
    */
-  void installed(long index, long nowNs) {
-    applied(index, nowNs);
-    inLog.replaceAll((number, each) -> new InLog(each.proposal, UNKNOWN_TERM));
+  void onSnapshotInstalled(long index, long nowNs) {
+    onApplied(index, nowNs);
+    proposed.replaceAll((number, each) -> new Proposed(each.proposal, UNKNOWN_TERM));
   }
 
   /** Records that the apply thread has responded to all writes up to {@code index}. */
-  void applied(long index, long nowNs) {
+  void onApplied(long index, long nowNs) {
     for (Applying first = applying.peek();
         first != null && first.index <= index;
         first = applying.peek()) {
-      Waiter done = applying.remove().waiting;
-      limiters.applied(
+      Waiter done = applying.remove().waiter;
+      limiters.recordApplied(
           nowNs - done.beganNs(), done.deadlineNs() - done.beganNs(), done.isAbandoned());
     }
     limiters.adjust(nowNs);
@@ -400,16 +400,16 @@ final class ProposalQueue {
         hasLeader ? reason : beganNs -> EtcdError.DEADLINE_EXCEEDED;
     queued.removeIf(proposal -> failIfClosed(proposal, nowNs, queuedReason));
     queuedChanges.removeIf(proposal -> failIfClosed(proposal, nowNs, queuedReason));
-    ObjectIterator<Long2ObjectMap.Entry<InLog>> waiting =
-        inLog.long2ObjectEntrySet().fastIterator();
+    ObjectIterator<Long2ObjectMap.Entry<Proposed>> waiting =
+        proposed.long2ObjectEntrySet().fastIterator();
     while (waiting.hasNext()) {
       Proposal proposal = waiting.next().getValue().proposal;
       if (expireProposed(proposal.waiter(), nowNs, reason)) {
-        inLogBytes -= proposal.entry().length;
+        proposedBytes -= proposal.entry().length;
         waiting.remove();
       }
     }
-    applying.removeIf(entry -> expireProposed(entry.waiting, nowNs, reason));
+    applying.removeIf(entry -> expireProposed(entry.waiter, nowNs, reason));
     publishPending();
   }
 
@@ -425,10 +425,10 @@ final class ProposalQueue {
     return true;
   }
 
-  private boolean expireProposed(Waiter waiting, long nowNs, LongFunction<EtcdError> reason) {
-    boolean expired = expire(waiting, nowNs, reason);
+  private boolean expireProposed(Waiter waiter, long nowNs, LongFunction<EtcdError> reason) {
+    boolean expired = expire(waiter, nowNs, reason);
     if (expired) {
-      limiters.expired(waiting.deadlineNs() - waiting.beganNs());
+      limiters.recordExpired(waiter.deadlineNs() - waiter.beganNs());
     }
     return expired;
   }
@@ -443,7 +443,7 @@ final class ProposalQueue {
   }
 
   boolean isEmpty() {
-    return queued.isEmpty() && queuedChanges.isEmpty() && inLog.isEmpty() && applying.isEmpty();
+    return queued.isEmpty() && queuedChanges.isEmpty() && proposed.isEmpty() && applying.isEmpty();
   }
 
   /**
@@ -452,17 +452,17 @@ final class ProposalQueue {
   void stop() {
     queued.forEach(proposal -> stop(proposal.waiter()));
     queuedChanges.forEach(proposal -> stop(proposal.waiter()));
-    inLog.values().forEach(each -> stop(each.proposal.waiter()));
-    applying.forEach(entry -> stop(entry.waiting));
+    proposed.values().forEach(each -> stop(each.proposal.waiter()));
+    applying.forEach(entry -> stop(entry.waiter));
     queued.clear();
     queuedChanges.clear();
     queuedMemory.release(queuedMemory.usedBytes());
-    inLog.clear();
-    inLogBytes = 0;
+    proposed.clear();
+    proposedBytes = 0;
     applying.clear();
   }
 
-  private void stop(Waiter waiting) {
-    replies.fail(waiting.reply(), EtcdError.STOPPED.exception());
+  private void stop(Waiter waiter) {
+    replies.fail(waiter.reply(), EtcdError.STOPPED.exception());
   }
 }

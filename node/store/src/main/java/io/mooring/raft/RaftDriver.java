@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   propose        → ProposalInbox → ProposalQueue ┐            ┌ LogWriter     → onPersisted
- *   linearizable   → readInbox     → ReadQueue     ├→ core →    ├ Applier       → onApplied
+ *   linearizable   → readInbox     → ReadQueue     ├→ core →    ├ Applier       → onNewView
  *   receive        → messageInbox                  ┘   Ready    └ RaftTransport → other members
  * </pre>
  *
@@ -62,7 +62,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private static final Logger LOG = LoggerFactory.getLogger(RaftDriver.class);
 
   /** Interval at which waiting requests are checked against their deadlines. */
-  private static final long TIMEOUT_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long TIMEOUT_CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
    * Represents "no deadline": far in the future, but not so far that nanosecond arithmetic
@@ -168,12 +168,12 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       FatalHandler fatal) {
     this.config = config;
     this.loop = loop;
-    this.timeoutCheck = CoalescingTask.after(loop, TIMEOUT_CHECK_NS, this::checkTimeouts);
+    this.timeoutCheck = CoalescingTask.after(loop, TIMEOUT_CHECK_INTERVAL_NS, this::checkTimeouts);
     this.log = recovery.log();
     this.transport = transport;
     this.snapshots = snapshots;
     this.fatal = fatal;
-    this.appliedView = new AppliedViewSignal(loop, recovery.view(), () -> guarded(this::onApplied));
+    this.appliedView = new AppliedViewSignal(loop, recovery.view(), () -> guarded(this::onNewView));
     this.membership = new MembershipSync(recovery.joining());
     this.status =
         new RaftStatusPublisher(config.core().memberId(), transport, recovery, loop::nowNs);
@@ -256,8 +256,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   @Override
-  public boolean backlogged() {
-    return proposalInbox.backlogged(applyGap());
+  public boolean isBacklogged() {
+    return proposalInbox.isBacklogged(applyGap());
   }
 
   /** The number of committed but unapplied entries that count against new writes. */
@@ -414,7 +414,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * @param bytes the messages' size in memory
    * @return false if the queue is full and the messages were dropped
    */
-  public boolean received(List<Message> messages, long bytes) {
+  public boolean receive(List<Message> messages, long bytes) {
     // An empty queue accepts any size, because the leader may allow larger entries than this member
     // does.
     if (!messageMemory.tryAcquireOrIfEmpty(bytes)) {
@@ -433,7 +433,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * @param caller the loop on which the future completes
    * @return whether the snapshot was installed; immediately false if this member does not need it
    */
-  public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
+  public Future<Boolean> receive(Loop caller, Message.InstallSnapshot snapshot) {
     Promise<Boolean> reply = caller.promise();
     runOnRaftLoop(() -> onSnapshot(snapshot, reply), () -> reply.tryComplete(false));
     return reply.future();
@@ -443,17 +443,17 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * Reports that a snapshot transfer to another member has finished, successfully or not. Any
    * thread.
    */
-  public void snapshotSent(long memberId) {
+  public void reportSnapshotSent(long memberId) {
     report(core -> core.reportSnapshot(memberId));
   }
 
   /** Reports that a message to another member was probably lost. Any thread. */
-  public void unreachable(long memberId) {
+  public void reportUnreachable(long memberId) {
     report(core -> core.reportUnreachable(memberId));
   }
 
   /** Reports that another member's process appears to have exited. Any thread. */
-  public void seemsDown(long memberId) {
+  public void reportSeemsDown(long memberId) {
     report(core -> core.reportSeemsDown(memberId));
   }
 
@@ -461,7 +461,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * Starts an election immediately if this member is still in {@code term} and knows no leader. Any
    * thread.
    */
-  public void campaignIn(long term) {
+  public void campaignInTerm(long term) {
     report(
         core -> {
           if (core.softState().term() == term && core.softState().leaderId() == 0) {
@@ -481,18 +481,18 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   /**
-   * Called on the apply thread, before {@link #applied} is called with a view that includes the
+   * Called on the apply thread, before {@link #onApplied} is called with a view that includes the
    * entry.
    */
   @Override
-  public void configChangeApplied(long index, boolean accepted, Membership latest) {
-    membership.configChangeApplied(index, accepted, latest);
+  public void onConfigChangeApplied(long index, boolean accepted, Membership latest) {
+    membership.onConfigChangeApplied(index, accepted, latest);
   }
 
   /** Called on the apply thread. */
   @Override
-  public void applied(View latest) {
-    appliedView.published(latest);
+  public void onApplied(View latest) {
+    appliedView.publish(latest);
   }
 
   // Turns on the Raft event loop.
@@ -552,32 +552,32 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private void onPersisted(Persisted persisted) {
     guarded(
         () -> {
-          core().persisted(persisted);
+          core().reportPersisted(persisted);
           advance();
         });
   }
 
-  private void onApplied() {
+  private void onNewView() {
     if (raft == null) {
-      membership.replayed();
-      Check.present(replay, "applied before the replay began").applied(view());
+      membership.onReplayed();
+      Check.present(replay, "applied before the replay began").onApplied(view());
     } else {
       advance();
     }
   }
 
-  private void replayLog(Applier to) {
-    applier = to;
-    replay = new LogReplay(config.core().limits(), log, to, view(), this::guarded);
+  private void replayLog(Applier newApplier) {
+    applier = newApplier;
+    replay = new LogReplay(config.core().limits(), log, newApplier, view(), this::guarded);
     replay.run(this::startCore);
   }
 
   private void startCore(LogReplay finished) {
-    RaftStart start = finished.result(membership.afterReplay(view().membership()), view());
+    RaftStart start = finished.result(membership.adoptConfiguration(view().membership()), view());
     Check.that(start.applied().index() == view().appliedIndex(), "replay is not finished (R26)");
     raft = new Raft(config.core(), start, new SplittableRandom(config.processEpoch()));
     if (config.maxRetainedLogBytes() > 0) {
-      raft.reportLogStart(log.opened().previous().index());
+      raft.reportLogStart(log.openedLog().previous().index());
     }
     replay = null;
     Configuration members = raft.configuration();
@@ -596,14 +596,17 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       do {
         latest = view();
         runCore(core, latest);
-      } while (appliedView.await(waitsForApply(core, latest), core.appliedIndex()));
+      } while (appliedView.setWaitingAndCheck(waitsForApply(core, latest), core.appliedIndex()));
       backlogGrace.update(
           core.commitIndex() - latest.appliedIndex(),
           softState.role() == Role.Kind.FOLLOWER,
           loop.nowNs());
       status.publish(core, softState);
     }
-    if (isStopping() && proposalInbox.waiting() == 0 && proposals.isEmpty() && reads.isEmpty()) {
+    if (isStopping()
+        && proposalInbox.queuedCount() == 0
+        && proposals.isEmpty()
+        && reads.isEmpty()) {
       finishStop();
     }
     replies.flush();
@@ -613,8 +616,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private void runCore(Raft core, View latest) {
     if (latest.appliedIndex() > core.appliedIndex() && !isFromInstallingSnapshot(latest)) {
       membership.applyChangesUpTo(core, latest.appliedIndex());
-      core.applied(latest.appliedIndex());
-      proposals.applied(latest.appliedIndex(), loop.nowNs());
+      core.reportApplied(latest.appliedIndex());
+      proposals.onApplied(latest.appliedIndex(), loop.nowNs());
     }
     Ready ready;
     do {
@@ -623,19 +626,19 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       if (status.canReach(softState.leaderId())) {
         long nowNs = loop.nowNs();
         proposals.propose(core, nowNs);
-        reads.begin(core, nowNs);
+        reads.maybeBeginRound(core, nowNs);
       }
       ready = core.ready();
       processReady(core, ready);
     } while (!ready.isEmpty());
     reads.resolve(latest);
-    lag.applied(latest.appliedIndex());
+    lag.recordApplied(latest.appliedIndex());
   }
 
   /** Whether this loop has work to do as soon as the state machine applies more entries. */
   private boolean waitsForApply(Raft core, View latest) {
     return !isFromInstallingSnapshot(latest)
-        && (isStopping() || !reads.isEmpty() || core.waitsForApply());
+        && (isStopping() || !reads.isEmpty() || core.isWaitingForApply());
   }
 
   private void processReady(Raft core, Ready ready) {
@@ -653,13 +656,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     }
     if (!ready.committed().isEmpty()) {
       Check.present(applier, "no applier")
-          .apply(proposals.committed(ready.committed(), loop.nowNs(), logWriteNs));
+          .apply(proposals.onCommitted(ready.committed(), loop.nowNs(), logWriteNs));
     }
     for (ReadState read : ready.reads()) {
-      reads.confirmed(read, softState.term());
+      reads.onConfirmed(read, softState.term());
     }
     for (Message.ProposalsRejected rejected : ready.rejected()) {
-      proposals.rejected(rejected);
+      proposals.onRejected(rejected);
     }
     ready.logReads().forEach(read -> readLog(core, read));
     sendSnapshots(core.softState(), ready.snapshotRecipients());
@@ -671,7 +674,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   /** Reads older entries from disk in the background, for a lagging member. */
   private void readLog(Raft core, LogRead read) {
     if (InitialEntries.needsSnapshot(read.previousIndex(), view())) {
-      report(raftCore -> raftCore.logRead(read, EntryId.ZERO, List.of()));
+      report(raftCore -> raftCore.reportLogRead(read, EntryId.ZERO, List.of()));
       return;
     }
     log.readCommitted(
@@ -682,9 +685,9 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
             guarded(
                 () -> {
                   if (entriesRead == null) {
-                    core.logRead(read, EntryId.ZERO, List.of());
+                    core.reportLogRead(read, EntryId.ZERO, List.of());
                   } else {
-                    core.logRead(read, entriesRead.previous(), entriesRead.entries());
+                    core.reportLogRead(read, entriesRead.previous(), entriesRead.entries());
                   }
                   advance();
                 }));
@@ -698,7 +701,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     boolean sameLeader =
         latest.leaderId() == softState.leaderId() && latest.term() == softState.term();
     if (!sameLeader && softState.leaderId() != 0) {
-      reads.leaderChanged();
+      reads.onLeaderChanged();
     }
     if (!latest.equals(softState)) {
       writeTimeoutReason.onSoftStateChange(softState, latest, loop.nowNs());
@@ -719,7 +722,9 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     core.tick();
     proposals.retry();
     diskWatchdog.tick(core);
-    status.meter().ticked(softState.role(), core.configuration(), loop.nowNs(), config.tickNs());
+    status
+        .meter()
+        .recordTick(softState.role(), core.configuration(), loop.nowNs(), config.tickNs());
     status.publishMatchIndexes(core, softState);
     truncation.run(core, view().engine().fallbackIndex());
     checkLag(core);
@@ -734,7 +739,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     }
     lag.tick(nowNs, status.leaderlessNs());
     if (lag.tryStartProbe(nowNs)) {
-      reads.probe();
+      reads.requestProbe();
     }
   }
 
@@ -838,13 +843,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     snapshots
         .load(loop, snapshot)
         .onSuccess(loaded -> guarded(() -> replaceState(core, snapshot)))
-        .onFailure(cause -> guarded(() -> loadFailed(core, snapshot, cause)));
+        .onFailure(cause -> guarded(() -> onSnapshotLoadFailed(core, snapshot, cause)));
   }
 
-  private void loadFailed(Raft core, SnapshotMetadata snapshot, Throwable cause) {
+  private void onSnapshotLoadFailed(Raft core, SnapshotMetadata snapshot, Throwable cause) {
     LOG.warn("failed to install the Raft snapshot at {}: {}", snapshot.last(), cause.toString());
     installing = null;
-    core.installFailed(snapshot);
+    core.reportInstallFailed(snapshot);
     replyToInstall(false);
     advance();
   }
@@ -853,13 +858,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private void replaceState(Raft core, SnapshotMetadata snapshot) {
     // Any in-flight append completes first, because the log thread runs its tasks and reports their
     // completions in order.
-    core.snapshotLoaded(snapshot);
+    core.reportSnapshotLoaded(snapshot);
     // Pass the current hard state: it may not be durable yet, and may be the only one that has the
     // snapshot's term.
     HardState hardState = core.hardState();
-    log.restart(snapshot.last(), hardState)
+    log.resetToSnapshot(snapshot.last(), hardState)
         .compose(restarted -> snapshots.install(loop, snapshot))
-        .onSuccess(view -> guarded(() -> installed(core, snapshot, view)))
+        .onSuccess(view -> guarded(() -> onSnapshotInstalled(core, snapshot, view)))
         .onFailure(
             cause ->
                 guarded(
@@ -868,7 +873,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
                     }));
   }
 
-  private void installed(Raft core, SnapshotMetadata snapshot, View view) {
+  private void onSnapshotInstalled(Raft core, SnapshotMetadata snapshot, View view) {
     long index = snapshot.last().index();
     Check.that(
         view.appliedIndex() == index && view.appliedTerm() == snapshot.last().term(),
@@ -876,13 +881,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         view.appliedIndex(),
         index);
     installing = null;
-    membership.installed(index);
-    core.snapshotInstalled(snapshot);
+    membership.onSnapshotInstalled(index);
+    core.reportSnapshotInstalled(snapshot);
     Check.that(
-        core.configuration().equals(membership.afterReplay(view.membership())),
+        core.configuration().equals(membership.adoptConfiguration(view.membership())),
         "member table and consensus differ (R21)",
         index);
-    proposals.installed(index, loop.nowNs());
+    proposals.onSnapshotInstalled(index, loop.nowNs());
     LOG.info("installed the Raft snapshot at {}", snapshot.last());
     replyToInstall(true);
     advance();
@@ -890,8 +895,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   /**
    * Whether a view comes from the snapshot that is being installed. The core never handed out that
-   * snapshot's entries, so it learns of them through {@link Raft#snapshotInstalled} rather than
-   * {@link Raft#applied}.
+   * snapshot's entries, so it learns of them through {@link Raft#reportSnapshotInstalled} rather
+   * than {@link Raft#reportApplied}.
    */
   private boolean isFromInstallingSnapshot(View view) {
     SnapshotMetadata current = installing;

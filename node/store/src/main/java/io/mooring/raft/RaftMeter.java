@@ -30,7 +30,7 @@ public final class RaftMeter {
    *
    * @param tickNs the heartbeat interval
    */
-  void ticked(Role.Kind role, Configuration members, long nowNs, long tickNs) {
+  void recordTick(Role.Kind role, Configuration members, long nowNs, long tickNs) {
     boolean isLeader = role == Role.Kind.LEADER;
     if (isLeader && wasLeader && nowNs - lastTickNs > 2 * tickNs) {
       lateHeartbeats.add(members.members().size() - 1);

@@ -37,7 +37,7 @@ final class RaftStatusPublisher implements MemberLinks {
     this.clockNs = clockNs;
     this.terms = new TermHistory(clockNs);
     this.leaderLostNs = clockNs.getAsLong();
-    SegmentLog log = recovery.log().opened();
+    SegmentLog log = recovery.log().openedLog();
     this.hardStateAtStartup = log.hardState();
     this.status =
         new RaftStatus(
@@ -106,7 +106,7 @@ final class RaftStatusPublisher implements MemberLinks {
     if (softState.leaderId() != 0 && (leaderChanged || softState.term() != status.term())) {
       votedSinceStartup |=
           core.hardState().vote() != 0 && !core.hardState().equals(hardStateAtStartup);
-      terms.leaderFound(softState.term(), softState.leaderId(), leaderlessNs());
+      terms.recordLeader(softState.term(), softState.leaderId(), leaderlessNs());
     }
     status =
         new RaftStatus(

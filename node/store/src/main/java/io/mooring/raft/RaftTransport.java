@@ -9,7 +9,7 @@ public interface RaftTransport {
   /**
    * Sends the messages from one iteration of the Raft loop, preserving their order for each
    * recipient. Called on the Raft event loop; never blocks. A message that cannot be sent is
-   * dropped and reported through {@link RaftDriver#unreachable}.
+   * dropped and reported through {@link RaftDriver#reportUnreachable}.
    */
   void send(List<Message> messages);
 

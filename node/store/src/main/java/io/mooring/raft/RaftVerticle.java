@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <P> the components, which are built on that event loop
  */
-public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBase {
+public final class RaftVerticle<P extends RaftVerticle.Components> extends VerticleBase {
 
   /**
    * How long a shutdown waits for pending writes and reads. Client calls have already had their 7
@@ -45,7 +45,7 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
   }
 
   /** The components that run on the event loop. */
-  public interface Parts {
+  public interface Components {
     RaftDriver raft();
 
     Network network();
@@ -73,7 +73,7 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
   private final FatalHandler fatal;
   private final Builder<P> builder;
   private final Promise<Void> serving = Promise.promise();
-  private volatile @Nullable P parts;
+  private volatile @Nullable P components;
   private volatile boolean aborted;
 
   /**
@@ -91,7 +91,7 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
   public Future<?> start() {
     VertxLoop raftLoop = new VertxLoop(context, "raft", fatal);
     P built = builder.build(raftLoop, new VertxLoop(context));
-    parts = built;
+    components = built;
     if (aborted) {
       built.raft().stop(raftLoop, 0); // abort() ran before the driver existed
     }
@@ -111,10 +111,10 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
    */
   @Override
   public Future<?> stop() {
-    return stop(parts(), STOP_GRACE_NS);
+    return stop(components(), STOP_GRACE_NS);
   }
 
-  private Future<Void> stop(Parts running, long graceNs) {
+  private Future<Void> stop(Components running, long graceNs) {
     return running.raft().stop(running.raftLoop(), graceNs).eventually(running.network()::close);
   }
 
@@ -134,7 +134,7 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
    */
   public void abort() {
     aborted = true;
-    Parts running = parts;
+    Components running = components;
     if (running != null) {
       running.raft().stop(running.raftLoop(), 0);
     }
@@ -142,11 +142,11 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
 
   /** Whether the components have been built, in which case the driver owns the log. Any thread. */
   public boolean isBuilt() {
-    return parts != null;
+    return components != null;
   }
 
   /** Returns the components. Any thread, once {@link #isBuilt} is true. */
-  public P parts() {
-    return Check.present(parts, "Raft is not deployed");
+  public P components() {
+    return Check.present(components, "Raft is not deployed");
   }
 }

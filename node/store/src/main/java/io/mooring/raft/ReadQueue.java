@@ -114,7 +114,7 @@ final class ReadQueue {
   }
 
   /** Requests a round even if no read is waiting. */
-  void probe() {
+  void requestProbe() {
     probeRequested = true;
   }
 
@@ -123,7 +123,7 @@ final class ReadQueue {
    * with no response for 500 ms may have been lost, and is followed by another with a new context
    * (R13).
    */
-  void begin(Raft raft, long nowNs) {
+  void maybeBeginRound(Raft raft, long nowNs) {
     boolean due =
         hasUnconfirmedReads()
             ? nowNs - rounds.getLast().beganNs >= RETRY_NS
@@ -151,7 +151,7 @@ final class ReadQueue {
    * Fails the reads that were sent to the previous leader, because a late response from it could be
    * stale (R13).
    */
-  void leaderChanged() {
+  void onLeaderChanged() {
     if (hasUnconfirmedReads()) {
       meter.failedReads.increment();
     }
@@ -164,7 +164,7 @@ final class ReadQueue {
    * Handles the confirmation of a round by the leader of {@code term}. Ignores it if the round is
    * no longer open.
    */
-  void confirmed(ReadState response, long term) {
+  void onConfirmed(ReadState response, long term) {
     if (!isOpen(response.context())) {
       meter.slowReads.increment();
       return;
@@ -180,7 +180,7 @@ final class ReadQueue {
         confirmed.add(new Confirmed(response.index(), term, round.reads));
       }
     } while (round.context != response.context());
-    lag.leaderApplied(response.index() - response.leaderBacklog(), round.beganNs);
+    lag.recordLeaderApplied(response.index() - response.leaderBacklog(), round.beganNs);
   }
 
   private boolean isOpen(long context) {

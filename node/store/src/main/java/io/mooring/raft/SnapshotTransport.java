@@ -11,7 +11,7 @@ import io.vertx.core.Future;
  *
  * <pre>
  *   made durable on the receiver's disk                   by
- *   1. a new engine with the received snapshot, before    {@link RaftDriver#received}
+ *   1. a new engine with the received snapshot, before    {@link RaftDriver#receive}
  *   2. a marker that this engine is complete              {@link #load}
  *   3. a new log that starts after the snapshot           the driver
  *   4. the switch from the live engine to the new one     {@link #install}
@@ -24,7 +24,7 @@ public interface SnapshotTransport {
 
   /**
    * Sends this member's state to another member. Completion, including failure, is reported through
-   * {@link RaftDriver#snapshotSent}.
+   * {@link RaftDriver#reportSnapshotSent}.
    *
    * @param term the term in which this member is leader
    */

@@ -31,7 +31,7 @@ public final class TermHistory {
   }
 
   /** Records a term's leader. Regaining contact with the same term's leader adds nothing. */
-  void leaderFound(long term, long leaderId, long leaderlessNs) {
+  void recordLeader(long term, long leaderId, long leaderlessNs) {
     if (!newestFirst.isEmpty() && newestFirst.getFirst().term == term) {
       return;
     }

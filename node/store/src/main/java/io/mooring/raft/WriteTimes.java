@@ -16,7 +16,7 @@ public abstract class WriteTimes {
   private long localLogWriteNs = NOT_YET;
 
   /** Records that the write was appended to the log or forwarded to the leader. */
-  final void proposed(long sinceArrivalNs) {
+  final void recordProposed(long sinceArrivalNs) {
     waitedNs = sinceArrivalNs;
   }
 
@@ -25,7 +25,7 @@ public abstract class WriteTimes {
    *
    * @param logWriteNs the duration of this member's last log write, including its fsync
    */
-  final void committed(long sinceArrivalNs, long logWriteNs) {
+  final void recordCommitted(long sinceArrivalNs, long logWriteNs) {
     consensusNs = sinceArrivalNs - waitedNs;
     localLogWriteNs = logWriteNs;
   }

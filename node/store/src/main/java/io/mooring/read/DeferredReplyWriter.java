@@ -30,7 +30,7 @@ final class DeferredReplyWriter {
   private static final int SLICE_BYTES = 256 << 10;
 
   /** The initial chunk size of the small buffers that hold one operation's response. */
-  private static final int OP_BYTES = 64;
+  private static final int OP_CHUNK_BYTES = 64;
 
   private final ReplyBuffer reply;
   private final DeferredReads reads;
@@ -85,25 +85,25 @@ final class DeferredReplyWriter {
   }
 
   private void writeTxn(WireBuffer out, TxnResponse txn) {
-    out.boolField(TxnResponse.SUCCEEDED_FIELD_NUMBER, txn.getSucceeded());
+    out.writeBoolField(TxnResponse.SUCCEEDED_FIELD_NUMBER, txn.getSucceeded());
     for (ResponseOp op : txn.getResponsesList()) {
       if (op.getResponseCase() == ResponseCase.RESPONSE_NOT_SET) {
         writeDeferred(out, items.next());
       } else if (op.hasResponseTxn()) {
-        WireBuffer nested = new WireBuffer(OP_BYTES);
+        WireBuffer nested = new WireBuffer(OP_CHUNK_BYTES);
         HeaderWriter.writeNested(nested, 0);
         writeTxn(nested, op.getResponseTxn());
         appendOp(out, ResponseOp.RESPONSE_TXN_FIELD_NUMBER, nested);
       } else {
-        out.delimited(TxnResponse.RESPONSES_FIELD_NUMBER, op.getSerializedSize());
-        out.message(op);
+        out.beginDelimitedField(TxnResponse.RESPONSES_FIELD_NUMBER, op.getSerializedSize());
+        out.writeMessage(op);
         keyValueBytes += op.getSerializedSize();
       }
     }
   }
 
   private void writeDeferred(WireBuffer out, DeferredReads.Item item) {
-    WireBuffer response = new WireBuffer(OP_BYTES);
+    WireBuffer response = new WireBuffer(OP_CHUNK_BYTES);
     HeaderWriter.writeNested(response, item.headerRevision());
     writeKeyValues(response, item);
     int field =
@@ -116,9 +116,9 @@ final class DeferredReplyWriter {
   }
 
   private static void appendOp(WireBuffer out, int field, WireBuffer response) {
-    WireBuffer prefix = new WireBuffer(OP_BYTES);
-    prefix.delimited(field, response.size());
-    out.delimited(TxnResponse.RESPONSES_FIELD_NUMBER, prefix.size() + response.size());
+    WireBuffer prefix = new WireBuffer(OP_CHUNK_BYTES);
+    prefix.beginDelimitedField(field, response.size());
+    out.beginDelimitedField(TxnResponse.RESPONSES_FIELD_NUMBER, prefix.size() + response.size());
     append(out, prefix);
     append(out, response);
   }
@@ -129,9 +129,9 @@ final class DeferredReplyWriter {
    */
   private static void append(WireBuffer out, WireBuffer part) {
     if (part.size() < WireBuffer.CHUNK_BYTES) {
-      part.chunks().forEach(out::bytes);
+      part.chunks().forEach(out::writeBytes);
     } else {
-      out.take(part);
+      out.transferFrom(part);
     }
   }
 
@@ -152,7 +152,7 @@ final class DeferredReplyWriter {
             encoded -> {
               keyValueCount++;
               keyValueBytes += encoded.remaining();
-              response.bytesField(field, encoded);
+              response.writeBytesField(field, encoded);
             })) {
       boolean done = false;
       while (!done) {
@@ -165,11 +165,14 @@ final class DeferredReplyWriter {
     }
     switch (item.kind()) {
       case RANGE -> {
-        response.boolField(RangeResponse.MORE_FIELD_NUMBER, result.more());
-        response.int64Field(RangeResponse.COUNT_FIELD_NUMBER, result.count());
+        response.writeBoolField(RangeResponse.MORE_FIELD_NUMBER, result.more());
+        response.writeInt64Field(RangeResponse.COUNT_FIELD_NUMBER, result.count());
       }
-      case PUT -> Check.that(keyValueCount == 1, "a put must have exactly one previous version", keyValueCount);
-      case DELETE -> response.int64Field(DeleteRangeResponse.DELETED_FIELD_NUMBER, keyValueCount);
+      case PUT ->
+          Check.that(
+              keyValueCount == 1, "a put must have exactly one previous version", keyValueCount);
+      case DELETE ->
+          response.writeInt64Field(DeleteRangeResponse.DELETED_FIELD_NUMBER, keyValueCount);
     }
   }
 }

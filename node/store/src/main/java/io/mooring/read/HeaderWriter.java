@@ -35,8 +35,8 @@ public final class HeaderWriter {
    */
   public HeaderWriter(long clusterId, long memberId, LongSupplier raftTerm) {
     WireBuffer out = new WireBuffer(2 * 11);
-    out.int64Field(ResponseHeader.CLUSTER_ID_FIELD_NUMBER, clusterId);
-    out.int64Field(ResponseHeader.MEMBER_ID_FIELD_NUMBER, memberId);
+    out.writeInt64Field(ResponseHeader.CLUSTER_ID_FIELD_NUMBER, clusterId);
+    out.writeInt64Field(ResponseHeader.MEMBER_ID_FIELD_NUMBER, memberId);
     this.ids = out.toByteArray();
     this.raftTerm = raftTerm;
   }
@@ -49,10 +49,10 @@ public final class HeaderWriter {
   public void write(WireBuffer out, long revision) {
     long term = raftTerm.getAsLong();
     int size = ids.length + WireBuffer.int64FieldSize(revision) + WireBuffer.int64FieldSize(term);
-    out.delimited(HEADER, size);
-    out.bytes(ids, 0, ids.length);
-    out.int64Field(ResponseHeader.REVISION_FIELD_NUMBER, revision);
-    out.int64Field(ResponseHeader.RAFT_TERM_FIELD_NUMBER, term);
+    out.beginDelimitedField(HEADER, size);
+    out.writeBytes(ids, 0, ids.length);
+    out.writeInt64Field(ResponseHeader.REVISION_FIELD_NUMBER, revision);
+    out.writeInt64Field(ResponseHeader.RAFT_TERM_FIELD_NUMBER, term);
   }
 
   /**
@@ -62,8 +62,8 @@ public final class HeaderWriter {
    * @param revision 0 for an empty header
    */
   static void writeNested(WireBuffer out, long revision) {
-    out.delimited(HEADER, WireBuffer.int64FieldSize(revision));
-    out.int64Field(ResponseHeader.REVISION_FIELD_NUMBER, revision);
+    out.beginDelimitedField(HEADER, WireBuffer.int64FieldSize(revision));
+    out.writeInt64Field(ResponseHeader.REVISION_FIELD_NUMBER, revision);
   }
 
   /** Encodes a header, followed by a response that does not have one yet. */
@@ -72,7 +72,7 @@ public final class HeaderWriter {
     WireBuffer out = new WireBuffer(MAX_BYTES + size);
     write(out, revision);
     if (size > 0) {
-      out.message(response);
+      out.writeMessage(response);
     }
     return out;
   }

@@ -29,7 +29,7 @@ public final class LeaseKeysReader implements LeaseKeys {
    */
   @FunctionalInterface
   public interface KeyClassifier {
-    Kind of(Snapshot store, ByteString key);
+    Kind classify(Snapshot store, ByteString key);
   }
 
   private final Loop loop;
@@ -53,7 +53,7 @@ public final class LeaseKeysReader implements LeaseKeys {
   }
 
   @Override
-  public Future<List<Summary>> of(long[] leaseIds) {
+  public Future<List<Summary>> lookUp(long[] leaseIds) {
     return readers.submit(loop, () -> read(leaseIds), EtcdError.TOO_MANY_REQUESTS);
   }
 
@@ -76,7 +76,7 @@ public final class LeaseKeysReader implements LeaseKeys {
         LeaseRows.attachments(snapshot, leaseId, LeaseRows.emptyValue(), null)) {
       while (rows.next()) {
         ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
-        kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : classifier.of(snapshot, key));
+        kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : classifier.classify(snapshot, key));
         for (GuardedPrefix rule : prefixes) {
           ByteString prefix = rule.groupOf(key);
           if (prefix != null) {
@@ -93,11 +93,11 @@ public final class LeaseKeysReader implements LeaseKeys {
     return new Summary(kindOf(kinds), List.copyOf(shares));
   }
 
-  private static Kind kindOf(Set<Kind> ofKeys) {
-    if (ofKeys.contains(Kind.LOCK)) {
+  private static Kind kindOf(Set<Kind> keyKinds) {
+    if (keyKinds.contains(Kind.LOCK)) {
       return Kind.LOCK;
     }
-    return ofKeys.size() == 1 ? ofKeys.iterator().next() : Kind.LEASE;
+    return keyKinds.size() == 1 ? keyKinds.iterator().next() : Kind.LEASE;
   }
 
   /**

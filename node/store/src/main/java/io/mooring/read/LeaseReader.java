@@ -67,7 +67,7 @@ public final class LeaseReader {
             loop,
             () -> {
               try (Snapshot snapshot = view.engine().snapshot()) {
-                if (!LeaseRows.allAttached(snapshot, leaseId, key -> append(reply, key))
+                if (!LeaseRows.allAttachedMatch(snapshot, leaseId, key -> append(reply, key))
                     || !reply.reserve()) {
                   throw ReplyBuffer.REJECTION.exception();
                 }
@@ -80,7 +80,7 @@ public final class LeaseReader {
 
   private static boolean append(ReplyBuffer reply, byte[] key) {
     int step = reply.size() / RESERVATION_STEP_BYTES;
-    reply.bytes().bytesField(LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER, key);
+    reply.bytes().writeBytesField(LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER, key);
     return reply.size() / RESERVATION_STEP_BYTES == step || reply.reserve();
   }
 
@@ -131,7 +131,8 @@ public final class LeaseReader {
         loop,
         () -> {
           try (Snapshot snapshot = view.engine().snapshot()) {
-            return work.apply((leaseId, test) -> LeaseRows.allAttached(snapshot, leaseId, test));
+            return work.apply(
+                (leaseId, test) -> LeaseRows.allAttachedMatch(snapshot, leaseId, test));
           }
         },
         EtcdError.TOO_MANY_REQUESTS);
@@ -166,8 +167,9 @@ public final class LeaseReader {
   private static ReplyBuffer append(ReplyBuffer reply, long[] ids) {
     WireBuffer bytes = reply.bytes();
     for (long id : ids) {
-      bytes.delimited(LeaseLeasesResponse.LEASES_FIELD_NUMBER, WireBuffer.int64FieldSize(id));
-      bytes.int64Field(LeaseStatus.ID_FIELD_NUMBER, id);
+      bytes.beginDelimitedField(
+          LeaseLeasesResponse.LEASES_FIELD_NUMBER, WireBuffer.int64FieldSize(id));
+      bytes.writeInt64Field(LeaseStatus.ID_FIELD_NUMBER, id);
     }
     return reply;
   }

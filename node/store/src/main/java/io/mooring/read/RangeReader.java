@@ -52,7 +52,7 @@ public final class RangeReader {
   /**
    * The maximum number of keys to scan in a range while other work waits, which takes about 0.2 ms.
    */
-  private static final int SHORT_RANGE_KEYS = 1_500;
+  private static final int MAX_SHORT_RANGE_KEYS = 1_500;
 
   /** The maximum number of bytes to copy in the slice that runs on the client event loop. */
   private static final int LOOP_SLICE_BYTES = 512 << 10;
@@ -67,10 +67,10 @@ public final class RangeReader {
    * Single-key reads per task: enough to amortize the thread handoff, but few enough to keep all
    * readers busy.
    */
-  private static final int TASK_KEYS = 64;
+  private static final int MAX_TASK_KEYS = 64;
 
   /** Single-key reads per task while the engine is cold. */
-  private static final int COLD_TASK_KEYS = 8;
+  private static final int MAX_COLD_TASK_KEYS = 8;
 
   /** The weight of a range when filling a task, where a single-key read weighs 1. */
   private static final int RANGE_WEIGHT = 8;
@@ -205,7 +205,7 @@ public final class RangeReader {
         peek.version() == null || peek.version().payload() == null
             ? 0
             : peek.version().payload().length;
-    ReplyBuffer reply = begin(request, HeaderWriter.MAX_BYTES + 32 + payloadBytes);
+    ReplyBuffer reply = beginReply(request, HeaderWriter.MAX_BYTES + 32 + payloadBytes);
     reply.endRange(request.query().runPoint(peek.version(), reply));
     return reserveOrFail(reply);
   }
@@ -219,7 +219,7 @@ public final class RangeReader {
     int weight = 0;
     for (int i = 0; i < all.size(); i++) {
       weight += all.get(i).request.query().keys().point() ? 1 : RANGE_WEIGHT;
-      if (weight >= TASK_KEYS || i == all.size() - 1) {
+      if (weight >= MAX_TASK_KEYS || i == all.size() - 1) {
         submit(all.subList(from, i + 1));
         from = i + 1;
         weight = 0;
@@ -234,9 +234,9 @@ public final class RangeReader {
     for (StoreRead read : all) {
       (read.request.query().keys().point() ? points : remaining).add(read);
     }
-    for (int from = 0; from < points.size(); from += COLD_TASK_KEYS) {
+    for (int from = 0; from < points.size(); from += MAX_COLD_TASK_KEYS) {
       List<StoreRead> taskReads =
-          points.subList(from, Math.min(points.size(), from + COLD_TASK_KEYS));
+          points.subList(from, Math.min(points.size(), from + MAX_COLD_TASK_KEYS));
       if (!readers.offerCold(new ReadTask(taskReads))) {
         remaining.addAll(taskReads);
       }
@@ -310,7 +310,8 @@ public final class RangeReader {
     if (read.reply != null) {
       read.promise.complete(read.reply);
     } else {
-      Throwable failure = Check.present(read.failure, "read finished with neither a reply nor a failure");
+      Throwable failure =
+          Check.present(read.failure, "read finished with neither a reply nor a failure");
       retryIfCompacted(read.request, failure).onComplete(read.promise);
     }
   }
@@ -322,11 +323,11 @@ public final class RangeReader {
       snapshot.close();
       return readAfterCompaction(request);
     }
-    ReplyBuffer reply = begin(request, RANGE_CHUNK_BYTES);
+    ReplyBuffer reply = beginReply(request, RANGE_CHUNK_BYTES);
     RangeScan scan = new RangeScan(request.query(), snapshot, request.atRevision(), reply);
-    boolean handedOver = false;
+    boolean submitted = false;
     try {
-      if (!scan.countPending() && scan.advance(SHORT_RANGE_KEYS, LOOP_SLICE_BYTES)) {
+      if (!scan.isCountPending() && scan.advance(MAX_SHORT_RANGE_KEYS, LOOP_SLICE_BYTES)) {
         reply.endRange(scan.result());
         return reserveOrFail(reply);
       }
@@ -336,14 +337,14 @@ public final class RangeReader {
         return Future.failedFuture(ReplyBuffer.REJECTION.exception());
       }
       Promise<ReplyBuffer> promise = loop.promise();
-      handedOver = readers.offer(() -> finishOnReader(request, snapshot, scan, reply, promise));
-      if (handedOver) {
+      submitted = readers.offer(() -> finishOnReader(request, snapshot, scan, reply, promise));
+      if (submitted) {
         return promise.future();
       }
       reply.close();
       return Future.failedFuture(BackPressure.Reason.READERS.exception());
     } finally {
-      if (!handedOver) {
+      if (!submitted) {
         scan.close();
         snapshot.close();
       }
@@ -386,7 +387,7 @@ public final class RangeReader {
       throw COMPACTED_DURING_READ;
     }
     boolean point = request.query().keys().point();
-    ReplyBuffer reply = begin(request, point ? POINT_CHUNK_BYTES : RANGE_CHUNK_BYTES);
+    ReplyBuffer reply = beginReply(request, point ? POINT_CHUNK_BYTES : RANGE_CHUNK_BYTES);
     try (RangeScan scan = new RangeScan(request.query(), snapshot, request.atRevision(), reply)) {
       finish(scan, reply, onLongRead);
       return reply;
@@ -397,7 +398,7 @@ public final class RangeReader {
   }
 
   private static void finish(RangeScan scan, ReplyBuffer reply, Runnable onLongRead) {
-    if (scan.countPending() || !advance(scan, reply, SHORT_RANGE_KEYS)) {
+    if (scan.isCountPending() || !advance(scan, reply, MAX_SHORT_RANGE_KEYS)) {
       onLongRead.run();
       while (!advance(scan, reply, Integer.MAX_VALUE)) {}
     }
@@ -412,7 +413,7 @@ public final class RangeReader {
     return done;
   }
 
-  private ReplyBuffer begin(Request request, int firstChunkBytes) {
+  private ReplyBuffer beginReply(Request request, int firstChunkBytes) {
     WireBuffer bytes = new WireBuffer(firstChunkBytes, chunks);
     ReplyBuffer reply = ReplyBuffer.forRead(bytes, budget, request.client());
     headers.write(reply.bytes(), request.view().revision());
@@ -461,7 +462,7 @@ public final class RangeReader {
    */
   public Future<ReplyBuffer> read(
       TxnRequest request, View view, long deadlineNs, ClientIdentity client) {
-    return onReader(
+    return runOnReader(
             () -> {
               checkDeadline(deadlineNs);
               return readTxn(request, view, client);
@@ -485,7 +486,9 @@ public final class RangeReader {
           TxnExecutor.read(request, snapshot, view.revision(), compactRevision);
       DeferredReads reads = result.deferred();
       if (reads == null) {
-        throw Check.present(result.rejection(), "transaction result has neither reads nor a rejection").exception();
+        throw Check.present(
+                result.rejection(), "transaction result has neither reads nor a rejection")
+            .exception();
       }
       ReplyBuffer reply = ReplyBuffer.forRead(new WireBuffer(POINT_CHUNK_BYTES), budget, client);
       return encode(reply, view.revision(), reads, snapshot, ReplyBuffer.REJECTION);
@@ -577,10 +580,10 @@ public final class RangeReader {
    */
   public Future<StreamedRange.Chunk> next(StreamedRange range) {
     long nowNs = loop.nowNs();
-    return onReader(() -> range.next(nowNs));
+    return runOnReader(() -> range.next(nowNs));
   }
 
-  private <T> Future<T> onReader(Supplier<T> work) {
+  private <T> Future<T> runOnReader(Supplier<T> work) {
     return readers.submit(loop, work, EtcdError.TOO_MANY_REQUESTS);
   }
 }

@@ -42,10 +42,10 @@ public interface ReaderPool {
    * Queues work that returns a result. May be called on any thread.
    *
    * @param loop the event loop on which the future completes
-   * @param queueFull the error to fail with if the queue is full
+   * @param queueFullError the error to fail with if the queue is full
    * @return the work's result, or whatever it threw
    */
-  default <T> Future<T> submit(Loop loop, Supplier<T> work, WireError queueFull) {
+  default <T> Future<T> submit(Loop loop, Supplier<T> work, WireError queueFullError) {
     Promise<T> promise = loop.promise();
     boolean accepted =
         offer(
@@ -60,9 +60,9 @@ public interface ReaderPool {
       return promise.future();
     }
     return Future.failedFuture(
-        queueFull == EtcdError.TOO_MANY_REQUESTS
+        queueFullError == EtcdError.TOO_MANY_REQUESTS
             ? BackPressure.Reason.READERS.exception()
-            : queueFull.exception());
+            : queueFullError.exception());
   }
 
   /** A pool that forwards the failures reported to {@link #reportFailure}. */

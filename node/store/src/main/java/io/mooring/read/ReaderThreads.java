@@ -51,13 +51,13 @@ public final class ReaderThreads implements ReaderPool.Reporting, AutoCloseable 
    */
   public ReaderThreads(int threadCount, MemoryAccount memory) {
     this.memory = memory;
-    pool = pool("reader-", threadCount);
+    pool = newPool("reader-", threadCount);
     pool.prestartAllCoreThreads();
-    coldPool = pool("cold-reader-", COLD_THREADS);
+    coldPool = newPool("cold-reader-", COLD_THREADS);
     coldPool.allowCoreThreadTimeOut(true);
   }
 
-  private static ThreadPoolExecutor pool(String name, int threadCount) {
+  private static ThreadPoolExecutor newPool(String name, int threadCount) {
     AtomicInteger next = new AtomicInteger();
     return new ThreadPoolExecutor(
         threadCount,
@@ -113,7 +113,7 @@ public final class ReaderThreads implements ReaderPool.Reporting, AutoCloseable 
   }
 
   /** Returns the number of queued tasks, for metrics. */
-  public int waiting() {
+  public int queuedCount() {
     return pool.getQueue().size() + coldPool.getQueue().size();
   }
 

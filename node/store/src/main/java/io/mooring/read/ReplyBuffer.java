@@ -55,10 +55,10 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   /**
    * Responses up to this size are covered by their call's memory, so they never touch the account.
    */
-  public static final int UNCHARGED_BYTES = 4 << 10;
+  public static final int MAX_UNCHARGED_BYTES = 4 << 10;
 
   /** The fraction of the account that reads may use. */
-  static final double READS_FRACTION = 15.0 / 16;
+  static final double MAX_READ_FRACTION = 15.0 / 16;
 
   private WireBuffer bytes;
   private final @Nullable MemoryAccount budget;
@@ -87,7 +87,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   /** Encodes a small message that is not charged to the budget. */
   public static ReplyBuffer of(MessageLite message) {
     WireBuffer bytes = new WireBuffer(message.getSerializedSize());
-    bytes.message(message);
+    bytes.writeMessage(message);
     return new ReplyBuffer(bytes, null, null, null);
   }
 
@@ -128,8 +128,8 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
 
   /** Appends a key-value to a {@code RangeResponse}. */
   @Override
-  public void keyValue(ByteBuffer encoded) {
-    bytes.bytesField(RangeResponse.KVS_FIELD_NUMBER, encoded);
+  public void onKeyValue(ByteBuffer encoded) {
+    bytes.writeBytesField(RangeResponse.KVS_FIELD_NUMBER, encoded);
     keyValueCount++;
   }
 
@@ -140,15 +140,15 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
 
   /** Appends the fields that follow the key-values of a {@code RangeResponse}. */
   void endRange(RangeResult result) {
-    bytes.boolField(RangeResponse.MORE_FIELD_NUMBER, result.more());
-    bytes.int64Field(RangeResponse.COUNT_FIELD_NUMBER, result.count());
+    bytes.writeBoolField(RangeResponse.MORE_FIELD_NUMBER, result.more());
+    bytes.writeInt64Field(RangeResponse.COUNT_FIELD_NUMBER, result.count());
   }
 
   /** Wraps the message as the only field of an enclosing message, without copying. */
   void wrapInField(int number) {
     WireBuffer enclosing = new WireBuffer(16);
-    enclosing.delimited(number, bytes.size());
-    enclosing.take(bytes);
+    enclosing.beginDelimitedField(number, bytes.size());
+    enclosing.transferFrom(bytes);
     bytes = enclosing;
   }
 
@@ -167,7 +167,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    */
   boolean reserve(long totalBytes) {
     long missingBytes = totalBytes - reservedBytes;
-    if (budget == null || totalBytes <= UNCHARGED_BYTES || missingBytes <= 0) {
+    if (budget == null || totalBytes <= MAX_UNCHARGED_BYTES || missingBytes <= 0) {
       return true;
     }
     boolean reserved =
@@ -185,7 +185,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    */
   boolean reserveOrIfEmpty(long totalBytes) {
     if (budget != null
-        && totalBytes > UNCHARGED_BYTES
+        && totalBytes > MAX_UNCHARGED_BYTES
         && budget.usedBytes() == 0
         && budget.tryAcquireOrIfEmpty(totalBytes)) {
       client = null; // may exceed the client's share, so charge the member
@@ -197,7 +197,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
 
   /** Acquires memory for a read, and records a rejection if that fails. */
   static boolean tryAcquire(MemoryAccount budget, ClientIdentity client, long bytes) {
-    boolean acquired = client.tryAcquireReply(budget, bytes, READS_FRACTION);
+    boolean acquired = client.tryAcquireReply(budget, bytes, MAX_READ_FRACTION);
     if (!acquired) {
       client.recordRejection(BackPressure.Reason.REPLIES);
     }
@@ -211,7 +211,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   public void reserveAlways() {
     Check.that(client == null, "a read's response must not bypass the budget");
     long missingBytes = bytes.size() - reservedBytes;
-    if (budget != null && bytes.size() > UNCHARGED_BYTES && missingBytes > 0) {
+    if (budget != null && bytes.size() > MAX_UNCHARGED_BYTES && missingBytes > 0) {
       budget.acquire(missingBytes);
       reservedBytes = bytes.size();
     }
@@ -227,7 +227,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    * callback is needed.
    */
   public boolean needsClose() {
-    return reservedBytes > 0 || onClose != null || bytes.hasBorrowed();
+    return reservedBytes > 0 || onClose != null || bytes.hasPooledChunks();
   }
 
   /**

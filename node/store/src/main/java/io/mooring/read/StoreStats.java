@@ -57,7 +57,7 @@ public record StoreStats(
    * Returns the total size of the keys and values in all uncompacted versions. Cheap enough to call
    * on every write.
    */
-  public static long liveBytes(View view) {
+  public static long logicalBytes(View view) {
     return view.engine().state().logicalBytes();
   }
 }

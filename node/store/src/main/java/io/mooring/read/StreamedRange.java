@@ -150,7 +150,7 @@ public final class StreamedRange implements AutoCloseable {
       return readSorted(partitionedSort, snapshot, reply);
     }
     return query.countOnly() || query.keys().point()
-        ? lastChunk(reply, query.run(snapshot, atRevision, reply))
+        ? finishLastChunk(reply, query.run(snapshot, atRevision, reply))
         : readPage(snapshot, reply);
   }
 
@@ -159,7 +159,7 @@ public final class StreamedRange implements AutoCloseable {
     if (!replaceReservation(result == null ? parts.heldBytes() : 0)) {
       throw ReplyBuffer.REJECTION.exception();
     }
-    return result == null ? chunk(reply, false) : lastChunk(reply, result);
+    return result == null ? finishChunk(reply, false) : finishLastChunk(reply, result);
   }
 
   /**
@@ -189,12 +189,12 @@ public final class StreamedRange implements AutoCloseable {
     if (result.more() && (query.limit() == 0 || sentKeyCount < query.limit())) {
       nextKey = KeyRange.successor(Check.present(page.lastKey, "full page has no last key"));
       adaptKeysPerChunk(reply.size());
-      return chunk(reply, false);
+      return finishChunk(reply, false);
     }
     KeyRange keys = query.keys();
     boolean allSent = !result.more() && !query.hasFilter();
     long count = allSent ? sentKeyCount : snapshot.count(keys.from(), keys.to(), atRevision);
-    return lastChunk(reply, new RangeResult(count, result.more()));
+    return finishLastChunk(reply, new RangeResult(count, result.more()));
   }
 
   private RangeResult scan(Snapshot snapshot, RangeQuery pageQuery, Page page) {
@@ -224,14 +224,14 @@ public final class StreamedRange implements AutoCloseable {
     }
   }
 
-  private Chunk lastChunk(ReplyBuffer reply, RangeResult result) {
+  private Chunk finishLastChunk(ReplyBuffer reply, RangeResult result) {
     done = true;
     headers.write(reply.bytes(), request.view().revision());
     reply.endRange(result);
-    return chunk(reply, true);
+    return finishChunk(reply, true);
   }
 
-  private static Chunk chunk(ReplyBuffer reply, boolean last) {
+  private static Chunk finishChunk(ReplyBuffer reply, boolean last) {
     reserve(reply);
     reply.wrapInField(RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER);
     return new Chunk(reply, last);
@@ -249,8 +249,8 @@ public final class StreamedRange implements AutoCloseable {
     }
 
     @Override
-    public void keyValue(ByteBuffer encoded) {
-      reply.keyValue(encoded);
+    public void onKeyValue(ByteBuffer encoded) {
+      reply.onKeyValue(encoded);
       if (reply.keyValueCount() == limit) {
         lastKey = KeyValueCodec.parse(encoded).getKey().toByteArray();
       }

@@ -78,11 +78,12 @@ public record Environment(
   /**
    * The member's heap.
    *
-   * @param revisionBytes the maximum heap that one revision's changes may use
+   * @param maxRevisionHeapBytes the maximum heap that one revision's changes may use
    * @param unlentRevisionBytes the part of that limit that clients have not borrowed; see {@link
    *     ClusterCapacity}
    */
-  public record Memory(MemoryLedger ledger, long revisionBytes, LongSupplier unlentRevisionBytes) {}
+  public record Memory(
+      MemoryLedger ledger, long maxRevisionHeapBytes, LongSupplier unlentRevisionBytes) {}
 
   /**
    * The log and the engine, which are open and consistent with each other, and the disks that hold
@@ -95,7 +96,10 @@ public record Environment(
      */
     MvccEngine engine();
 
-    /** The Raft log. The log thread owns it once {@link RestoredReplica#join} has been called. */
+    /**
+     * The Raft log. The log thread owns it once {@link RestoredReplica#buildReplica} has been
+     * called.
+     */
     SegmentLog log();
 
     /** The pin registry shared by the engine and all its successors. */

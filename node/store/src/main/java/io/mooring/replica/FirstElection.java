@@ -60,16 +60,16 @@ final class FirstElection {
     if (raft.status().term() > InitialEntries.FIRST_TERM || remainingCampaignNs <= 0) {
       return;
     }
-    long pauseNs = Math.max(MIN_RETRY_DELAY_NS, (loop.nowNs() - startedNs) / RETRY_DELAY_DIVISOR);
+    long delayNs = Math.max(MIN_RETRY_DELAY_NS, (loop.nowNs() - startedNs) / RETRY_DELAY_DIVISOR);
     long connected =
         initialMembers.stream()
             .skip(1)
             .filter(other -> raft.links().connectedNs(other.getID()) >= 0)
             .count();
     if (1 + connected > initialMembers.size() / 2) {
-      raft.campaignIn(InitialEntries.FIRST_TERM);
-      remainingCampaignNs -= pauseNs;
+      raft.campaignInTerm(InitialEntries.FIRST_TERM);
+      remainingCampaignNs -= delayNs;
     }
-    loop.timer(pauseNs, this::attempt);
+    loop.timer(delayNs, this::attempt);
   }
 }

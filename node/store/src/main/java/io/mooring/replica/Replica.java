@@ -73,7 +73,7 @@ public final class Replica {
                 threads.rangeReaders(),
                 config.snapshotBytesPerSecond(),
                 ledger.account(MemoryUse.SNAPSHOT_READ_AHEAD),
-                this::admitsSnapshot),
+                this::maySendSnapshot),
             new SnapshotService.LoadSettings(
                 storage.engineDirectories(),
                 storage::openEngine,
@@ -136,7 +136,7 @@ public final class Replica {
             minPauseNs);
   }
 
-  private boolean admitsSnapshot(long memberId) {
+  private boolean maySendSnapshot(long memberId) {
     return comparison.maySendSnapshot(memberId);
   }
 
@@ -147,7 +147,7 @@ public final class Replica {
    *     and otherwise empty
    */
   public void start(List<Member> initialMembers) {
-    restored.environment.threads().readers().reportFailuresTo(restored.scrubber::readFailed);
+    restored.environment.threads().readers().reportFailuresTo(restored.scrubber::onReadFailed);
     apply().start();
     FirstElection.campaignEarly(raft, raftLoop, initialMembers, config);
   }
@@ -156,17 +156,17 @@ public final class Replica {
    * Builds the replica's last stage, which contains its background tasks.
    *
    * @param samples persists the history's age across restarts; null to disable persistence
-   * @param removed called once, on {@code leaseLoop}, when this member has been removed from the
+   * @param onRemoved called once, on {@code leaseLoop}, when this member has been removed from the
    *     cluster
    */
-  public ReplicaTasks tasks(
-      Loop leaseLoop, @Nullable CompactionSampleFile samples, Runnable removed) {
-    return new ReplicaTasks(restored, this, leaseLoop, samples, removed);
+  public ReplicaTasks buildTasks(
+      Loop leaseLoop, @Nullable CompactionSampleFile samples, Runnable onRemoved) {
+    return new ReplicaTasks(restored, this, leaseLoop, samples, onRemoved);
   }
 
   /** Receives the view after each commit, on the apply thread. */
-  void applied(View view) {
-    raft.applied(view);
+  void onApplied(View view) {
+    raft.onApplied(view);
     peers.updateMembers(view);
   }
 

@@ -62,7 +62,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
       Replica replica,
       Loop loop,
       @Nullable CompactionSampleFile samples,
-      Runnable removed) {
+      Runnable onRemoved) {
     this.replica = replica;
     this.loop = loop;
     this.readers = restored.environment.threads().readers();
@@ -77,7 +77,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
 
     leases =
         new LeaseExpiry(
-            loop, clock, raft, admission, memberId, config.leases(), apply.meter()::expiryNs);
+            loop, clock, raft, admission, memberId, config.leases(), apply.meter()::totalExpiryNs);
     whileServing.add(new Task(leases::start, leases::stop));
 
     ReplicaConfig.Retention retention = config.retention();
@@ -92,9 +92,9 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
             ? AutoCompaction.periodic(loop, clock, raft, admission, memberId, retention.ageNs())
             : AutoCompaction.byRevision(
                 loop, clock, raft, admission, memberId, retention.revisions());
-    compaction.reportingTo(historyAge);
+    compaction.withHistoryAge(historyAge);
     if (samples != null) {
-      compaction.savingTo(samples);
+      compaction.withSampleFile(samples);
     }
     if (retention.bySpace()) {
       compaction.withBudget(budget);
@@ -125,7 +125,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
             disk::isFull,
             replica.snapshots()::isReplacingState);
     RemovalDetector removal =
-        new RemovalDetector(loop, raft, memberId, config.electionTimeoutNs(), removed);
+        new RemovalDetector(loop, raft, memberId, config.electionTimeoutNs(), onRemoved);
     whileServing.add(new Task(alarms::start, alarms::stop));
     whileServing.add(new Task(removal::start, removal::stop));
     whileServing.add(new Task(replica.comparison()::start, replica.comparison()::stop));
@@ -139,8 +139,8 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
       int percent,
       int minLeases,
       List<GuardedPrefix> prefixes,
-      LeaseKeysReader.KeyClassifier kindOfKey) {
-    LeaseKeys keys = new LeaseKeysReader(loop, readers, replica.raft()::view, prefixes, kindOfKey);
+      LeaseKeysReader.KeyClassifier classifier) {
+    LeaseKeys keys = new LeaseKeysReader(loop, readers, replica.raft()::view, prefixes, classifier);
     leases.enableGuard(new ExpiryGuardSettings(percent, minLeases, keys, replica.outages()));
   }
 
@@ -165,11 +165,13 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
   /**
    * Runs the work that is due according to the clock. Any thread, while serving.
    *
-   * @return the result of {@link LeaseExpiry#settled}, once any compaction that is due has also
-   *     been applied
+   * @return the result of {@link LeaseExpiry#awaitSettled}, once any compaction that is due has
+   *     also been applied
    */
-  public Future<Boolean> settled(Loop caller) {
-    return leases.settled(caller).compose(isLeader -> compaction.runDueCheck(caller).map(isLeader));
+  public Future<Boolean> awaitSettled(Loop caller) {
+    return leases
+        .awaitSettled(caller)
+        .compose(isLeader -> compaction.runDueCheck(caller).map(isLeader));
   }
 
   public LeaseExpiry leases() {

@@ -31,7 +31,7 @@ public final class RestoredReplica {
    * The only reference from an earlier stage to a later one. It is needed because Raft starts from
    * the restored state, and the state machine then reports to Raft.
    */
-  private volatile @Nullable Replica joined;
+  private volatile @Nullable Replica nextStage;
 
   /** Restores the state machine. Blocks. */
   public RestoredReplica(Environment environment, ReplicaConfig config) {
@@ -60,7 +60,7 @@ public final class RestoredReplica {
     capacity =
         new ClusterCapacity(
             config.memberId(),
-            memory.revisionBytes(),
+            memory.maxRevisionHeapBytes(),
             memory.unlentRevisionBytes(),
             config.quota(),
             apply::view);
@@ -79,9 +79,9 @@ public final class RestoredReplica {
   /**
    * Builds the next stage, which owns the log and the engine from now on. Call once; never blocks.
    */
-  public Replica join(Loop raftLoop, Peers peers) {
+  public Replica buildReplica(Loop raftLoop, Peers peers) {
     Replica replica = new Replica(this, raftLoop, peers);
-    joined = replica;
+    nextStage = replica;
     return replica;
   }
 
@@ -98,23 +98,23 @@ public final class RestoredReplica {
    * received. Any thread.
    */
   public long standbyHeapBytes() {
-    Replica replica = joined;
+    Replica replica = nextStage;
     return replica == null ? 0 : replica.snapshots().standbyHeapBytes();
   }
 
   private final class ApplyProgress implements AppliedListener {
     @Override
-    public void configChangeApplied(long index, boolean accepted, Membership membership) {
-      replica().raft().configChangeApplied(index, accepted, membership);
+    public void onConfigChangeApplied(long index, boolean accepted, Membership membership) {
+      replica().raft().onConfigChangeApplied(index, accepted, membership);
     }
 
     @Override
-    public void applied(View view) {
-      replica().applied(view);
+    public void onApplied(View view) {
+      replica().onApplied(view);
     }
 
     private Replica replica() {
-      return Check.present(joined, "an entry was applied before Raft was created");
+      return Check.present(nextStage, "an entry was applied before Raft was created");
     }
   }
 
@@ -141,12 +141,12 @@ public final class RestoredReplica {
 
     @Override
     public boolean isLogOutOfSpace() {
-      return environment.storage().log().meter().lacksSpace();
+      return environment.storage().log().meter().isDiskFull();
     }
 
     @Override
     public boolean isReplacingState() {
-      Replica replica = joined;
+      Replica replica = nextStage;
       return replica != null && replica.snapshots().isReplacingState();
     }
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CompactedVersions implements AutoCloseable {
 
-  private static final int STEP_KEYS = 20_000;
+  private static final int MAX_KEYS_PER_STEP = 20_000;
   private static final int SORT_BYTES = 2 << 20;
 
   private final long compactRevision;
@@ -54,25 +54,25 @@ final class CompactedVersions implements AutoCloseable {
     if (sorted != null) {
       return putSorted(source, sorted);
     }
-    boolean more = walkKeys(source);
+    boolean hasMore = walkKeys(source);
     if (asSeeds) {
       target.commit(compactRevision, compactRevision);
-    } else if (!more) {
+    } else if (!hasMore) {
       sorted = sorter.cursor();
       return sorted.next();
     }
-    return more;
+    return hasMore;
   }
 
   private boolean walkKeys(Snapshot source) {
-    try (VersionCursor at = source.range(fromKey, null, compactRevision)) {
+    try (VersionCursor cursor = source.range(fromKey, null, compactRevision)) {
       int walked = 0;
-      for (Step step = at.step(); step != Step.END; step = at.step()) {
-        if (step == Step.VERSION && at.modRevision() < compactRevision) {
-          collect(at);
+      for (Step step = cursor.step(); step != Step.END; step = cursor.step()) {
+        if (step == Step.VERSION && cursor.modRevision() < compactRevision) {
+          collect(cursor);
         }
-        if (++walked == STEP_KEYS || target.isBatchFull()) {
-          fromKey = KeyRange.successor(Buffers.toArray(at.key()));
+        if (++walked == MAX_KEYS_PER_STEP || target.isBatchFull()) {
+          fromKey = KeyRange.successor(Buffers.toArray(cursor.key()));
           return true;
         }
       }
@@ -80,38 +80,38 @@ final class CompactedVersions implements AutoCloseable {
     }
   }
 
-  private void collect(VersionCursor at) {
+  private void collect(VersionCursor cursor) {
     if (!asSeeds) {
-      sorter.add(at.modRevision(), at.modSub(), at.key());
+      sorter.add(cursor.modRevision(), cursor.modSub(), cursor.key());
       return;
     }
-    byte[] key = Buffers.toArray(at.key());
-    byte[] payload = Buffers.toArray(at.payload());
-    Revision revision = new Revision(at.modRevision(), at.modSub());
+    byte[] key = Buffers.toArray(cursor.key());
+    byte[] payload = Buffers.toArray(cursor.payload());
+    Revision revision = new Revision(cursor.modRevision(), cursor.modSub());
     target
         .batchFor((long) key.length + payload.length)
-        .seed(revision, key, at.createRevision(), at.version(), at.leaseId(), payload);
+        .seed(revision, key, cursor.createRevision(), cursor.version(), cursor.leaseId(), payload);
   }
 
-  private boolean putSorted(Snapshot source, RevisionSorter.Cursor next) {
+  private boolean putSorted(Snapshot source, RevisionSorter.Cursor cursor) {
     long main;
-    boolean more;
+    boolean hasMore;
     do {
-      main = next.main();
-      byte[] key = Buffers.toArray(next.body());
+      main = cursor.main();
+      byte[] key = Buffers.toArray(cursor.body());
       Version old = source.get(key, compactRevision, true);
       byte[] payload = old == null ? null : old.payload();
       if (old == null || payload == null) {
         throw StoreCorruption.exception("a key is missing at revision " + main);
       }
-      Revision revision = new Revision(main, next.sub());
+      Revision revision = new Revision(main, cursor.sub());
       target
           .batchFor((long) key.length + payload.length)
           .put(revision, key, old.createRevision(), old.version(), old.leaseId(), payload);
-      more = next.next();
-    } while (more && (next.main() == main || !target.isBatchFull()));
+      hasMore = cursor.next();
+    } while (hasMore && (cursor.main() == main || !target.isBatchFull()));
     target.commit(main, /* compactRevision= */ -1);
-    return more;
+    return hasMore;
   }
 
   @Override

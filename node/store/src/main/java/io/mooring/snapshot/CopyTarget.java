@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class CopyTarget {
 
   private static final long BATCH_BYTES = 2 << 20;
-  private static final int RECORD_BYTES = 64;
+  private static final int RECORD_OVERHEAD_BYTES = 64;
   private static final byte[] FIRST_KEY = {};
 
   private final MvccEngine engine;
@@ -33,7 +33,7 @@ final class CopyTarget {
     if (batch == null) {
       batch = engine.begin();
     }
-    batchBytes += bytes + RECORD_BYTES;
+    batchBytes += bytes + RECORD_OVERHEAD_BYTES;
     return batch;
   }
 

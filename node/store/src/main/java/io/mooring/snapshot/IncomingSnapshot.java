@@ -161,7 +161,7 @@ final class IncomingSnapshot implements SnapshotSink {
     }
 
     @Override
-    public Future<Boolean> chunk(byte[] bytes) {
+    public Future<Boolean> loadChunk(byte[] bytes) {
       if (!isReceiving()) {
         return Future.failedFuture("a newer stream has replaced this one");
       }
@@ -271,7 +271,7 @@ final class IncomingSnapshot implements SnapshotSink {
           load(chunk);
         } catch (EngineException e) {
           if (e.kind() == EngineException.Kind.FULL) {
-            throw space.diskExhausted(e.getMessage());
+            throw space.recordDiskExhausted(e.getMessage());
           }
           throw e;
         }
@@ -305,11 +305,11 @@ final class IncomingSnapshot implements SnapshotSink {
       if (!received.equals(last())) {
         throw new IOException("the received state is at " + received + ", expected " + last());
       }
-      long syncNs = transferLoop.nowNs();
+      long syncStartedNs = transferLoop.nowNs();
       long durableIndex = engine.sync();
       Check.that(
           durableIndex == received.index(), "a loaded snapshot is not durable (R24)", durableIndex);
-      meter.syncsNs.record(transferLoop.nowNs() - syncNs);
+      meter.syncsNs.record(transferLoop.nowNs() - syncStartedNs);
       verifier = new StoreVerifier(engine);
       meter.savesNs.record(transferLoop.nowNs() - startedNs);
       durable = true;

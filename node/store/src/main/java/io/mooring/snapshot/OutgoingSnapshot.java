@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Reads this member's state in chunks, as a Raft snapshot for another member.
  *
  * <p>{@link ReadAhead} reads the records, and a pin protects the compacted revisions that it still
- * needs. Each chunk extends the pin. If the receiver requests no chunk for {@link #PIN_NS},
+ * needs. Each chunk extends the pin. If the receiver requests no chunk for {@link #PIN_TIMEOUT_NS},
  * everything is released.
  *
  * <p>All transfers share one rate limit, which leaves disk and network bandwidth for clients.
@@ -36,7 +36,7 @@ final class OutgoingSnapshot implements SnapshotSource {
    * A snapshot is released if no chunk is requested for this long, which is far longer than the
    * network timeout.
    */
-  static final long PIN_NS = TimeUnit.MINUTES.toNanos(10);
+  static final long PIN_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(10);
 
   /**
    * The maximum idle time that the rate limit credits to later chunks. The credit is needed because
@@ -51,7 +51,7 @@ final class OutgoingSnapshot implements SnapshotSource {
   private static final int MIN_CHARGED_BYTES = 64 << 10;
 
   private static final String OWNER = "transfer to a member";
-  private static final String RELEASED = "the snapshot was released";
+  private static final String RELEASED_MESSAGE = "the snapshot was released";
 
   private final Loop transferLoop;
   private final Executor readers;
@@ -80,7 +80,7 @@ final class OutgoingSnapshot implements SnapshotSource {
   }
 
   @Override
-  public void rejected() {
+  public void onRejected() {
     onRejection.run();
   }
 
@@ -117,7 +117,9 @@ final class OutgoingSnapshot implements SnapshotSource {
     }
     long oldestRevision = Math.max(1, view.compactRevision());
     Pin pin =
-        apply.pins().tryPin(view.engine(), oldestRevision, OWNER, transferLoop.nowNs() + PIN_NS);
+        apply
+            .pins()
+            .tryPin(view.engine(), oldestRevision, OWNER, transferLoop.nowNs() + PIN_TIMEOUT_NS);
     if (pin == null) { // a compaction intervened, so retry
       viewSnapshot.close();
       takeAndPinSnapshot(caller, promise);
@@ -152,8 +154,8 @@ final class OutgoingSnapshot implements SnapshotSource {
       this.minBytes = viewSnapshot.snapshot().state().logicalBytes();
       this.ranges =
           new ReadAhead(transferLoop, readers, viewSnapshot.snapshot(), pin, readAheadMemory);
-      this.deadlineNs = transferLoop.nowNs() + PIN_NS;
-      transferLoop.timer(PIN_NS, this::checkDeadline);
+      this.deadlineNs = transferLoop.nowNs() + PIN_TIMEOUT_NS;
+      transferLoop.timer(PIN_TIMEOUT_NS, this::checkDeadline);
     }
 
     @Override
@@ -183,9 +185,9 @@ final class OutgoingSnapshot implements SnapshotSource {
 
     private Future<byte @Nullable []> nextChunk() {
       if (closed) {
-        return Future.failedFuture(RELEASED);
+        return Future.failedFuture(RELEASED_MESSAGE);
       }
-      deadlineNs = transferLoop.nowNs() + PIN_NS;
+      deadlineNs = transferLoop.nowNs() + PIN_TIMEOUT_NS;
 
       if (!headerSent) {
         headerSent = true;
@@ -225,7 +227,7 @@ final class OutgoingSnapshot implements SnapshotSource {
     private void release() {
       if (!closed) {
         closed = true;
-        ranges.stop(new CancellationException(RELEASED));
+        ranges.stop(new CancellationException(RELEASED_MESSAGE));
       }
     }
   }

@@ -86,7 +86,7 @@ final class ReadAhead {
     Promise<@Nullable RecordBuffer> promise = transferLoop.promise();
     pendingRequest = promise;
     long neededRevision = started.isEmpty() ? 0 : started.element().range.oldestRevision();
-    pin.advance(neededRevision, transferLoop.nowNs() + OutgoingSnapshot.PIN_NS);
+    pin.advance(neededRevision, transferLoop.nowNs() + OutgoingSnapshot.PIN_TIMEOUT_NS);
     advance();
     return promise.future();
   }
@@ -189,12 +189,12 @@ final class ReadAhead {
       RecordBuffer records = new RecordBuffer(CHUNK_BYTES);
       try {
         boolean last = readInto(records);
-        transferLoop.execute(() -> finished(records, last));
+        transferLoop.execute(() -> onReadSucceeded(records, last));
       } catch (RuntimeException e) {
         if (!(e instanceof EngineException) && !pin.broken()) {
           throw e;
         }
-        transferLoop.execute(() -> failed(e));
+        transferLoop.execute(() -> onReadFailed(e));
       }
     }
 
@@ -207,9 +207,9 @@ final class ReadAhead {
       }
     }
 
-    private void finished(RecordBuffer records, boolean last) {
+    private void onReadSucceeded(RecordBuffer records, boolean last) {
       complete = last;
-      readEnded();
+      onReadEnded();
       if (pin.broken()) { // compaction may have removed data that belongs in these records
         stop(new CancellationException("the pin of the snapshot has expired"));
       } else if (stopReason == null) {
@@ -219,12 +219,12 @@ final class ReadAhead {
       }
     }
 
-    private void failed(RuntimeException cause) {
-      readEnded();
+    private void onReadFailed(RuntimeException cause) {
+      onReadEnded();
       stop(cause);
     }
 
-    private void readEnded() {
+    private void onReadEnded() {
       inFlight = false;
       readsInFlight--;
       if (complete || stopReason != null) {

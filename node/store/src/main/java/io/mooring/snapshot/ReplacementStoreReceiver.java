@@ -53,7 +53,7 @@ public final class ReplacementStoreReceiver {
             transferLoop, directories::freeBytes, () -> oldBytes, () -> marginBytes, () -> 0);
     this.incoming =
         new IncomingSnapshot(
-            transferLoop, this::openStandby, space, this::received, new InstallMeter());
+            transferLoop, this::openStandby, space, this::onReceived, new InstallMeter());
   }
 
   /** Returns the sink that receives snapshots from other members. */
@@ -81,7 +81,7 @@ public final class ReplacementStoreReceiver {
     return StandbyEngine.open(directories, opener, failure -> {}, minBytes);
   }
 
-  private Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
+  private Future<Boolean> onReceived(Loop caller, Message.InstallSnapshot snapshot) {
     Promise<Boolean> installed = caller.promise();
     transferLoop.execute(
         () -> {

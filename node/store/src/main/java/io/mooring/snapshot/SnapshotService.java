@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * Sends and installs Raft snapshots. May be called on any thread.
  *
  * <p>An incoming snapshot is loaded into a new engine alongside the live one as it arrives, and is
- * installed by swapping the two. The replaced engine stays open for {@link #RETIRED_ENGINE_NS}, for
- * reads that still use an older view. It is then closed, and its directory is deleted. If the disk
- * is nearly full, that happens immediately.
+ * installed by swapping the two. The replaced engine stays open for {@link
+ * #RETIRED_ENGINE_RETENTION_NS}, for reads that still use an older view. It is then closed, and its
+ * directory is deleted. If the disk is nearly full, that happens immediately.
  *
  * <p>{@link StoreRewriter} uses the same swap to defragment the store.
  */
@@ -46,7 +46,7 @@ public final class SnapshotService implements SnapshotTransport {
   public static final int PARALLEL_RANGES = 8;
 
   /** How long a replaced engine stays readable. */
-  static final long RETIRED_ENGINE_NS = TimeUnit.SECONDS.toNanos(10);
+  static final long RETIRED_ENGINE_RETENTION_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final Loop transferLoop;
   private final ApplyDriver apply;
@@ -59,7 +59,7 @@ public final class SnapshotService implements SnapshotTransport {
   private final InstallMeter meter = new InstallMeter();
   private final SnapshotSpace space;
   private final StoreRewriter rewriter;
-  private final LongPredicate canSendTo;
+  private final LongPredicate maySendTo;
 
   /** True from the start of an installation until the replaced engine has been deleted. */
   private volatile boolean swapping;
@@ -94,7 +94,7 @@ public final class SnapshotService implements SnapshotTransport {
     void cancelSends();
 
     /** Passes a fully received snapshot to Raft, and returns whether it was installed. */
-    Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot);
+    Future<Boolean> receive(Loop caller, Message.InstallSnapshot snapshot);
   }
 
   /**
@@ -142,7 +142,7 @@ public final class SnapshotService implements SnapshotTransport {
     this.directories = loading.directories();
     this.opener = loading.opener();
     this.memberListener = loading.listener();
-    this.canSendTo = sending.maySendTo();
+    this.maySendTo = sending.maySendTo();
     this.connector = connector;
     this.outgoing =
         new OutgoingSnapshot(
@@ -160,7 +160,7 @@ public final class SnapshotService implements SnapshotTransport {
             loading.marginBytes(),
             () -> live.stats().heapBytes());
     this.incoming =
-        new IncomingSnapshot(transferLoop, this::openStandby, space, connector::received, meter);
+        new IncomingSnapshot(transferLoop, this::openStandby, space, connector::receive, meter);
     this.rewriter = new StoreRewriter(transferLoop, apply, this, directories, space, verifyLive);
   }
 
@@ -201,7 +201,7 @@ public final class SnapshotService implements SnapshotTransport {
         new SnapshotSource() {
           @Override
           public Future<Outgoing> open(Loop caller) {
-            return canSendTo.test(memberId)
+            return maySendTo.test(memberId)
                 ? outgoing.open(caller)
                 : Future.failedFuture(
                     "this member has an unresolved state hash mismatch; see"
@@ -209,8 +209,8 @@ public final class SnapshotService implements SnapshotTransport {
           }
 
           @Override
-          public void rejected() {
-            outgoing.rejected();
+          public void onRejected() {
+            outgoing.onRejected();
           }
         });
   }
@@ -228,11 +228,11 @@ public final class SnapshotService implements SnapshotTransport {
           try {
             Check.that(
                 loaded == null, "a second snapshot was loaded before the first is live (R24)");
-            meter.installing(true);
+            meter.setInstalling(true);
             loaded = validateAndMarkComplete(metadata);
             promise.tryComplete();
           } catch (IOException | RuntimeException e) {
-            meter.installing(false);
+            meter.setInstalling(false);
             promise.tryFail(e);
           }
         });
@@ -278,8 +278,8 @@ public final class SnapshotService implements SnapshotTransport {
             StandbyEngine next = Check.present(loaded, "no snapshot is loaded (R24)");
             swapping = true;
             StandbyEngine replaced = next.replace(live);
-            becameLive(next);
-            long retainNs = space.isLowOnSpace(next.engine()) ? 0 : RETIRED_ENGINE_NS;
+            onBecameLive(next);
+            long retainNs = space.isLowOnSpace(next.engine()) ? 0 : RETIRED_ENGINE_RETENTION_NS;
             apply
                 .replaceEngine(transferLoop, next.engine())
                 .onSuccess(
@@ -287,7 +287,7 @@ public final class SnapshotService implements SnapshotTransport {
                       loaded = null;
                       retire(replaced, retainNs);
                       live = next.engine();
-                      meter.installing(false);
+                      meter.setInstalling(false);
                       promise.tryComplete(view);
                     });
           } catch (IOException | RuntimeException e) {
@@ -297,7 +297,7 @@ public final class SnapshotService implements SnapshotTransport {
     return promise.future();
   }
 
-  private void becameLive(StandbyEngine next) {
+  private void onBecameLive(StandbyEngine next) {
     if (installed != null) {
       installed.retire();
     }
@@ -339,7 +339,7 @@ public final class SnapshotService implements SnapshotTransport {
       copy.delete();
       swapping = !retired.isEmpty();
     } else {
-      becameLive(copy);
+      onBecameLive(copy);
       live = copy.engine();
       retired.add(replaced);
     }

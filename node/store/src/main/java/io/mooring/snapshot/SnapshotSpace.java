@@ -59,7 +59,7 @@ final class SnapshotSpace {
    */
   private double failedDiskRatio;
 
-  private long failedNs;
+  private long failedAtNs;
 
   /**
    * Creates the space check for a member.
@@ -87,7 +87,7 @@ final class SnapshotSpace {
    */
   void admit(long minBytes) throws IOException {
     long usableBytes = space.usableBytes();
-    boolean failedRecently = transferLoop.nowNs() - failedNs < RETRY_NS;
+    boolean failedRecently = transferLoop.nowNs() - failedAtNs < RETRY_NS;
     loadedHeapBytes = 0;
     admittedBytes = Math.max(1, minBytes);
     long heapBytes = failedRecently ? (long) (failedHeapRatio * admittedBytes) : 0;
@@ -113,11 +113,11 @@ final class SnapshotSpace {
     if (loading.heapResident()) {
       loadedHeapBytes = loading.stats().heapBytes();
       if (!fitsInHeap(Math.max(loadedHeapBytes, admittedBytes))) {
-        throw heapExhausted(loading);
+        throw recordHeapExhausted(loading);
       }
     }
     if (!space.hasRoomFor(loading, durable)) {
-      throw diskExhausted("it does not fit alongside this member's current state");
+      throw recordDiskExhausted("it does not fit alongside this member's current state");
     }
   }
 
@@ -131,13 +131,13 @@ final class SnapshotSpace {
         <= maxBytes;
   }
 
-  private IOException heapExhausted(MvccEngine loading) {
+  private IOException recordHeapExhausted(MvccEngine loading) {
     long loadedBytes = Math.min(admittedBytes, loading.state().logicalBytes());
     failedHeapRatio =
         loadedBytes == 0
             ? Math.max(1, (double) loadedHeapBytes / admittedBytes)
             : (double) loadedHeapBytes / loadedBytes;
-    failedNs = transferLoop.nowNs();
+    failedAtNs = transferLoop.nowNs();
     return heapTooSmall((long) (failedHeapRatio * admittedBytes));
   }
 
@@ -159,9 +159,9 @@ final class SnapshotSpace {
    * Records that the current load has run out of disk space, and returns the exception that aborts
    * it.
    */
-  IOException diskExhausted(@Nullable String detail) {
+  IOException recordDiskExhausted(@Nullable String detail) {
     failedDiskRatio = admittedDiskRatio;
-    failedNs = transferLoop.nowNs();
+    failedAtNs = transferLoop.nowNs();
     return notEnoughDiskSpace(detail);
   }
 

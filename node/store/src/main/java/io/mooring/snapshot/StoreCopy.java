@@ -85,7 +85,7 @@ final class StoreCopy implements AutoCloseable {
   }
 
   private long deadlineNs() {
-    return nowNs.getAsLong() + OutgoingSnapshot.PIN_NS;
+    return nowNs.getAsLong() + OutgoingSnapshot.PIN_TIMEOUT_NS;
   }
 
   /**
@@ -153,10 +153,10 @@ final class StoreCopy implements AutoCloseable {
       return read(copyStep);
     }
     from.defragment();
-    boolean more = read(copyStep);
+    boolean hasMore = read(copyStep);
     to.defragment();
     atLargeRevision = false;
-    return more;
+    return hasMore;
   }
 
   /**
@@ -188,11 +188,11 @@ final class StoreCopy implements AutoCloseable {
    * work remains.
    */
   private boolean copyState(Snapshot source) {
-    boolean more = copyChanges(source);
-    if (!more) {
+    boolean hasMore = copyChanges(source);
+    if (!hasMore) {
       target.copyRemainingState(source);
     }
-    return more;
+    return hasMore;
   }
 
   private boolean copyChanges(Snapshot source) {
@@ -213,32 +213,32 @@ final class StoreCopy implements AutoCloseable {
   private long fillBatch(Snapshot source) {
     long newest = source.state().revision();
     long main = nextRevision;
-    try (ChangeCursor at =
+    try (ChangeCursor cursor =
         GapCheckingCursor.of(source, new Revision(main, 0), newest, pin::revision)) {
-      while (at.next()) {
-        if (at.modRevision() > main && target.isBatchFull()) {
+      while (cursor.next()) {
+        if (cursor.modRevision() > main && target.isBatchFull()) {
           return main;
         }
         if (target.isBatchOversized() && !atLargeRevision) {
           return LARGE_REVISION;
         }
-        main = at.modRevision();
-        copy(at);
+        main = cursor.modRevision();
+        copy(cursor);
       }
     }
     return newest;
   }
 
-  private void copy(ChangeCursor at) {
-    Revision revision = new Revision(at.modRevision(), at.modSub());
-    byte[] key = Buffers.toArray(at.key());
-    if (at.tombstone()) {
+  private void copy(ChangeCursor cursor) {
+    Revision revision = new Revision(cursor.modRevision(), cursor.modSub());
+    byte[] key = Buffers.toArray(cursor.key());
+    if (cursor.tombstone()) {
       target.batchFor(key.length).delete(revision, key);
     } else {
-      byte[] payload = Buffers.toArray(at.payload());
+      byte[] payload = Buffers.toArray(cursor.payload());
       target
           .batchFor((long) key.length + payload.length)
-          .put(revision, key, at.createRevision(), at.version(), at.leaseId(), payload);
+          .put(revision, key, cursor.createRevision(), cursor.version(), cursor.leaseId(), payload);
     }
   }
 

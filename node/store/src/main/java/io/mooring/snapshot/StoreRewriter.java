@@ -29,13 +29,13 @@ public final class StoreRewriter {
   private static final long REPLACED_ENGINE_RETENTION_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** The polling interval for a replaced engine's pins, and for its deletion. */
-  private static final long RETIRED_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RETIRED_POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
    * Limits the wait for deletion, so that the caller does not wait for a backup that is still
    * reading the replaced engine.
    */
-  private static final long DELETION_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
+  private static final long MAX_DELETION_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(StoreRewriter.class);
 
@@ -97,7 +97,7 @@ public final class StoreRewriter {
    */
   public Future<Void> awaitRetiredDeletion(Loop caller) {
     Promise<Void> promise = caller.promise();
-    transferLoop.execute(() -> awaitDeletion(promise, transferLoop.nowNs() + DELETION_WAIT_NS));
+    transferLoop.execute(() -> awaitDeletion(promise, transferLoop.nowNs() + MAX_DELETION_WAIT_NS));
     return promise.future();
   }
 
@@ -105,7 +105,7 @@ public final class StoreRewriter {
     if (snapshots.retired().isEmpty() || transferLoop.nowNs() - deadlineNs >= 0) {
       promise.complete();
     } else {
-      transferLoop.timer(RETIRED_CHECK_NS, () -> awaitDeletion(promise, deadlineNs));
+      transferLoop.timer(RETIRED_POLL_INTERVAL_NS, () -> awaitDeletion(promise, deadlineNs));
     }
   }
 
@@ -165,7 +165,7 @@ public final class StoreRewriter {
 
     /** Finishes the copy, and returns the engine to continue with. Runs on the apply thread. */
     private MvccEngine finishAndSwitch(MvccEngine from) {
-      long pausedNs = transferLoop.nowNs();
+      long pauseBeganNs = transferLoop.nowNs();
       try {
         copy.finish();
       } catch (IOException | RuntimeException e) {
@@ -184,7 +184,7 @@ public final class StoreRewriter {
       try {
         directories.markCopyComplete();
         replaced = next.replace(from);
-        pauseNs = transferLoop.nowNs() - pausedNs;
+        pauseNs = transferLoop.nowNs() - pauseBeganNs;
         return next.engine();
       } catch (IOException e) {
         throw new UncheckedIOException(e); // only a restart can determine which store is live
@@ -203,7 +203,7 @@ public final class StoreRewriter {
             TimeUnit.NANOSECONDS.toMillis(transferLoop.nowNs() - beganNs),
             TimeUnit.NANOSECONDS.toMillis(pauseNs));
         transferLoop.timer(
-            isShortOfSpace() ? 0 : REPLACED_ENGINE_RETENTION_NS, () -> deleteWhenUnpinned(old));
+            isLowOnSpace() ? 0 : REPLACED_ENGINE_RETENTION_NS, () -> deleteWhenUnpinned(old));
       }
       if (failure == null) {
         promise.complete();
@@ -241,14 +241,14 @@ public final class StoreRewriter {
   private void deleteWhenUnpinned(StandbyEngine old) {
     if (snapshots.retired().contains(old)
         && apply.pins().isPinned(old.engine())
-        && !isShortOfSpace()) {
-      transferLoop.timer(RETIRED_CHECK_NS, () -> deleteWhenUnpinned(old));
+        && !isLowOnSpace()) {
+      transferLoop.timer(RETIRED_POLL_INTERVAL_NS, () -> deleteWhenUnpinned(old));
     } else {
       snapshots.deleteRetired(old);
     }
   }
 
-  private boolean isShortOfSpace() {
+  private boolean isLowOnSpace() {
     try {
       return space.isLowOnSpace(snapshots.live());
     } catch (IOException unknown) {

@@ -43,9 +43,9 @@ import org.jspecify.annotations.Nullable;
 final class ContentCheck {
 
   /** A slice takes about a millisecond. */
-  private static final int SLICE_RECORDS = 1_000;
+  private static final int MAX_SLICE_RECORDS = 1_000;
 
-  private static final int SLICE_BYTES = 1 << 20;
+  private static final int MAX_SLICE_BYTES = 1 << 20;
   private static final Table[] TABLES = Table.values();
   private static final byte[] EMPTY_KEY = {};
 
@@ -302,7 +302,7 @@ final class ContentCheck {
   private boolean fillsSlice(int recordBytes) {
     sliceRecords++;
     sliceBytes += recordBytes;
-    return sliceRecords >= SLICE_RECORDS || sliceBytes >= SLICE_BYTES;
+    return sliceRecords >= MAX_SLICE_RECORDS || sliceBytes >= MAX_SLICE_BYTES;
   }
 
   private static long versionDigest(long keyDigest, long createRevision, long version) {

@@ -145,7 +145,7 @@ public final class Scrubber {
   }
 
   /** If a failed read proves corruption in the live engine, reports it to the fatal handler. */
-  public void readFailed(MvccEngine engine, Throwable cause) {
+  public void onReadFailed(MvccEngine engine, Throwable cause) {
     if (StoreCorruption.findInCauses(cause) != null && engine.base() == liveEngine.get().base()) {
       fatal.fatal("reading the store", cause);
     }
@@ -181,7 +181,7 @@ public final class Scrubber {
         complete();
       }
     } catch (RuntimeException e) {
-      failed(verifier, e);
+      onStepFailed(verifier, e);
     }
   }
 
@@ -209,7 +209,7 @@ public final class Scrubber {
     schedule(nextPassCallers.isEmpty() ? INTERVAL_NS : 0);
   }
 
-  private void failed(StoreVerifier verifier, RuntimeException cause) {
+  private void onStepFailed(StoreVerifier verifier, RuntimeException cause) {
     closePass();
     if (!verifier.isForEngine(liveEngine.get())) {
       schedule(0);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoreVerifier implements AutoCloseable {
 
   /** How long the history stays pinned after each step. */
-  static final long PIN_NS = TimeUnit.MINUTES.toNanos(10);
+  static final long PIN_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(10);
 
   private final MvccEngine engine;
   private final PinRegistry pins;
@@ -110,7 +110,7 @@ public final class StoreVerifier implements AutoCloseable {
     if (snapshot == null) {
       snapshot = engine.snapshot();
     }
-    long deadlineNs = nowNs.getAsLong() + PIN_NS;
+    long deadlineNs = nowNs.getAsLong() + PIN_TIMEOUT_NS;
     if (contentCheck == null) {
       long compactRevision = snapshot.state().compactRevision();
       contentCheck = new ContentCheck(snapshot, compactRevision);
@@ -125,11 +125,11 @@ public final class StoreVerifier implements AutoCloseable {
       close(); // the history may be gone, so the next step restarts from a newer state
       return true;
     }
-    boolean more = checkSlice(contentCheck, snapshot, pin);
+    boolean hasMore = checkSlice(contentCheck, snapshot, pin);
     if (!contentCheck.needsFirstSnapshot()) {
       closeSnapshot();
     }
-    return more;
+    return hasMore;
   }
 
   private static boolean checkSlice(ContentCheck check, Snapshot from, MovingPin historyPin) {

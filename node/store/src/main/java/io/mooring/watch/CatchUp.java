@@ -77,7 +77,7 @@ final class CatchUp {
    */
   static final class Group {
 
-    private final KeyRangeTree<Watcher> members = new KeyRangeTree<>();
+    private final KeyRangeTree<Watcher> watchers = new KeyRangeTree<>();
     private long nextRevision;
     private int prevKvCount;
     private @Nullable RangeUnion watchedKeys;
@@ -106,7 +106,7 @@ final class CatchUp {
     }
 
     boolean isEmpty() {
-      return members.size() == 0;
+      return watchers.size() == 0;
     }
 
     boolean wantsPrevKv() {
@@ -114,14 +114,14 @@ final class CatchUp {
     }
 
     void add(Watcher watcher) {
-      watcher.joinGroup(this, members.add(watcher.spec().range(), watcher));
+      watcher.joinGroup(this, watchers.add(watcher.spec().range(), watcher));
       prevKvCount += watcher.spec().prevKv() ? 1 : 0;
       watchedKeys = null;
     }
 
     /** Removes a watcher. The caller must set its next state. */
     void remove(Watcher watcher) {
-      members.remove(watcher.treeEntry());
+      watchers.remove(watcher.treeEntry());
       prevKvCount -= watcher.spec().prevKv() ? 1 : 0;
       // Keep watchedKeys as is. A union that is too wide only costs a copy, whereas one that is too
       // narrow would lose an event.
@@ -133,7 +133,7 @@ final class CatchUp {
      */
     RangeUnion watchedKeys() {
       if (watchedKeys == null) {
-        watchedKeys = new RangeUnion(members.ranges());
+        watchedKeys = new RangeUnion(watchers.ranges());
       }
       return watchedKeys;
     }
@@ -214,9 +214,9 @@ final class CatchUp {
     if (!recent.covers(group.nextRevision, group.wantsPrevKv())) {
       return null;
     }
-    List<RevisionEvents> found = recent.from(group.nextRevision, limits.sliceRevisions());
+    List<RevisionEvents> found = recent.from(group.nextRevision, limits.maxSliceRevisions());
     long to = hub.revision();
-    if (found.size() == limits.sliceRevisions()) {
+    if (found.size() == limits.maxSliceRevisions()) {
       to = found.get(found.size() - 1).revision();
     }
     return new Slice(group.nextRevision, to, HistoryHorizon.UNLIMITED, found, false);
@@ -230,11 +230,11 @@ final class CatchUp {
     } catch (Throwable fault) {
       readers.reportFailure(reader.engine(), fault);
       // The group must become idle again after any failure, even an Error.
-      hub.loop().execute(() -> readFailed(group, fault));
+      hub.loop().execute(() -> onReadFailed(group, fault));
     }
   }
 
-  private void readFailed(Group group, Throwable fault) {
+  private void onReadFailed(Group group, Throwable fault) {
     LOG.warn(
         "failed to read history for watchers at revision {}; retrying", group.nextRevision, fault);
     retryLater(group);
@@ -252,14 +252,15 @@ final class CatchUp {
    */
   private void yieldToWriters(Group group, Slice slice) {
     long nowNs = hub.loop().nowNs();
-    long read = slice.to() - slice.from() + 1;
+    long revisionsRead = slice.to() - slice.from() + 1;
     long tookNs = nowNs - group.beganNs;
     double writtenPerNs =
         (double) (hub.revision() - group.previousBeganRevision)
             / Math.max(1, nowNs - group.previousBeganNs);
     long pauseNs =
-        (long) Math.min(MAX_PAUSE_NS, PAUSE_FACTOR * (writtenPerNs * tookNs / read) * tookNs);
-    pause(group, nowNs + pauseNs, group.beganRevision + read * 2 / 3);
+        (long)
+            Math.min(MAX_PAUSE_NS, PAUSE_FACTOR * (writtenPerNs * tookNs / revisionsRead) * tookNs);
+    pause(group, nowNs + pauseNs, group.beganRevision + revisionsRead * 2 / 3);
   }
 
   private void pause(Group group, long untilNs, long untilRevision) {
@@ -267,14 +268,14 @@ final class CatchUp {
     if (untilNs - hub.loop().nowNs() < PAUSE_STEP_NS
         || hub.revision() >= untilRevision
         || !idle.isEmpty()) {
-      deliveryEnded(group);
+      endDelivery(group);
     } else {
       hub.loop().timer(PAUSE_STEP_NS, () -> pause(group, untilNs, untilRevision));
     }
   }
 
   /** Ends the delivery for a group that is still behind the hub, or is empty. */
-  private void deliveryEnded(Group group) {
+  private void endDelivery(Group group) {
     makeIdle(group);
     startReads();
   }
@@ -305,7 +306,7 @@ final class CatchUp {
   private Group mergeReachable(Group started) {
     Group group = started;
     Map.Entry<Long, Group> above = idle.ceilingEntry(group.nextRevision);
-    while (above != null && above.getKey() - group.nextRevision <= limits.sliceRevisions()) {
+    while (above != null && above.getKey() - group.nextRevision <= limits.maxSliceRevisions()) {
       idle.remove(above.getKey());
       group = merge(group, above.getValue());
       above = idle.ceilingEntry(group.nextRevision);
@@ -318,11 +319,11 @@ final class CatchUp {
     Check.that(lower.nextRevision <= upper.nextRevision, "groups to merge are in the wrong order");
     long upperRevision = upper.nextRevision;
     // The upper group's watchers must not receive the events below its position a second time.
-    upper.members.visitAll(
+    upper.watchers.visitAll(
         watcher -> watcher.raiseMinRevision(Math.max(watcher.minRevision(), upperRevision)));
-    boolean intoLower = lower.members.size() >= upper.members.size();
+    boolean intoLower = lower.watchers.size() >= upper.watchers.size();
     Group into = intoLower ? lower : upper;
-    (intoLower ? upper : lower).members.visitAll(into::add);
+    (intoLower ? upper : lower).watchers.visitAll(into::add);
     into.nextRevision = lower.nextRevision;
     return into;
   }
@@ -330,7 +331,7 @@ final class CatchUp {
   /** Returns an idle group for a watcher that needs a revision, creating one if necessary. */
   private Group groupAt(long revision) {
     Map.Entry<Long, Group> below = idle.floorEntry(revision);
-    if (below != null && revision - below.getKey() <= limits.sliceRevisions()) {
+    if (below != null && revision - below.getKey() <= limits.maxSliceRevisions()) {
       return below.getValue(); // the watcher's minRevision filters out earlier events
     }
     Group created = new Group(revision);
@@ -347,7 +348,7 @@ final class CatchUp {
       return;
     }
     List<Watcher> compacted = new ArrayList<>();
-    group.members.visitAll(
+    group.watchers.visitAll(
         watcher -> {
           long position = Math.max(watcher.minRevision(), group.nextRevision);
           if (!horizon.canResumeFrom(position, watcher.spec().prevKv())) {
@@ -376,7 +377,7 @@ final class CatchUp {
     LargeRevisionMeasurement(Group group) {
       this.group = group;
       revision = group.nextRevision;
-      group.members.visitAll(watchers::add);
+      group.watchers.visitAll(watchers::add);
       watchers.removeIf(watcher -> watcher.minRevision() > revision);
       readPin = pin.newPin(hub.latestView().engine(), revision, hub.loop().nowNs());
     }
@@ -419,7 +420,7 @@ final class CatchUp {
     @Override
     public void onDropped() {
       try (readPin) {
-        deliveryEnded(group);
+        endDelivery(group);
       }
     }
   }
@@ -475,7 +476,7 @@ final class CatchUp {
           return;
         }
       }
-      deliveryEnded(group);
+      endDelivery(group);
     }
 
     /**
@@ -520,7 +521,7 @@ final class CatchUp {
         RevisionEvents revision = revisions.get(matchedRevisions++);
         for (ChangeEvent change : revision.events()) {
           SharedEvent event = new SharedEvent(revision.revision(), change);
-          group.members.visit(change.key(), matcher(event, budget));
+          group.watchers.visit(change.key(), matcher(event, budget));
           if (-budget[0] > limits.maxPendingEvents()) {
             // The revision itself fits, but too many watchers want each event, so treat it as
             // large.
@@ -565,14 +566,14 @@ final class CatchUp {
 
     private void becomeSynced() {
       long next = hub.revision() + 1;
-      List<Watcher> members = new ArrayList<>(group.members.size());
-      group.members.visitAll(members::add);
-      for (Watcher watcher : members) {
+      List<Watcher> watchers = new ArrayList<>(group.watchers.size());
+      group.watchers.visitAll(watchers::add);
+      for (Watcher watcher : watchers) {
         group.remove(watcher);
         watcher.raiseMinRevision(Math.max(watcher.minRevision(), next));
         hub.addSynced(watcher);
       }
-      deliveryEnded(group);
+      endDelivery(group);
     }
   }
 }

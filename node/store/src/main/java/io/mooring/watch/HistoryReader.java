@@ -116,9 +116,9 @@ final class HistoryReader {
         while (changes.next()) {
           if (changes.modRevision() != currentRevision) {
             endRevision();
-            if (rows >= limits.sliceRows()
-                || bytes >= limits.sliceBytes()
-                || revisions.size() >= limits.sliceRevisions()) {
+            if (rows >= limits.maxSliceRows()
+                || bytes >= limits.maxSliceBytes()
+                || revisions.size() >= limits.maxSliceRevisions()) {
               last = changes.modRevision() - 1;
               break;
             }
@@ -128,7 +128,7 @@ final class HistoryReader {
           ByteBuffer key = changes.key();
           boolean withPrevious = prevKv && horizon.hasPreviousOf(currentRevision);
           if (watchedKeys.contains(key)
-              && !add(event(snapshot, changes, Buffers.toArray(key), withPrevious))) {
+              && !add(toEvent(snapshot, changes, Buffers.toArray(key), withPrevious))) {
             HistoryHorizon after = HistoryHorizon.of(engine, snapshot, pin);
             return new Slice(from, currentRevision - 1, after, revisions, true);
           }
@@ -147,7 +147,7 @@ final class HistoryReader {
   private boolean add(ChangeEvent event) {
     current.add(event);
     currentBytes += event.sizeBytes();
-    return currentBytes <= limits.revisionBytes() || current.size() == 1;
+    return currentBytes <= limits.maxRevisionBytes() || current.size() == 1;
   }
 
   /**
@@ -155,7 +155,7 @@ final class HistoryReader {
    *
    * @param prevKv whether to read the previous value, which must be readable
    */
-  static ChangeEvent event(Snapshot snapshot, ChangeCursor change, byte[] key, boolean prevKv) {
+  static ChangeEvent toEvent(Snapshot snapshot, ChangeCursor change, byte[] key, boolean prevKv) {
     boolean creation = !change.tombstone() && change.createRevision() == change.modRevision();
     byte[] previous = prevKv && !creation ? change.previousPayload(snapshot) : null;
     return change.tombstone()

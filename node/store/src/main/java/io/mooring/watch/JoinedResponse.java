@@ -17,7 +17,7 @@ public final class JoinedResponse implements WatchStream.PartialResponse {
 
   @Override
   public boolean tryWrite(WireBuffer part) {
-    joined.take(part);
+    joined.transferFrom(part);
     if (joined.size() == responseBytes) {
       stream.write(joined);
     }

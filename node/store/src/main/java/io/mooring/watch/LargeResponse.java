@@ -48,7 +48,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
   private final boolean fragmented;
 
   /** A part's events stay below this size, unless the part has only one event. */
-  private final long partBytes;
+  private final long maxPartBytes;
 
   private WatchStream.@Nullable PartialResponse partialResponse;
   private int nextSub;
@@ -73,12 +73,13 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
     nextSub = share.firstSub;
     int headBytes = responses.headBytes(headerRevision, watcher.id());
     fragmented = outbox.needsFragments(watcher, share.eventCount, headBytes + share.bytes);
-    partBytes = fragmented ? outbox.fragmentEventBytes(headBytes) : hub.limits().sliceBytes();
+    maxPartBytes =
+        fragmented ? outbox.maxFragmentEventBytes(headBytes) : hub.limits().maxSliceBytes();
   }
 
   /** Reads the next part, unless one is being read or the stream is full. */
   void resume() {
-    if (!reading && !ended && !outbox.stream().full()) {
+    if (!reading && !ended && !outbox.stream().isFull()) {
       reading = true;
       hub.revisionReads().submit(this);
     }
@@ -121,9 +122,9 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
         if (watcher.spec().range().contains(key) && watcher.wants(changes.tombstone())) {
           SharedEvent event =
               new SharedEvent(
-                  share.revision, HistoryReader.event(snapshot, changes, key, share.prevKv));
+                  share.revision, HistoryReader.toEvent(snapshot, changes, key, share.prevKv));
           int eventBytes = event.encodedBytes(share.prevKv);
-          if (bytes > 0 && (long) bytes + eventBytes >= partBytes) {
+          if (bytes > 0 && (long) bytes + eventBytes >= maxPartBytes) {
             break;
           }
           events.add(event);
@@ -171,8 +172,8 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
     nextSub = afterSub;
     if (last) {
       partialResponse = null;
-      watcher.eventsSent(share.revision);
-      hub.meter().eventsSent(share.eventCount, hub.loop().nowNs() - startedNs);
+      watcher.recordEventsSent(share.revision);
+      hub.meter().recordEventsSent(share.eventCount, hub.loop().nowNs() - startedNs);
       continueAt(share.revision + 1);
       return;
     }
@@ -185,7 +186,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
 
   private boolean writeResponse(WireBuffer events, boolean last) {
     WireBuffer response = responses.eventsHead(headerRevision, watcher.id(), !last);
-    response.take(events);
+    response.transferFrom(events);
     boolean admitted = outbox.stream().hasMemoryFor(response.size());
     if (admitted) {
       outbox.stream().write(response);
@@ -195,7 +196,8 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
 
   private boolean writePiece(WireBuffer events) {
     if (sentBytes > 0) {
-      return Check.present(partialResponse, "no partial response has been started").tryWrite(events);
+      return Check.present(partialResponse, "no partial response has been started")
+          .tryWrite(events);
     }
     WireBuffer first = responses.eventsHead(headerRevision, watcher.id(), false);
     long responseBytes = first.size() + share.bytes;
@@ -203,7 +205,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
       cancelAsTooLarge(responseBytes);
       return false;
     }
-    first.take(events);
+    first.transferFrom(events);
     WatchStream.PartialResponse begun = outbox.stream().begin((int) responseBytes);
     boolean written = begun.tryWrite(first);
     partialResponse = written ? begun : null;
@@ -256,7 +258,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
   private void end() {
     if (!ended) {
       close();
-      outbox.largeResponseEnded();
+      outbox.onLargeResponseEnded();
     }
   }
 

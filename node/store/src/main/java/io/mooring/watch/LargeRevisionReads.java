@@ -75,20 +75,20 @@ final class LargeRevisionReads {
   private <T> void run(Read<T> read, MvccEngine engine) {
     try {
       T result = read.read(engine);
-      hub.loop().execute(() -> succeeded(read, result));
+      hub.loop().execute(() -> onSucceeded(read, result));
     } catch (Throwable fault) {
       readers.reportFailure(engine, fault);
-      hub.loop().execute(() -> failed(read, fault));
+      hub.loop().execute(() -> onFailed(read, fault));
     }
   }
 
-  private <T> void succeeded(Read<T> read, T result) {
+  private <T> void onSucceeded(Read<T> read, T result) {
     running--;
     read.onResult(result);
     startReads();
   }
 
-  private void failed(Read<?> read, Throwable fault) {
+  private void onFailed(Read<?> read, Throwable fault) {
     running--;
     if (read.isNeeded()) {
       LOG.warn("failed to read a large revision for watchers; retrying", fault);

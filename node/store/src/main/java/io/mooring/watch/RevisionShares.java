@@ -110,7 +110,7 @@ record RevisionShares(HistoryHorizon horizon, List<RevisionShares.Share> shares)
         if (!matched.isEmpty()) {
           boolean prevKv = matched.stream().anyMatch(share -> share.prevKv);
           SharedEvent event =
-              new SharedEvent(revision, HistoryReader.event(snapshot, changes, key, prevKv));
+              new SharedEvent(revision, HistoryReader.toEvent(snapshot, changes, key, prevKv));
           matched.forEach(share -> share.add(event, changes.modSub()));
         }
       }

@@ -44,7 +44,7 @@ final class SessionOutbox {
 
   /** Returns whether events must wait. */
   boolean full() {
-    return streamReserved || stream.full();
+    return streamReserved || stream.isFull();
   }
 
   /** Writes a control message, which is a response without events. */
@@ -82,7 +82,7 @@ final class SessionOutbox {
     if (!stream.hasMemoryFor(bytes)) {
       return false;
     }
-    watcher.eventsSent(events.get(count - 1).revision());
+    watcher.recordEventsSent(events.get(count - 1).revision());
     if (watcher.spec().fragment()
         && needsFragments(
             watcher, count, responses.headBytes(headerRevision, watcher.id()) + bytes)) {
@@ -91,7 +91,7 @@ final class SessionOutbox {
       stream.write(
           responses.events(headerRevision, watcher, 0, count, Math.toIntExact(bytes), false));
     }
-    hub.meter().eventsSent(count, hub.loop().nowNs() - startedNs);
+    hub.meter().recordEventsSent(count, hub.loop().nowNs() - startedNs);
     return true;
   }
 
@@ -103,14 +103,14 @@ final class SessionOutbox {
   }
 
   /** Returns the size below which a fragment's events must stay, unless it has only one event. */
-  int fragmentEventBytes(int headBytes) {
+  int maxFragmentEventBytes(int headBytes) {
     return hub.limits().fragmentBytes() - headBytes - FRAGMENT_FLAG_BYTES;
   }
 
   private void writeFragments(Watcher watcher, long headerRevision) {
     List<SharedEvent> events = watcher.pending();
     boolean prevKv = watcher.spec().prevKv();
-    int eventBytesLimit = fragmentEventBytes(responses.headBytes(headerRevision, watcher.id()));
+    int eventBytesLimit = maxFragmentEventBytes(responses.headBytes(headerRevision, watcher.id()));
     int first = 0;
     while (first < events.size()) {
       int bytes = events.get(first).encodedBytes(prevKv);
@@ -148,7 +148,7 @@ final class SessionOutbox {
   }
 
   /** Removes the first queued large response, and releases the stream. */
-  void largeResponseEnded() {
+  void onLargeResponseEnded() {
     largeResponses.remove();
     streamReserved = false;
     while (!deferred.isEmpty()) {

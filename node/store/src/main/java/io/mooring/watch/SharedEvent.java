@@ -37,17 +37,17 @@ final class SharedEvent {
   void writeTo(WireBuffer to, boolean prevKv) {
     byte[] previous = prevKv ? change.prevKv() : null;
     int kvBytes = kvBytes();
-    to.delimited(WatchResponse.EVENTS_FIELD_NUMBER, eventBytes(kvBytes, previous));
+    to.beginDelimitedField(WatchResponse.EVENTS_FIELD_NUMBER, eventBytes(kvBytes, previous));
     if (change.delete()) {
-      to.int64Field(Event.TYPE_FIELD_NUMBER, Event.EventType.DELETE_VALUE);
-      to.delimited(Event.KV_FIELD_NUMBER, kvBytes);
-      to.bytesField(KeyValue.KEY_FIELD_NUMBER, change.key());
-      to.int64Field(KeyValue.MOD_REVISION_FIELD_NUMBER, revision);
+      to.writeInt64Field(Event.TYPE_FIELD_NUMBER, Event.EventType.DELETE_VALUE);
+      to.beginDelimitedField(Event.KV_FIELD_NUMBER, kvBytes);
+      to.writeBytesField(KeyValue.KEY_FIELD_NUMBER, change.key());
+      to.writeInt64Field(KeyValue.MOD_REVISION_FIELD_NUMBER, revision);
     } else {
-      to.bytesField(Event.KV_FIELD_NUMBER, change.kv());
+      to.writeBytesField(Event.KV_FIELD_NUMBER, change.kv());
     }
     if (previous != null) {
-      to.bytesField(Event.PREV_KV_FIELD_NUMBER, previous);
+      to.writeBytesField(Event.PREV_KV_FIELD_NUMBER, previous);
     }
   }
 

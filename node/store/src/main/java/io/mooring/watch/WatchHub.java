@@ -110,7 +110,7 @@ public final class WatchHub implements EventSink {
     this.queueMemory = limits.eventMemory().subaccount(limits.maxQueuedBytes());
     this.revision = latestView.get().revision();
     this.recentEvents =
-        new RecentEvents(limits.recentRevisions(), limits.recentBytes(), revision + 1);
+        new RecentEvents(limits.maxRecentRevisions(), limits.maxRecentBytes(), revision + 1);
     this.catchUp = new CatchUp(this, limits, readers, pins);
     this.revisionReads = new LargeRevisionReads(this, readers);
     this.mailbox = new Mailbox<>(loop, limits.maxQueuedBatches(), this::receive);
@@ -238,9 +238,9 @@ public final class WatchHub implements EventSink {
     int rows = 0;
     long bytes = 0;
     while (!backlog.isEmpty()
-        && revisions < limits.sliceRevisions()
-        && rows < limits.sliceRows()
-        && bytes < limits.sliceBytes()) {
+        && revisions < limits.maxSliceRevisions()
+        && rows < limits.maxSliceRows()
+        && bytes < limits.maxSliceBytes()) {
       EventBatch batch = backlog.getFirst();
       if (backlogPosition == 0 && batch.fromRevision() > revision) {
         skipTo(batch.view().revision());
@@ -282,7 +282,7 @@ public final class WatchHub implements EventSink {
     }
     matchedEventCount = 0;
     oversized |=
-        events.events().size() > 1 && RecentEvents.sizeBytes(events) > limits.revisionBytes();
+        events.events().size() > 1 && RecentEvents.sizeBytes(events) > limits.maxRevisionBytes();
     for (ChangeEvent change : events.events()) {
       SharedEvent event = new SharedEvent(revision, change);
       synced.visit(change.key(), watcher -> match(watcher, event));
@@ -300,7 +300,7 @@ public final class WatchHub implements EventSink {
     int end = (int) Math.min(matched.size(), (long) writtenWatchers + limit);
     while (writtenWatchers < end) {
       Watcher watcher = matched.get(writtenWatchers);
-      writeOrDefer(watcher, oversized || writtenWatchers >= limits.liveFanOut());
+      writeOrDefer(watcher, oversized || writtenWatchers >= limits.maxLiveFanOut());
       watcher.clearPending();
       writtenWatchers++;
     }
@@ -323,7 +323,7 @@ public final class WatchHub implements EventSink {
       return; // its stream closed while another watcher's response was being written
     }
     if (defer
-        || watcher.lacksPrevKv()
+        || watcher.isMissingPrevKv()
         || !watcher.session().outbox().tryWriteEvents(watcher, revision)) {
       makeUnsynced(watcher, watcher.pending().get(0).revision());
     }
@@ -487,7 +487,7 @@ public final class WatchHub implements EventSink {
   /**
    * Counts a new watcher. Its memory must already be reserved, and it must not be in any tree yet.
    */
-  void watcherCreated(Watcher watcher) {
+  void onWatcherCreated(Watcher watcher) {
     watcherCount.incrementAndGet();
     if (watcher.spec().prevKv()) {
       prevKvCount.incrementAndGet();
@@ -522,7 +522,7 @@ public final class WatchHub implements EventSink {
   }
 
   /** Removes a watcher that is about to close. */
-  void watcherClosing(Watcher watcher) {
+  void onWatcherClosing(Watcher watcher) {
     removeFromTree(watcher);
     watcher.client().release(limits.watcherMemory(), watcher.spec().heapBytes());
     watcherCount.decrementAndGet();
@@ -538,7 +538,7 @@ public final class WatchHub implements EventSink {
     }
   }
 
-  void sessionClosed(WatchSession session) {
+  void onSessionClosed(WatchSession session) {
     streamCount.decrementAndGet();
     sessions.remove(session);
     progressRequests.remove(session);

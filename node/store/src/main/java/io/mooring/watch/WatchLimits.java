@@ -19,20 +19,20 @@ import io.mooring.base.Resources;
  * @param maxQueuedBatches the number of event batches that may be queued for the hub. Additional
  *     batches are dropped, and their events are read from the engine later
  * @param maxQueuedBytes the same limit in bytes
- * @param recentRevisions the number of revisions that the hub keeps in memory, so that a watcher
+ * @param maxRecentRevisions the number of revisions that the hub keeps in memory, so that a watcher
  *     that is slightly behind need not read from the engine
- * @param recentBytes the same limit in bytes
- * @param liveFanOut the number of watchers that receive a change before any later change is
+ * @param maxRecentBytes the same limit in bytes
+ * @param maxLiveFanOut the number of watchers that receive a change before any later change is
  *     processed. Additional watchers catch up from memory in the meantime
  * @param deliveriesPerTurn the number of responses written per event loop task
- * @param sliceRevisions the maximum number of revisions with events in one read, and therefore in
- *     one response
- * @param sliceBytes once a read has matched this many bytes of events, it ends after the current
+ * @param maxSliceRevisions the maximum number of revisions with events in one read, and therefore
+ *     in one response
+ * @param maxSliceBytes once a read has matched this many bytes of events, it ends after the current
  *     revision
- * @param sliceRows once a read has scanned this many changes, matching or not, it ends after the
+ * @param maxSliceRows once a read has scanned this many changes, matching or not, it ends after the
  *     current revision
- * @param revisionBytes a revision whose matching events exceed this size is not kept in memory, but
- *     read and sent in parts
+ * @param maxRevisionBytes a revision whose matching events exceed this size is not kept in memory,
+ *     but read and sent in parts
  * @param maxPendingEvents the same limit as a number of events, counted once per watcher
  * @param maxSlicesInFlight the number of watcher groups that may read or deliver history
  *     concurrently
@@ -44,23 +44,25 @@ public record WatchLimits(
     long progressNotifyNs,
     int maxQueuedBatches,
     long maxQueuedBytes,
-    int recentRevisions,
-    long recentBytes,
-    int liveFanOut,
+    int maxRecentRevisions,
+    long maxRecentBytes,
+    int maxLiveFanOut,
     int deliveriesPerTurn,
-    int sliceRevisions,
-    long sliceBytes,
-    int sliceRows,
-    long revisionBytes,
+    int maxSliceRevisions,
+    long maxSliceBytes,
+    int maxSliceRows,
+    long maxRevisionBytes,
     int maxPendingEvents,
     int maxSlicesInFlight) {
 
   /** Checks that the limits allow every stage to make progress. */
   public WatchLimits {
     Check.that(maxQueuedBatches > 0 && maxQueuedBytes > 0, "event queue limits must be positive");
-    Check.that(deliveriesPerTurn > 0 && liveFanOut >= 0, "invalid deliveries per turn or live fan-out");
     Check.that(
-        sliceRevisions > 0 && sliceBytes > 0 && sliceRows > 0, "slice limits must be positive");
+        deliveriesPerTurn > 0 && maxLiveFanOut >= 0, "invalid deliveries per turn or live fan-out");
+    Check.that(
+        maxSliceRevisions > 0 && maxSliceBytes > 0 && maxSliceRows > 0,
+        "slice limits must be positive");
     Check.that(maxSlicesInFlight > 0, "maxSlicesInFlight must be positive");
   }
 

@@ -23,7 +23,7 @@ public final class WatchMeter {
 
   WatchMeter() {}
 
-  void eventsSent(int count, long tookNs) {
+  void recordEventsSent(int count, long tookNs) {
     events.add(count);
     eventsNs.record(tookNs);
     perEventNs.record(tookNs / Math.max(1, count));

@@ -43,38 +43,38 @@ public final class WatchResponses {
 
   WireBuffer created(long revision, long watchId) {
     WireBuffer to = head(revision, watchId, 0);
-    to.boolField(CREATED, true);
+    to.writeBoolField(CREATED, true);
     return to;
   }
 
   /** Encodes the rejection of a create request. {@code reason} must be ASCII. */
   WireBuffer rejected(long revision, String reason) {
     WireBuffer to = head(revision, NO_WATCH, reason.length());
-    to.boolField(CREATED, true);
-    to.boolField(CANCELED, true);
-    to.bytesField(CANCEL_REASON, reason.getBytes(StandardCharsets.US_ASCII));
+    to.writeBoolField(CREATED, true);
+    to.writeBoolField(CANCELED, true);
+    to.writeBytesField(CANCEL_REASON, reason.getBytes(StandardCharsets.US_ASCII));
     return to;
   }
 
   WireBuffer canceled(long revision, long watchId) {
     WireBuffer to = head(revision, watchId, 0);
-    to.boolField(CANCELED, true);
+    to.writeBoolField(CANCELED, true);
     return to;
   }
 
   /** Encodes a server-initiated cancellation. {@code reason} must be ASCII. */
   WireBuffer canceled(long revision, long watchId, String reason) {
     WireBuffer to = head(revision, watchId, reason.length());
-    to.boolField(CANCELED, true);
-    to.bytesField(CANCEL_REASON, reason.getBytes(StandardCharsets.US_ASCII));
+    to.writeBoolField(CANCELED, true);
+    to.writeBytesField(CANCEL_REASON, reason.getBytes(StandardCharsets.US_ASCII));
     return to;
   }
 
   /** Encodes a cancellation due to compaction. As in etcd, its header has no revision. */
   WireBuffer compacted(long watchId, long compactRevision) {
     WireBuffer to = head(0, watchId, 0);
-    to.boolField(CANCELED, true);
-    to.int64Field(COMPACT_REVISION, compactRevision);
+    to.writeBoolField(CANCELED, true);
+    to.writeInt64Field(COMPACT_REVISION, compactRevision);
     return to;
   }
 
@@ -97,7 +97,7 @@ public final class WatchResponses {
   WireBuffer events(
       long revision, Watcher watcher, int first, int end, int eventBytes, boolean moreFragments) {
     WireBuffer to = head(revision, watcher.id(), eventBytes);
-    to.boolField(FRAGMENT, moreFragments);
+    to.writeBoolField(FRAGMENT, moreFragments);
     List<SharedEvent> events = watcher.pending();
     for (int i = first; i < end; i++) {
       events.get(i).writeTo(to, watcher.spec().prevKv());
@@ -108,7 +108,7 @@ public final class WatchResponses {
   /** Encodes the part of a response that precedes its events. */
   WireBuffer eventsHead(long revision, long watchId, boolean moreFragments) {
     WireBuffer to = head(revision, watchId, 0);
-    to.boolField(FRAGMENT, moreFragments);
+    to.writeBoolField(FRAGMENT, moreFragments);
     return to;
   }
 
@@ -120,12 +120,12 @@ public final class WatchResponses {
             + WireBuffer.int64FieldSize(revision)
             + WireBuffer.int64FieldSize(raftTerm);
     WireBuffer to = new WireBuffer(MAX_HEAD_BYTES + eventBytes);
-    to.delimited(HEADER, headerBytes);
-    to.int64Field(1, clusterId);
-    to.int64Field(2, memberId);
-    to.int64Field(3, revision);
-    to.int64Field(4, raftTerm);
-    to.int64Field(WATCH_ID, watchId);
+    to.beginDelimitedField(HEADER, headerBytes);
+    to.writeInt64Field(1, clusterId);
+    to.writeInt64Field(2, memberId);
+    to.writeInt64Field(3, revision);
+    to.writeInt64Field(4, raftTerm);
+    to.writeInt64Field(WATCH_ID, watchId);
     return to;
   }
 }

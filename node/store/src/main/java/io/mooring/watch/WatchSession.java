@@ -80,7 +80,7 @@ public final class WatchSession {
     Watcher watcher = new Watcher(this, id, spec, identity, start == 0 ? current + 1 : start);
     watcher.setResumeRevision(start == 0 ? current : start);
     watchers.put(id, watcher);
-    hub.watcherCreated(watcher);
+    hub.onWatcherCreated(watcher);
     long startedNs = hub.loop().nowNs();
     outbox.write(responses.created(current, id));
     hub.meter().controlNs.record(hub.loop().nowNs() - startedNs);
@@ -263,7 +263,7 @@ public final class WatchSession {
       watchers.clear();
       blocked.clear();
       outbox.close();
-      hub.sessionClosed(this);
+      hub.onSessionClosed(this);
     }
   }
 
@@ -288,7 +288,7 @@ public final class WatchSession {
   }
 
   private void closeWatcher(Watcher watcher) {
-    hub.watcherClosing(watcher);
+    hub.onWatcherClosing(watcher);
     watcher.detach(Watcher.State.CLOSED);
   }
 

@@ -9,11 +9,11 @@ public interface WatchStream {
    * Returns whether the client is reading too slowly. Control messages may still be written, but
    * events wait in the engine until {@link WatchSession#onDrained} is called.
    */
-  boolean full();
+  boolean isFull();
 
   /**
    * Returns whether the member has memory for a response with events. If not, the stream stays
-   * {@link #full} until memory is available.
+   * {@link #isFull} until memory is available.
    */
   default boolean hasMemoryFor(long responseBytes) {
     return true;

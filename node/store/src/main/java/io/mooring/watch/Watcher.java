@@ -93,7 +93,8 @@ final class Watcher {
 
   /** Sets {@link #minRevision}, which must never decrease. */
   void raiseMinRevision(long revision) {
-    Check.that(revision >= minRevision, "a watcher's position decreased (W1)", minRevision, revision);
+    Check.that(
+        revision >= minRevision, "a watcher's position decreased (W1)", minRevision, revision);
     minRevision = revision;
   }
 
@@ -110,7 +111,7 @@ final class Watcher {
   }
 
   /** Records that the client has been sent events up to a revision. */
-  void eventsSent(long lastRevision) {
+  void recordEventsSent(long lastRevision) {
     idle = false;
     resumeRevision = lastRevision + 1;
   }
@@ -152,7 +153,7 @@ final class Watcher {
   }
 
   /** Returns whether the watcher wants previous values that its pending events do not have. */
-  boolean lacksPrevKv() {
+  boolean isMissingPrevKv() {
     if (spec.prevKv()) {
       for (int i = 0; i < pending.size(); i++) {
         if (!pending.get(i).change().prevKvKnown()) {

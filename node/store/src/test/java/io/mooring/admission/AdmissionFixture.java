@@ -132,7 +132,7 @@ abstract class AdmissionFixture implements FakeConsensus {
   }
 
   @Override
-  public boolean backlogged() {
+  public boolean isBacklogged() {
     return false;
   }
 

@@ -173,7 +173,7 @@ class DiskAdmissionTest extends AdmissionFixture {
     assertThat(view().leases().contains(LARGE_LEASE)).isTrue();
     assertThat(send(expiry(LARGE_LEASE)).failed()).isTrue();
     measured(5 * SPACE_BYTES);
-    scheduler.advance(ExpiryAdmission.POSTPONED_NS);
+    scheduler.advance(ExpiryAdmission.POSTPONE_DELAY_NS);
     assertApplied(expiry(LARGE_LEASE));
     assertThat(view().leases().contains(LARGE_LEASE)).isFalse();
   }

@@ -167,11 +167,11 @@ class DiskSpaceMonitorTest extends AdmissionFixture implements DiskSpaceMonitor.
   @Test
   void asksTheEngineForSpaceWhileTheDiskIsFull() {
     assertThat(isFullWith(GIB, 200 * GIB)).isFalse();
-    scheduler.advance(3 * DiskSpaceMonitor.RELEASE_CHECKS * DiskSpaceMonitor.CHECK_INTERVAL_NS);
+    scheduler.advance(3 * DiskSpaceMonitor.CHECKS_PER_RELEASE * DiskSpaceMonitor.CHECK_INTERVAL_NS);
     assertThat(released).isEmpty();
     assertThat(isFullWith(100 * MIB, 200 * GIB)).isTrue();
     assertThat(released).as("deletes come first").isEmpty();
-    scheduler.advance(2 * DiskSpaceMonitor.RELEASE_CHECKS * DiskSpaceMonitor.CHECK_INTERVAL_NS);
+    scheduler.advance(2 * DiskSpaceMonitor.CHECKS_PER_RELEASE * DiskSpaceMonitor.CHECK_INTERVAL_NS);
     assertThat(released).containsExactly(100 * MIB, 100 * MIB);
   }
 

@@ -133,7 +133,7 @@ class HeapAdmissionTest extends AdmissionFixture {
         TxnRequest.newBuilder()
             .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "").getPut()))
             .build();
-    long puts = CostEstimate.logBytesWithin(LIMIT_BYTES / 2) / tinyPut.getSerializedSize();
+    long puts = CostEstimate.maxLogBytesFor(LIMIT_BYTES / 2) / tinyPut.getSerializedSize();
     assertThat(puts * CostEstimate.deleteHeapBytes(1, true))
         .isBetween(LIMIT_BYTES / 4, LIMIT_BYTES / 2);
   }

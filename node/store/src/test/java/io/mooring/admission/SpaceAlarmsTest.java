@@ -177,12 +177,12 @@ class SpaceAlarmsTest {
   void theLeaderClearsTheAlarmOfAnUnreachableMember() {
     raise(small.id);
     world.unreachable.add(small.id);
-    world.sim.advance(SpaceAlarms.UNREACHABLE_NS - LeaseWorld.SECOND);
+    world.sim.advance(SpaceAlarms.UNREACHABLE_CLEAR_DELAY_NS - LeaseWorld.SECOND);
     assertThat(raised()).containsExactly(small.id);
     world.unreachable.clear();
     world.sim.advance(LeaseWorld.SECOND);
     world.unreachable.add(small.id);
-    world.sim.advance(SpaceAlarms.UNREACHABLE_NS - LeaseWorld.SECOND);
+    world.sim.advance(SpaceAlarms.UNREACHABLE_CLEAR_DELAY_NS - LeaseWorld.SECOND);
     assertThat(raised()).as("it was reachable in the meantime").containsExactly(small.id);
     world.sim.advance(3 * LeaseWorld.SECOND);
     assertThat(raised()).isEmpty();
@@ -193,7 +193,7 @@ class SpaceAlarmsTest {
   void theLeaderClearsTheAlarmOfAMemberThatIsTooFarBehindToSeeIt() {
     lagging = small.id;
     raise(small.id);
-    world.sim.advance(SpaceAlarms.UNREACHABLE_NS - LeaseWorld.SECOND);
+    world.sim.advance(SpaceAlarms.UNREACHABLE_CLEAR_DELAY_NS - LeaseWorld.SECOND);
     assertThat(raised()).containsExactly(small.id);
     world.sim.advance(3 * LeaseWorld.SECOND);
     assertThat(raised()).isEmpty();

@@ -106,7 +106,7 @@ class ApplyDriverTest {
   @Test
   @Covers("P24")
   void theWrongHashOfAnOlderLeaderStopsNoMember() {
-    for (int i = 0; i < StateHash.CHECKPOINT_ENTRIES; i++) {
+    for (int i = 0; i < StateHash.CHECKPOINT_INTERVAL_ENTRIES; i++) {
       fixture.add(put("a", "1"));
     }
     fixture.run();

@@ -85,12 +85,12 @@ public final class ApplyFixture {
     AppliedListener listener =
         new AppliedListener() {
           @Override
-          public void configChangeApplied(long index, boolean accepted, Membership now) {
+          public void onConfigChangeApplied(long index, boolean accepted, Membership now) {
             configured.add(index + " " + accepted + " " + now.voters() + " " + now.learners());
           }
 
           @Override
-          public void applied(View view) {
+          public void onApplied(View view) {
             applied.add(view);
           }
         };

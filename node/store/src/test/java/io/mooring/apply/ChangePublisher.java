@@ -19,7 +19,7 @@ public final class ChangePublisher {
 
   /** Sets the receiver of new tokens. Any thread. */
   public void sendTokensTo(TokenSink sink) {
-    recorder.sendTokensTo(sink);
+    recorder.setTokenSink(sink);
   }
 
   /** Begins a batch; returns the receiver of its changes. */

@@ -121,7 +121,7 @@ class LargeDeleteTest {
             .setAlarm(AlarmType.CORRUPT)
             .setMemberID(1);
     fixture.add(Command.newBuilder().setAlarm(alarm).build());
-    for (int i = 0; i <= LargeDeleteDriver.MAX_DELETES; i++) {
+    for (int i = 0; i <= LargeDeleteDriver.MAX_DELETES_PER_PREVIEW; i++) {
       Future<Outcome> delete = fixture.add(deletePrefix("a/"));
       fixture.run();
       assertThat(delete.result().rejection()).isEqualTo(EtcdError.CORRUPT_CLUSTER);
@@ -152,7 +152,7 @@ class LargeDeleteTest {
   @Test
   @Covers("R28")
   void writesWaitBehindTooManyLargeDeletes() {
-    for (int i = 0; i < LargeDeleteDriver.MAX_DELETES; i++) {
+    for (int i = 0; i < LargeDeleteDriver.MAX_DELETES_PER_PREVIEW; i++) {
       fixture.add(deletePrefix("a/"));
       for (int key = 0; key < KEYS; key++) {
         fixture.add(put("a/" + key, "again"));
@@ -293,7 +293,7 @@ class LargeDeleteTest {
   @Covers("P24")
   void checkpointsAreTakenInTheBackground() {
     fixture.add(deletePrefix("a/"));
-    for (int i = 0; i < StateHash.CHECKPOINT_ENTRIES; i++) {
+    for (int i = 0; i < StateHash.CHECKPOINT_INTERVAL_ENTRIES; i++) {
       fixture.add(put("c", "v"));
     }
     fixture.run();
@@ -303,6 +303,6 @@ class LargeDeleteTest {
     finish();
 
     assertThat(fixture.driver.view().hashCheckpoint().index())
-        .isEqualTo(StateHash.CHECKPOINT_ENTRIES);
+        .isEqualTo(StateHash.CHECKPOINT_INTERVAL_ENTRIES);
   }
 }

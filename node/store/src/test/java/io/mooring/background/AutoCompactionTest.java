@@ -114,7 +114,7 @@ class AutoCompactionTest {
             });
     AutoCompaction compaction =
         AutoCompaction.periodic(member.loop, member.clock, member, member, member.id, retentionNs)
-            .savingTo(file);
+            .withSampleFile(file);
     compaction.start();
     return compaction;
   }

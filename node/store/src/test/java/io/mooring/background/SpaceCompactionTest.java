@@ -79,7 +79,7 @@ class SpaceCompactionTest {
     reach.start();
     AutoCompaction.byRevision(member.loop, member.clock, member, proposals, member.id, 0)
         .withBudget(budget)
-        .reportingTo(reach)
+        .withHistoryAge(reach)
         .start();
   }
 

@@ -139,12 +139,12 @@ class StoreScansTest {
     EtcdDatabase.Sink sink =
         new EtcdDatabase.Sink() {
           @Override
-          public void bucket(byte[] name) {
+          public void beginBucket(byte[] name) {
             crc.update(name);
           }
 
           @Override
-          public void entry(ByteBuffer key, ByteBuffer value) {
+          public void addEntry(ByteBuffer key, ByteBuffer value) {
             String name = UTF_8.decode(key.duplicate()).toString();
             if (!name.equals("consistent_index") && !name.equals("term")) {
               crc.update(key);
@@ -156,8 +156,8 @@ class StoreScansTest {
     small.listBeforeKeys(sink);
     try (BoltReader backup = BoltReader.open(save(member, directory))) {
       for (String bucket : List.of("key", "lease")) {
-        sink.bucket(bucket.getBytes(UTF_8));
-        backup.read(bucket, sink::entry);
+        sink.beginBucket(bucket.getBytes(UTF_8));
+        backup.read(bucket, sink::addEntry);
       }
     }
     small.listAfterLeases(sink);

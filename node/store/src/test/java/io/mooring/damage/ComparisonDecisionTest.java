@@ -2,7 +2,7 @@ package io.mooring.damage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.damage.ComparisonDecision.Cluster;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ class ComparisonDecisionTest {
   })
   void decides(String members, ComparisonDecision.Verdict expected) {
     List<Long> voters = new ArrayList<>();
-    Map<Long, CompareAnswer> hashes = new HashMap<>();
+    Map<Long, CompareResponse> hashes = new HashMap<>();
     Cluster cluster = new Cluster(voters, new HashSet<>(), new HashSet<>(), false);
     long id = 0;
     for (String member : members.split(" ")) {
@@ -69,13 +69,13 @@ class ComparisonDecisionTest {
         voters.add(id);
       }
       if (hash == '!') {
-        cluster.marked().add(id);
+        cluster.markedCorrupt().add(id);
       } else if (hash == '~') {
         cluster.lagging().add(id);
       } else if (hash != '-') {
         hashes.put(
             id,
-            CompareAnswer.newBuilder()
+            CompareResponse.newBuilder()
                 .setHash(Character.toLowerCase(hash))
                 .setVerified(Character.isUpperCase(hash))
                 .setInherited(member.contains("*"))
@@ -92,7 +92,7 @@ class ComparisonDecisionTest {
   void onlyAgreementFromItsCheckpointOnEndsADispute(
       long index, ComparisonDecision.Verdict expected) {
     Cluster cluster = new Cluster(List.of(1L, 2L), Set.of(), Set.of(), false);
-    CompareAnswer same = CompareAnswer.getDefaultInstance();
+    CompareResponse same = CompareResponse.getDefaultInstance();
     HashMismatch before = new HashMismatch(2048, Map.of(2L, false));
 
     assertThat(

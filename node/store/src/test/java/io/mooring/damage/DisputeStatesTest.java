@@ -2,7 +2,7 @@ package io.mooring.damage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Volume;
 import io.mooring.damage.ComparisonDecision.Cluster;
@@ -142,8 +142,8 @@ class DisputeStatesTest {
       flawed = start.flawed;
     }
 
-    CompareAnswer vote() {
-      return CompareAnswer.newBuilder()
+    CompareResponse vote() {
+      return CompareResponse.newBuilder()
           .setHash(hash)
           .setVerified(verified)
           .setInherited(inherited)
@@ -230,7 +230,7 @@ class DisputeStatesTest {
 
     private void compare(Member member) {
       List<Member> running = those(Presence.RUNNING);
-      Map<Long, CompareAnswer> hashes = new HashMap<>();
+      Map<Long, CompareResponse> hashes = new HashMap<>();
       running.forEach(other -> hashes.put(other.id, other.vote()));
       Set<Long> marked =
           those(Presence.MARKED).stream().map(it -> it.id).collect(Collectors.toSet());

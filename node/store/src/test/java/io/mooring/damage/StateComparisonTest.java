@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
-import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.internalpb.CompareRequest;
+import io.mooring.api.internalpb.CompareResponse;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.Loop;
@@ -168,7 +168,7 @@ class StateComparisonTest {
     }
 
     @Override
-    public Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs) {
+    public Future<CompareResponse> compare(long memberId, CompareRequest request, long timeoutNs) {
       CompareRequest greeted =
           request.toBuilder().setGreeting(PeerGreeting.newBuilder().setFrom(id)).build();
       return silent.contains(memberId)
@@ -200,7 +200,7 @@ class StateComparisonTest {
     }
 
     @Override
-    public boolean backlogged() {
+    public boolean isBacklogged() {
       return false;
     }
 

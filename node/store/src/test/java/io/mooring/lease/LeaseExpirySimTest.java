@@ -133,10 +133,10 @@ class LeaseExpirySimTest {
       random = new Random(seed * 17);
       LeaseTiming timing =
           ConfigBuilder.from(LeaseTiming.of(SECOND))
-              .with(LeaseTiming::batchLeases, 1 + random.nextInt(5))
-              .with(LeaseTiming::proposalsInFlight, 1 + random.nextInt(3))
+              .with(LeaseTiming::maxLeasesPerExpiry, 1 + random.nextInt(5))
+              .with(LeaseTiming::maxProposalsInFlight, 1 + random.nextInt(3))
               .with(LeaseTiming::maxCheckpointIntervalNs, (2 + random.nextInt(20)) * SECOND)
-              .with(LeaseTiming::checkpointLeases, 1 + random.nextInt(5))
+              .with(LeaseTiming::maxLeasesPerCheckpoint, 1 + random.nextInt(5))
               .with(LeaseTiming::minCheckpointTtlSeconds, random.nextInt(60))
               .with(LeaseTiming::leasesPerTask, 1 + random.nextInt(4))
               .with(LeaseTiming::maxWaiting, random.nextBoolean() ? 1000 : 2 + random.nextInt(4))
@@ -513,9 +513,9 @@ class LeaseExpirySimTest {
     }
     assertThat(world.view().leases().size()).isOne();
     assertThat(slowestNs).isLessThan(SECOND / 2);
-    assertThat(world.mostExpiriesInFlight).isEqualTo(timing.proposalsInFlight());
+    assertThat(world.mostExpiriesInFlight).isEqualTo(timing.maxProposalsInFlight());
     assertThat(expiries(world))
-        .allMatch(command -> command.getExpireLeases().getIdsCount() <= timing.batchLeases())
-        .hasSizeLessThan(count / timing.batchLeases() + 200);
+        .allMatch(command -> command.getExpireLeases().getIdsCount() <= timing.maxLeasesPerExpiry())
+        .hasSizeLessThan(count / timing.maxLeasesPerExpiry() + 200);
   }
 }

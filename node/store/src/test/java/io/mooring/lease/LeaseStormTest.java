@@ -37,7 +37,8 @@ class LeaseStormTest {
     assertThat(world.view().leases().size()).isZero();
     assertThat(world.expired).hasSize(LEASES);
     assertThat(world.proposals)
-        .allMatch(command -> command.getExpireLeases().getIdsCount() <= timing.batchLeases());
+        .allMatch(
+            command -> command.getExpireLeases().getIdsCount() <= timing.maxLeasesPerExpiry());
     assertThat(member.expiry.meter().expired.sum()).isEqualTo(LEASES);
   }
 
@@ -56,7 +57,7 @@ class LeaseStormTest {
     List<Integer> sizes =
         world.proposals.stream().map(command -> command.getExpireLeases().getIdsCount()).toList();
     // The first ones are proposed before any time is known.
-    int first = timing.proposalsInFlight();
+    int first = timing.maxProposalsInFlight();
     assertThat(sizes.subList(first, sizes.size()))
         .isNotEmpty()
         .allMatch(leases -> leases * revocationNs <= 50 * LeaseWorld.MS);

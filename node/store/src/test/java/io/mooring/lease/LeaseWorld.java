@@ -166,8 +166,8 @@ public final class LeaseWorld {
   /** Settings with small groups of leases, so that tests need only a few leases. */
   public static LeaseTiming timing() {
     return ConfigBuilder.from(LeaseTiming.of(SECOND))
-        .with(LeaseTiming::batchLeases, 50)
-        .with(LeaseTiming::checkpointLeases, 100)
+        .with(LeaseTiming::maxLeasesPerExpiry, 50)
+        .with(LeaseTiming::maxLeasesPerCheckpoint, 100)
         .with(LeaseTiming::minCheckpointTtlSeconds, 3)
         .with(LeaseTiming::leasesPerTask, 10)
         .with(LeaseTiming::maxWaiting, 1000)
@@ -238,15 +238,15 @@ public final class LeaseWorld {
     return view;
   }
 
-  /** Lets the clocks jump as the test kit does, and returns {@link LeaseExpiry#settled}. */
+  /** Lets the clocks jump as the test kit does, and returns {@link LeaseExpiry#awaitSettled}. */
   public Future<Boolean> jump(long ns) {
     LeaseExpiry leases = members.get((int) leader - 1).expiry;
     return leases
-        .settled(client)
+        .awaitSettled(client)
         .compose(
             led -> {
               aheadNs += ns;
-              return leases.settled(client);
+              return leases.awaitSettled(client);
             });
   }
 
@@ -310,7 +310,7 @@ public final class LeaseWorld {
     }
 
     @Override
-    public boolean backlogged() {
+    public boolean isBacklogged() {
       return false;
     }
 
@@ -414,17 +414,17 @@ public final class LeaseWorld {
     public void delete(long revision, byte[] key, byte @Nullable [] previous, boolean known) {}
 
     @Override
-    public void leaseGranted(long leaseId, long ttlSeconds) {
+    public void onLeaseGranted(long leaseId, long ttlSeconds) {
       changes.add(new LeaseDelta.Change(LeaseDelta.Kind.GRANTED, leaseId, ttlSeconds));
     }
 
     @Override
-    public void leaseRevoked(long leaseId) {
+    public void onLeaseRevoked(long leaseId) {
       changes.add(new LeaseDelta.Change(LeaseDelta.Kind.REVOKED, leaseId, 0));
     }
 
     @Override
-    public void leaseCheckpointed(long leaseId, long remainingSeconds) {
+    public void onLeaseCheckpointed(long leaseId, long remainingSeconds) {
       changes.add(new LeaseDelta.Change(LeaseDelta.Kind.CHECKPOINTED, leaseId, remainingSeconds));
     }
   }

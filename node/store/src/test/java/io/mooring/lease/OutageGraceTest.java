@@ -252,10 +252,10 @@ class OutageGraceTest {
   @Test
   void aLongPauseIsAnOutageWhoseClientsTakeAsLongToReturn() {
     OutageHistory follower = world.members.get(1).outages;
-    follower.paused(SECOND);
+    follower.onPause(SECOND);
     assertThat(follower.sinceClientsBackNs(SECOND)).isEqualTo(Long.MAX_VALUE);
 
-    follower.paused(20 * SECOND);
+    follower.onPause(20 * SECOND);
     assertThat(follower.sinceClientsBackNs(20 * SECOND)).isZero();
 
     run(30);

@@ -223,7 +223,7 @@ class MachineModelTest {
 
     private void readOnlyTxn(String as) {
       TxnRequest request = commands.txn(0);
-      if (RequestValidation.txn(request, 128) != null || !TxnShape.readOnly(request)) {
+      if (RequestValidation.txn(request, 128) != null || !TxnShape.isReadOnly(request)) {
         return;
       }
       Outcome expected = model.apply(Command.newBuilder().setTxn(request).build());
@@ -266,7 +266,7 @@ class MachineModelTest {
       TreeMap<Long, Long> inEngine = new TreeMap<>();
       try (TableCursor rows = snapshot.tableScan(Table.LEASE, new byte[0], null)) {
         while (rows.next()) {
-          Lease lease = LeaseRows.lease(rows.key(), rows.value());
+          Lease lease = LeaseRows.decode(rows.key(), rows.value());
           inEngine.put(lease.id(), lease.ttlSeconds());
         }
       }

@@ -45,17 +45,17 @@ final class RecordedEffects implements Effects {
   }
 
   @Override
-  public void leaseGranted(long leaseId, long ttlSeconds) {
+  public void onLeaseGranted(long leaseId, long ttlSeconds) {
     leaseChanges.add("granted " + leaseId + " ttl=" + ttlSeconds);
   }
 
   @Override
-  public void leaseRevoked(long leaseId) {
+  public void onLeaseRevoked(long leaseId) {
     leaseChanges.add("revoked " + leaseId);
   }
 
   @Override
-  public void leaseCheckpointed(long leaseId, long remainingSeconds) {
+  public void onLeaseCheckpointed(long leaseId, long remainingSeconds) {
     leaseChanges.add("checkpointed " + leaseId + " remaining=" + remainingSeconds);
   }
 }

@@ -211,7 +211,7 @@ class StateHashTest {
   private static void applyUpToNextCheckpoint(MachineFixture fixture) {
     do {
       fixture.applyInOpenBatch(ScriptParser.command("put k v"));
-    } while (fixture.machine.appliedIndex() % StateHash.CHECKPOINT_ENTRIES != 0);
+    } while (fixture.machine.appliedIndex() % StateHash.CHECKPOINT_INTERVAL_ENTRIES != 0);
     fixture.commit();
   }
 
@@ -231,7 +231,7 @@ class StateHashTest {
       applyUpToNextCheckpoint(member);
     }
     StateHash.Checkpoint checkpoint = leader.view().hashCheckpoint();
-    assertThat(checkpoint.index()).isEqualTo(StateHash.CHECKPOINT_ENTRIES);
+    assertThat(checkpoint.index()).isEqualTo(StateHash.CHECKPOINT_INTERVAL_ENTRIES);
     good.restart();
     bad.restart();
     assertThat(good.view().hashCheckpoint()).isEqualTo(checkpoint);

@@ -43,13 +43,13 @@ class JoinDecisionTest {
   }
 
   private static ClusterDescription.Builder empty(Member member) {
-    return ClusterDescription.newBuilder().setNewcomer(member);
+    return ClusterDescription.newBuilder().setJoiningMember(member);
   }
 
   private static ClusterDescription.Builder leader(Member... members) {
     return ClusterDescription.newBuilder()
         .setClusterId(OLD_CLUSTER)
-        .setLeads(true)
+        .setIsLeader(true)
         .addAllMembers(List.of(members));
   }
 
@@ -118,13 +118,13 @@ class JoinDecisionTest {
   @Test
   void withoutALeaderTheSilentAndEmptyVotersAreNamed() {
     Member learner = member(5, "e").toBuilder().setIsLearner(true).build();
-    answer(B, leader(B, C, D, learner).setLeads(false));
+    answer(B, leader(B, C, D, learner).setIsLeader(false));
     assertWaits(
         A,
         "unreachable or without data: member c (3), member d (4). If quorum is permanently lost");
 
-    answer(C, leader(B, C, D, learner).setLeads(false));
-    answer(D, leader(B, C, D, learner).setLeads(false));
+    answer(C, leader(B, C, D, learner).setIsLeader(false));
+    answer(D, leader(B, C, D, learner).setIsLeader(false));
     assertThat(decide(A))
         .isEqualTo(
             new Wait(

@@ -65,7 +65,7 @@ class LeaderDecisionTest {
   }
 
   private static ClusterDescription answerOf(Member newcomer) {
-    return ClusterDescription.newBuilder().setNewcomer(newcomer).build();
+    return ClusterDescription.newBuilder().setJoiningMember(newcomer).build();
   }
 
   private static void assertRefused(Step step, String reason) {

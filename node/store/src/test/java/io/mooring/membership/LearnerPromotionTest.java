@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.internalpb.Command;
-import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -46,7 +46,7 @@ class LearnerPromotionTest {
               new Learner(store.view(), behindFromMs, behindUntilMs),
               leader -> {
                 askedMs.complete(nowMs());
-                return Future.succeededFuture(JoinAnswer.getDefaultInstance());
+                return Future.succeededFuture(JoinResponse.getDefaultInstance());
               },
               ELECTION_TIMEOUT_NS);
       var unused = promotion.start();
@@ -91,7 +91,7 @@ class LearnerPromotionTest {
     }
 
     @Override
-    public boolean backlogged() {
+    public boolean isBacklogged() {
       return false;
     }
 

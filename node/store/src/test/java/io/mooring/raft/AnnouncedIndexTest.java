@@ -53,7 +53,7 @@ class AnnouncedIndexTest {
   }
 
   private void receive(Message message) {
-    follower.driver.received(List.of(message), 0);
+    follower.driver.receive(List.of(message), 0);
     follower.scheduler.advance(SECOND_NS / 10);
   }
 }

@@ -34,18 +34,18 @@ class AppliedViewSignalTest {
 
   @Test
   void wakesTheLoopOnceForSeveralViewsOfTheReplay() {
-    signal.published(upTo(1));
-    signal.published(upTo(2));
+    signal.publish(upTo(1));
+    signal.publish(upTo(2));
     sim.runReady();
-    signal.published(upTo(3));
+    signal.publish(upTo(3));
     sim.runReady();
     assertThat(turns).containsExactly(2L, 3L);
   }
 
   @Test
   void doesNotWakeALoopThatDoesNotWait() {
-    assertThat(signal.await(false, 0)).isFalse();
-    signal.published(upTo(1));
+    assertThat(signal.setWaitingAndCheck(false, 0)).isFalse();
+    signal.publish(upTo(1));
     sim.runReady();
     assertThat(turns).isEmpty();
     assertThat(signal.view().appliedIndex()).isEqualTo(1);
@@ -53,11 +53,11 @@ class AppliedViewSignalTest {
 
   @Test
   void aViewPublishedBeforeTheLoopWaitsIsNotMissed() {
-    assertThat(signal.await(false, 0)).isFalse();
-    signal.published(upTo(1));
-    assertThat(signal.await(true, 0)).isTrue();
-    assertThat(signal.await(true, 1)).isFalse();
-    signal.published(upTo(2));
+    assertThat(signal.setWaitingAndCheck(false, 0)).isFalse();
+    signal.publish(upTo(1));
+    assertThat(signal.setWaitingAndCheck(true, 0)).isTrue();
+    assertThat(signal.setWaitingAndCheck(true, 1)).isFalse();
+    signal.publish(upTo(2));
     sim.runReady();
     assertThat(turns).containsExactly(2L);
   }
@@ -65,8 +65,8 @@ class AppliedViewSignalTest {
   @Test
   @Covers("R9")
   void refusesAFallingAppliedIndex() {
-    signal.published(upTo(2));
-    assertThatThrownBy(() -> signal.published(upTo(1)))
+    signal.publish(upTo(2));
+    assertThatThrownBy(() -> signal.publish(upTo(1)))
         .isInstanceOf(CheckFailedException.class)
         .hasMessageContaining("R9");
   }

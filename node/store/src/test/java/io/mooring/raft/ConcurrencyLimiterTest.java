@@ -49,9 +49,9 @@ class ConcurrencyLimiterTest {
       long timeoutNs = write.client.timeoutNs;
       boolean abandoned = tookNs > write.client.leavesAfterNs;
       if (tookNs > timeoutNs) {
-        window.expired(timeoutNs);
+        window.recordExpired(timeoutNs);
       } else {
-        window.applied(tookNs, timeoutNs, abandoned);
+        window.recordApplied(tookNs, timeoutNs, abandoned);
       }
       write.client.answered += abandoned || tookNs > timeoutNs ? 0 : 1;
     }

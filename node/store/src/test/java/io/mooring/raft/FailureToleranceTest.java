@@ -27,7 +27,7 @@ class FailureToleranceTest {
   void onlyVotersThatAreUpCount(
       int voters, int up, int learners, int failures, boolean reduced, String sentence) {
     FailureTolerance tolerance = new FailureTolerance(voters, up, learners);
-    assertThat(tolerance.failures()).isEqualTo(failures);
+    assertThat(tolerance.toleratedFailures()).isEqualTo(failures);
     assertThat(tolerance.isReduced()).isEqualTo(reduced);
     assertThat(tolerance.describe()).endsWith(sentence);
   }

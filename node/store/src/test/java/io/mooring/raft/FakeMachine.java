@@ -61,7 +61,7 @@ final class FakeMachine implements Applier {
     applied.clear();
     applied.addAll(state);
     engine = new StubEngine(state());
-    listener.applied(view());
+    listener.onApplied(view());
     return view();
   }
 
@@ -104,9 +104,9 @@ final class FakeMachine implements Applier {
       long durable = engine.durableIndex;
       engine.durableIndex = durable + random.nextLong(applied.size() - durable + 1);
     }
-    listener.applied(view());
+    listener.onApplied(view());
     if (reportsTwice) {
-      loop.execute(() -> listener.applied(view()));
+      loop.execute(() -> listener.onApplied(view()));
     }
     replies.flush();
   }

@@ -107,7 +107,7 @@ class LagTest {
   @Covers("G6")
   void aLeaderThatAppearsOnlyBrieflyDoesNotHideALag() {
     for (int flap = 0; flap < 3; flap++) {
-      follower.driver.received(List.of(new Message.Heartbeat(LEADER, MEMBER, 1, 0, 0)), 0);
+      follower.driver.receive(List.of(new Message.Heartbeat(LEADER, MEMBER, 1, 0, 0)), 0);
       follower.scheduler.advance(3 * SECOND_NS);
     }
     assertThat(follower.driver.lagNs()).isPositive();
@@ -162,7 +162,7 @@ class LagTest {
     follower.sent.clear();
     delayNs += delayGrowthPerTickNs;
     while (!link.isEmpty() && follower.scheduler.nowNs() - link.element().sentNs >= delayNs) {
-      follower.driver.received(List.of(link.remove().message), 0);
+      follower.driver.receive(List.of(link.remove().message), 0);
     }
     follower.scheduler.advance(TICK_NS);
   }

@@ -61,12 +61,12 @@ class RaftDriverTest {
         DriverConfig.of(
             Resources.PROCESS, core, 0, 2_000, RaftFixture.SECOND_NS / 10, RaftFixture.SECOND_NS);
     h.serve();
-    assertThat(h.driver.received(List.of(), 4 << 20)).isTrue();
-    assertThat(h.driver.received(List.of(), 4 << 20)).isFalse();
+    assertThat(h.driver.receive(List.of(), 4 << 20)).isTrue();
+    assertThat(h.driver.receive(List.of(), 4 << 20)).isFalse();
     h.scheduler.runReady();
-    assertThat(h.driver.received(List.of(), 4 << 20)).isTrue();
+    assertThat(h.driver.receive(List.of(), 4 << 20)).isTrue();
     h.scheduler.runReady();
-    assertThat(h.driver.received(List.of(), 20 << 20)).as("one large entry").isTrue();
+    assertThat(h.driver.receive(List.of(), 20 << 20)).as("one large entry").isTrue();
   }
 
   /** The member table cannot store a joint configuration, so a restart would forget it. */
@@ -88,7 +88,7 @@ class RaftDriverTest {
     ProposedEntry proposed = new ProposedEntry(Entry.Kind.CONFIG, change);
     Message propose =
         new Message.Propose(33, RaftFixture.MEMBER, h.driver.status().term(), 0, List.of(proposed));
-    h.driver.received(List.of(propose), change.length);
+    h.driver.receive(List.of(propose), change.length);
     h.scheduler.runReady();
   }
 
@@ -188,7 +188,7 @@ class RaftDriverTest {
             });
     Future<Outcome> last = h.put("last");
     h.scheduler.advance(10_000_000);
-    h.driver.received(List.of(new Message.Heartbeat(33, RaftFixture.MEMBER, 1, 0, 0)), 0);
+    h.driver.receive(List.of(new Message.Heartbeat(33, RaftFixture.MEMBER, 1, 0, 0)), 0);
     h.scheduler.runReady();
 
     assertThat(error(expired)).isEqualTo(EtcdError.TIMEOUT);
@@ -209,12 +209,12 @@ class RaftDriverTest {
     Future<Outcome> taken = h.put("taken");
     Future<Outcome> refused = h.put("refused");
     h.scheduler.advance(10_000_000);
-    h.driver.received(List.of(new Message.Heartbeat(33, RaftFixture.MEMBER, 1, 0, 0)), 0);
+    h.driver.receive(List.of(new Message.Heartbeat(33, RaftFixture.MEMBER, 1, 0, 0)), 0);
     h.scheduler.runReady();
     Message sent = h.sent.stream().filter(Message.Propose.class::isInstance).toList().get(0);
     long second = ((Message.Propose) sent).firstNumber() + 1;
 
-    h.driver.received(
+    h.driver.receive(
         List.of(new Message.ProposalsRejected(33, RaftFixture.MEMBER, 1, second, 1, refusal)), 0);
 
     assertThat(error(refused)).isEqualTo(expected);
@@ -273,20 +273,20 @@ class RaftDriverTest {
     for (int index = 1; index <= 30; index++) {
       missed.add(new Entry(index, 1, Entry.Kind.COMMAND, Commands.data(RaftFixture.command("a"))));
     }
-    h.driver.received(
+    h.driver.receive(
         List.of(
             new Message.AppendEntries(33, RaftFixture.MEMBER, 1, new EntryId(0, 0), missed, 30)),
         0);
     h.scheduler.runReady();
     assertThat(h.driver.status().commitIndex()).isEqualTo(30);
-    assertThat(h.driver.backlogged()).isFalse();
+    assertThat(h.driver.isBacklogged()).isFalse();
 
     h.scheduler.advance(4 * RaftFixture.SECOND_NS);
     assertThat(error(h.put("refused"))).isEqualTo(EtcdError.TOO_MANY_REQUESTS);
 
     h.machine.resume();
     h.scheduler.runReady();
-    assertThat(h.driver.backlogged()).isFalse();
+    assertThat(h.driver.isBacklogged()).isFalse();
   }
 
   @Test
@@ -492,7 +492,7 @@ class RaftDriverTest {
       SnapshotMetadata snapshot =
           new SnapshotMetadata(new EntryId(index, 2), Configuration.of(33, 44, RaftFixture.MEMBER));
       Future<Boolean> installed =
-          h.driver.received(
+          h.driver.receive(
               h.client, new Message.InstallSnapshot(33, RaftFixture.MEMBER, 2, snapshot));
       h.scheduler.advance(10_000_000);
 

@@ -71,7 +71,7 @@ class RaftMeterTest {
   @Test
   void aReadThatTimesOutIsSlow() {
     Reply<View> first = read(7 * SECOND_NS, EtcdError.TIMEOUT);
-    reads.begin(core, 0);
+    reads.maybeBeginRound(core, 0);
     reads.expire(6 * SECOND_NS);
     assertThat(meter.slowReads.sum()).isZero();
     reads.expire(7 * SECOND_NS);
@@ -92,11 +92,11 @@ class RaftMeterTest {
   void anAnswerToARepeatedRoundIsSlow() {
     followTwo();
     read(7 * SECOND_NS, EtcdError.TIMEOUT);
-    reads.begin(core, 0);
-    reads.begin(core, SECOND_NS);
-    reads.confirmed(new ReadState(1, 5, 0), 1);
+    reads.maybeBeginRound(core, 0);
+    reads.maybeBeginRound(core, SECOND_NS);
+    reads.onConfirmed(new ReadState(1, 5, 0), 1);
     assertThat(meter.slowReads.sum()).isOne();
-    reads.confirmed(new ReadState(2, 5, 0), 1);
+    reads.onConfirmed(new ReadState(2, 5, 0), 1);
     assertThat(meter.slowReads.sum()).isOne();
   }
 
@@ -104,10 +104,10 @@ class RaftMeterTest {
   void aRoundFailsWhenTheLeaderChanges() {
     followTwo();
     Reply<View> read = read(7 * SECOND_NS, EtcdError.TIMEOUT);
-    reads.leaderChanged();
+    reads.onLeaderChanged();
     assertThat(meter.failedReads.sum()).as("no round was in progress").isZero();
-    reads.begin(core, 0);
-    reads.leaderChanged();
+    reads.maybeBeginRound(core, 0);
+    reads.onLeaderChanged();
     assertThat(error(read)).isEqualTo(EtcdError.LEADER_CHANGED);
     assertThat(meter.failedReads.sum()).isOne();
     assertThat(meter.slowReads.sum()).isZero();
@@ -115,13 +115,13 @@ class RaftMeterTest {
 
   @Test
   void heartbeatsAfterAPauseOfTheLeaderAreLate() {
-    meter.ticked(Role.Kind.FOLLOWER, THREE, 0, 100);
-    meter.ticked(Role.Kind.LEADER, THREE, 300, 100);
-    meter.ticked(Role.Kind.LEADER, THREE, 500, 100);
+    meter.recordTick(Role.Kind.FOLLOWER, THREE, 0, 100);
+    meter.recordTick(Role.Kind.LEADER, THREE, 300, 100);
+    meter.recordTick(Role.Kind.LEADER, THREE, 500, 100);
     assertThat(meter.lateHeartbeats.sum()).isZero();
-    meter.ticked(Role.Kind.LEADER, THREE, 701, 100);
+    meter.recordTick(Role.Kind.LEADER, THREE, 701, 100);
     assertThat(meter.lateHeartbeats.sum()).isEqualTo(2);
-    meter.ticked(Role.Kind.FOLLOWER, THREE, 1_500, 100);
+    meter.recordTick(Role.Kind.FOLLOWER, THREE, 1_500, 100);
     assertThat(meter.lateHeartbeats.sum()).isEqualTo(2);
   }
 }

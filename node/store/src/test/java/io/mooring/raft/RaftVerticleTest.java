@@ -72,7 +72,7 @@ class RaftVerticleTest {
   }
 
   private record Parts(RaftDriver raft, Network network, Applier apply, VertxLoop raftLoop)
-      implements RaftVerticle.Parts {}
+      implements RaftVerticle.Components {}
 
   private Parts build(VertxLoop raftLoop, VertxLoop peerLoop) {
     DriverConfig config =
@@ -125,7 +125,10 @@ class RaftVerticleTest {
                                 assertThat(refused.cause()).hasMessage(EtcdError.STOPPED.text());
                                 assertThat(events).containsExactly("start", "close");
                               });
-                          return verticle.parts().raft().closeLog(verticle.parts().raftLoop());
+                          return verticle
+                              .components()
+                              .raft()
+                              .closeLog(verticle.components().raftLoop());
                         }))
         .onComplete(context.succeedingThenComplete());
   }
@@ -183,9 +186,9 @@ class RaftVerticleTest {
 
   private Future<Outcome> put(String value) {
     return verticle
-        .parts()
+        .components()
         .raft()
-        .propose(verticle.parts().raftLoop(), RaftFixture.command(value), Long.MAX_VALUE);
+        .propose(verticle.components().raftLoop(), RaftFixture.command(value), Long.MAX_VALUE);
   }
 
   /** Records what the verticle does with the network. */

@@ -12,10 +12,10 @@ class TermHistoryTest {
 
   @Test
   void aLeaderThatIsFoundAgainBeginsNoTerm() {
-    history.leaderFound(2, 7, 5);
+    history.recordLeader(2, 7, 5);
     nowNs = 100;
-    history.leaderFound(2, 7, 50);
-    history.leaderFound(4, 8, 30);
+    history.recordLeader(2, 7, 50);
+    history.recordLeader(4, 8, 30);
     nowNs = 110;
     assertThat(history.list()).containsExactly(new Term(4, 8, 10, 30), new Term(2, 7, 110, 5));
   }
@@ -23,7 +23,7 @@ class TermHistoryTest {
   @Test
   void onlyTheLatestTermsAreKept() {
     for (int term = 1; term <= 100; term++) {
-      history.leaderFound(term, 7, 0);
+      history.recordLeader(term, 7, 0);
     }
     assertThat(history.list()).extracting(Term::term).startsWith(100L).endsWith(81L).hasSize(20);
   }

@@ -14,10 +14,10 @@ class WriteTimesTest {
   void everyStageHasItsTime() {
     assertThat(times.describe(7_000 * MS))
         .isEqualTo("all of it waiting for a leader or for earlier writes");
-    times.proposed(2 * MS);
+    times.recordProposed(2 * MS);
     assertThat(times.describe(7_000 * MS))
         .isEqualTo("2 ms waiting, then not committed by a quorum within 6998 ms");
-    times.committed(642 * MS, 610 * MS);
+    times.recordCommitted(642 * MS, 610 * MS);
     assertThat(times.describe(650 * MS))
         .isEqualTo("2 ms waiting, 640 ms in consensus (local log: 610 ms), 8 ms until applied");
   }

@@ -4,8 +4,8 @@ import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.internalpb.Command;
-import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.internalpb.CompareRequest;
+import io.mooring.api.internalpb.CompareResponse;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
@@ -85,7 +85,9 @@ final class ReplicaFixture implements AutoCloseable {
             threads);
     InitialEntries.bootstrap(log, Commands.found(MEMBER));
     Environment environment = environment(threads, new Storage(engine, log, pins));
-    replica = new RestoredReplica(environment, config()).join(scheduler.loop("raft"), new Alone());
+    replica =
+        new RestoredReplica(environment, config())
+            .buildReplica(scheduler.loop("raft"), new Alone());
     await(replica.raft().start(client, replica.apply()));
   }
 
@@ -245,12 +247,12 @@ final class ReplicaFixture implements AutoCloseable {
     }
 
     @Override
-    public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
+    public Future<Boolean> receive(Loop caller, Message.InstallSnapshot snapshot) {
       throw new UnsupportedOperationException();
     }
 
     @Override
-    public Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs) {
+    public Future<CompareResponse> compare(long memberId, CompareRequest request, long timeoutNs) {
       throw new UnsupportedOperationException();
     }
   }

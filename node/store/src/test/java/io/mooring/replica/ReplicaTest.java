@@ -28,7 +28,7 @@ class ReplicaTest {
   void start(@TempDir Path directory) throws IOException {
     member = new ReplicaFixture(directory);
     leaseLoop = new LeaseLoop(member.scheduler.loop("lease"));
-    tasks = member.replica.tasks(leaseLoop, null, () -> {});
+    tasks = member.replica.buildTasks(leaseLoop, null, () -> {});
     tasks.start();
   }
 

@@ -99,7 +99,7 @@ class IncomingSnapshotTest implements EngineDirectories {
   private Incoming send(long id, int from, int to) {
     Incoming stream = Check.present(begin(id, from), "the stream was refused");
     for (int i = from; i < to; i++) {
-      Future<Boolean> last = stream.chunk(chunks.get(i));
+      Future<Boolean> last = stream.loadChunk(chunks.get(i));
       sender.scheduler.runReady();
       assertThat(last.result()).as("%s", last.cause()).isEqualTo(i == chunks.size() - 1);
     }
@@ -126,7 +126,7 @@ class IncomingSnapshotTest implements EngineDirectories {
     loss.commit(2, 1, 2, -1);
     readChunks();
     int last = chunks.size() - 1;
-    Future<Boolean> loaded = send(ID, 0, last).chunk(chunks.get(last));
+    Future<Boolean> loaded = send(ID, 0, last).loadChunk(chunks.get(last));
     sender.scheduler.runReady();
     assertThat(loaded.cause()).hasMessageContaining("do not match the stored checksum");
     assertThat(StoreCorruption.findInCauses(loaded.cause())).isNull();
@@ -137,7 +137,7 @@ class IncomingSnapshotTest implements EngineDirectories {
   void aReplacedStreamHasNoEffect() {
     Incoming first = send(ID, 0, 3);
     send(ID, 3, 4);
-    assertThat(first.chunk(chunks.get(3)).failed()).isTrue();
+    assertThat(first.loadChunk(chunks.get(3)).failed()).isTrue();
     first.abandon();
     send(ID, 4, chunks.size());
   }
@@ -145,7 +145,7 @@ class IncomingSnapshotTest implements EngineDirectories {
   @Test
   void aStreamThatLeavesAGapIsRefused() {
     send(ID, 0, 2).suspend();
-    Future<Boolean> loaded = send(ID, 3, 3).chunk(chunks.get(3));
+    Future<Boolean> loaded = send(ID, 3, 3).loadChunk(chunks.get(3));
     sender.scheduler.runReady();
     assertThat(loaded.failed()).isTrue();
     assertThat(removed).hasSize(1);
@@ -171,7 +171,7 @@ class IncomingSnapshotTest implements EngineDirectories {
 
   /** Sends one chunk, which the member must refuse for lack of space. */
   private void assertRefused(Incoming stream, int chunk) {
-    Future<Boolean> loaded = stream.chunk(chunks.get(chunk));
+    Future<Boolean> loaded = stream.loadChunk(chunks.get(chunk));
     sender.scheduler.runReady();
     assertThat(loaded.cause())
         .hasMessageStartingWith("not enough disk space for the Raft snapshot");

@@ -156,7 +156,7 @@ class ReadAheadTest {
   @Test
   void nothingIsDeliveredOnceThePinHasExpired() {
     Future<@Nullable RecordBuffer> next = ranges.next();
-    member.pins.expire(2 * OutgoingSnapshot.PIN_NS);
+    member.pins.expire(2 * OutgoingSnapshot.PIN_TIMEOUT_NS);
     run(0);
     assertThat(next.cause()).hasMessageContaining("pin");
   }

@@ -91,7 +91,7 @@ class ScrubberTest {
     live = damaged;
     Future<Void> pass = midPass();
     live = member.engine;
-    scrubber.readFailed(damaged, StoreCorruption.exception("by a watch"));
+    scrubber.onReadFailed(damaged, StoreCorruption.exception("by a watch"));
     member.scheduler.advance(MS);
     assertThat(pass.succeeded()).isTrue();
     assertThat(fatals).isEmpty();

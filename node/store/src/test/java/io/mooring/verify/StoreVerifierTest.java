@@ -132,7 +132,7 @@ class StoreVerifierTest {
         assertThat(verifier.step()).isTrue();
       }
       apply(Commands.compact(8));
-      pins.expire(2 * StoreVerifier.PIN_NS);
+      pins.expire(2 * StoreVerifier.PIN_TIMEOUT_NS);
       while (engine.reclaimedRevision() < 8) {
         engine.maintain();
       }

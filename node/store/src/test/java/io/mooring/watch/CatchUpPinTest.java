@@ -129,7 +129,7 @@ class CatchUpPinTest {
                 new MemoryLedger(Resources.PROCESS.heapBytes()),
                 1 << 20,
                 600 * SECOND_NS))
-        .with(WatchLimits::sliceRevisions, 3)
+        .with(WatchLimits::maxSliceRevisions, 3)
         .build();
   }
 

@@ -27,7 +27,7 @@ final class FakeWatchStream implements WatchStream {
   }
 
   @Override
-  public boolean full() {
+  public boolean isFull() {
     boolean full = queued.size() >= capacity;
     wasFull |= full;
     return full;

@@ -375,7 +375,7 @@ class WatchSessionTest {
                     new MemoryLedger(Resources.PROCESS.heapBytes()),
                     1 << 20,
                     10 * MINUTE_NS))
-            .with(WatchLimits::liveFanOut, 1)
+            .with(WatchLimits::maxLiveFanOut, 1)
             .build(),
         Integer.MAX_VALUE);
     onLoop(

@@ -52,7 +52,7 @@ final class FileSpace {
   private static final int REREAD_DIVISOR = 256;
 
   /** Added to the changed bytes for every commit, to account for the pages that it copies. */
-  private static final long COMMIT_BYTES = MIB;
+  private static final long COMMIT_OVERHEAD_BYTES = MIB;
 
   /**
    * The total sizes of all pages, of the pages that contain rows, and of the runs of free pages
@@ -60,7 +60,7 @@ final class FileSpace {
    */
   private record Pages(long fileBytes, long usedBytes, long contiguousBytes) {}
 
-  private final Path data;
+  private final Path dataFile;
   private final int pageBytes;
   private final long limitBytes;
   private final long mapBytes;
@@ -78,7 +78,7 @@ final class FileSpace {
    * @param mapBytes the size of the map, from {@link #mapBytes}
    */
   FileSpace(Path directory, int pageBytes, long limitBytes, long mapBytes) {
-    this.data = LmdbDataFile.in(directory);
+    this.dataFile = LmdbDataFile.pathIn(directory);
     this.pageBytes = pageBytes;
     this.limitBytes = limitBytes;
     this.mapBytes = mapBytes;
@@ -89,7 +89,7 @@ final class FileSpace {
    * the file has nearly reached that limit.
    */
   static long mapBytes(Path directory, long limitBytes) {
-    long fileBytes = fileBytes(LmdbDataFile.in(directory));
+    long fileBytes = fileBytes(LmdbDataFile.pathIn(directory));
     boolean filled = fileBytes > 0 && fileBytes + DELETE_HEADROOM_BYTES > limitBytes;
     return filled ? fileBytes + EXTRA_MAP_BYTES : limitBytes;
   }
@@ -104,8 +104,8 @@ final class FileSpace {
     Pages before = pages;
     largestValueBytes = Math.max(largestValueBytes, largestBytes);
     changedBytes +=
-        COMMIT_BYTES + Math.max(writtenBytes, Math.abs(usage.bytes() - before.usedBytes));
-    long fileBytes = fileBytes(data);
+        COMMIT_OVERHEAD_BYTES + Math.max(writtenBytes, Math.abs(usage.bytes() - before.usedBytes));
+    long fileBytes = fileBytes(dataFile);
     long freeBytes = Math.max(0, fileBytes - usage.bytes());
     long contiguousBytes;
     if (!usage.hasLargeValues()) {
@@ -125,18 +125,18 @@ final class FileSpace {
 
   private boolean isNearlyFull(long fileBytes) {
     return maxBytes(fileBytes) - fileBytes < NEARLY_FULL_BYTES
-        || data.toFile().getUsableSpace() < NEARLY_FULL_BYTES;
+        || dataFile.toFile().getUsableSpace() < NEARLY_FULL_BYTES;
   }
 
   private long readContiguousBytes() {
     try {
-      return FreeList.usableBytesFor(largestValueBytes, data, pageBytes);
+      return FreeList.usableBytesFor(largestValueBytes, dataFile, pageBytes);
     } catch (IOException | ArithmeticException e) {
       // The result is only an estimate, so this is not fatal.
       LoggerFactory.getLogger(FileSpace.class)
           .warn(
               "cannot read the free list of {}; treating all free pages as fragmented: {}",
-              data,
+              dataFile,
               e.getMessage());
       return 0;
     }
@@ -164,15 +164,15 @@ final class FileSpace {
    * Returns the file size. On systems that extend the file to the size of the map, only the part up
    * to the last page counts.
    */
-  private static long fileBytes(Path data) {
+  private static long fileBytes(Path dataFile) {
     try {
       if (OperatingSystem.EXTENDS_MAPPED_FILES) {
-        return FreeList.bytesToLastPage(data);
+        return FreeList.bytesToLastPage(dataFile);
       }
-      return Files.exists(data) ? Files.size(data) : 0;
+      return Files.exists(dataFile) ? Files.size(dataFile) : 0;
     } catch (IOException e) {
       throw new EngineException(
-          EngineException.Kind.IO, "cannot read the size of " + data + ": " + e, e);
+          EngineException.Kind.IO, "cannot read the size of " + dataFile + ": " + e, e);
     }
   }
 }

@@ -19,15 +19,15 @@ final class FreeList {
     this.file = file;
     this.meta = file.newestMeta();
     if (meta.free().root() != LmdbDataFile.NO_PAGE) {
-      read(meta.free().root(), meta.free().depth());
+      readSubtree(meta.free().root(), meta.free().depth());
     }
   }
 
   /**
    * Returns how much of the free space can hold values of the given size, each in contiguous pages.
    */
-  static long usableBytesFor(long valueBytes, Path data, int pageBytes) throws IOException {
-    try (LmdbDataFile file = new LmdbDataFile(data)) {
+  static long usableBytesFor(long valueBytes, Path dataFile, int pageBytes) throws IOException {
+    try (LmdbDataFile file = new LmdbDataFile(dataFile)) {
       long runPages = (LmdbPageFormat.HEADER_BYTES + valueBytes + pageBytes - 1) / pageBytes;
       return new FreeList(file).pagesInRunsOf(runPages) * pageBytes;
     }
@@ -39,29 +39,29 @@ final class FreeList {
    * does not write a page that is allocated and freed in the same transaction. Called before LMDB
    * maps the file.
    */
-  static void checkNotTruncated(Path data) {
-    if (LmdbDataFile.isMissingOrEmpty(data)) {
+  static void checkNotTruncated(Path dataFile) {
+    if (LmdbDataFile.isMissingOrEmpty(dataFile)) {
       return;
     }
-    try (LmdbDataFile file = new LmdbDataFile(data)) {
+    try (LmdbDataFile file = new LmdbDataFile(dataFile)) {
       long end = file.pageCount();
       long lastPage = file.newestMeta().lastPage();
       if (end <= lastPage
           && new FreeList(file).free.nextClearBit(Math.toIntExact(end)) <= lastPage) {
-        throw file.truncated();
+        throw file.truncatedError();
       }
     } catch (IOException e) {
-      throw LmdbDataFile.unreadable(data, e);
+      throw LmdbDataFile.unreadable(dataFile, e);
     }
   }
 
   /** Returns the file's size up to the end of its last page, or 0 if the file is missing. */
-  static long bytesToLastPage(Path data) throws IOException {
-    if (LmdbDataFile.isMissingOrEmpty(data)) {
+  static long bytesToLastPage(Path dataFile) throws IOException {
+    if (LmdbDataFile.isMissingOrEmpty(dataFile)) {
       return 0;
     }
-    try (LmdbDataFile file = new LmdbDataFile(data)) {
-      long lastPage = Math.max(file.meta(0).lastPage(), file.meta(1).lastPage());
+    try (LmdbDataFile file = new LmdbDataFile(dataFile)) {
+      long lastPage = Math.max(file.readMeta(0).lastPage(), file.readMeta(1).lastPage());
       return Math.min(file.pageCount(), lastPage + 1) * file.pageBytes();
     }
   }
@@ -76,13 +76,13 @@ final class FreeList {
     return pages;
   }
 
-  private void read(long number, int depth) throws IOException {
+  private void readSubtree(long pageNumber, int depth) throws IOException {
     ByteBuffer page =
-        file.page(meta, number, depth > 1 ? LmdbPageFormat.BRANCH : LmdbPageFormat.LEAF);
-    for (int row = 0; row < LmdbPageFormat.rows(page); row++) {
-      int node = LmdbPageFormat.node(page, row);
+        file.readPage(meta, pageNumber, depth > 1 ? LmdbPageFormat.BRANCH : LmdbPageFormat.LEAF);
+    for (int row = 0; row < LmdbPageFormat.rowCount(page); row++) {
+      int node = LmdbPageFormat.nodeOffset(page, row);
       if (depth > 1) {
-        read(LmdbPageFormat.child(page, node), depth - 1);
+        readSubtree(LmdbPageFormat.childPageNumber(page, node), depth - 1);
       } else {
         file.readFreePages(meta, page, node, freePage -> free.set(Math.toIntExact(freePage)));
       }

@@ -45,7 +45,7 @@ final class LeafPage {
 
   private static final int CACHE_LINE_BYTES = 64;
   private static final MemoryIO MEMORY = MemoryIO.getInstance();
-  private static final ByteBuffer NONE = ByteBuffer.allocate(0);
+  private static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocate(0);
 
   /** The size of the address range that one buffer covers, which spans many whole pages. */
   private static final long WINDOW_BYTES = 1 << 30;
@@ -55,11 +55,11 @@ final class LeafPage {
   private long windowAddress;
 
   /** A buffer over the memory around the page, and the page's offset in it. */
-  private ByteBuffer window = NONE;
+  private ByteBuffer window = EMPTY_BUFFER;
 
   private int pageAt;
-  private ByteBuffer key = NONE;
-  private ByteBuffer value = NONE;
+  private ByteBuffer key = EMPTY_BUFFER;
+  private ByteBuffer value = EMPTY_BUFFER;
 
   /** The index of the current row, and the number of rows on the page. */
   private int index;

@@ -23,7 +23,7 @@ final class LmdbCursor implements StoreCursor {
 
   private final LmdbView view;
   private final NativeTxn transaction;
-  private final Cursor<ByteBuffer> root;
+  private final Cursor<ByteBuffer> rootCursor;
 
   /**
    * The root cursor's page, valid if {@link #pageEntered} is set. If {@link #pageAheadOfCursor} is
@@ -34,7 +34,7 @@ final class LmdbCursor implements StoreCursor {
   private boolean pageEntered;
   private boolean pageAheadOfCursor;
   private final boolean shortKeys;
-  private @Nullable Cursor<ByteBuffer> nodes;
+  private @Nullable Cursor<ByteBuffer> nodeCursor;
   private final List<Level> path = new ArrayList<>();
   private boolean positioned;
   private boolean exhausted;
@@ -44,8 +44,8 @@ final class LmdbCursor implements StoreCursor {
     this.view = view;
     this.transaction = transaction;
     shortKeys = space.shortKeys();
-    root = transaction.databases.of(space).openCursor(transaction.txn);
-    page = new LeafPage(transaction.databases.pages());
+    rootCursor = transaction.databases.of(space).openCursor(transaction.txn);
+    page = new LeafPage(transaction.databases.geometry());
   }
 
   @Override
@@ -56,7 +56,7 @@ final class LmdbCursor implements StoreCursor {
     pageEntered = false;
     pageAheadOfCursor = false;
     try {
-      boolean plain = shortKeys || from.length <= LongKeys.PLAIN_BYTES;
+      boolean plain = shortKeys || from.length <= LongKeys.MAX_PLAIN_BYTES;
       exhausted = !(plain ? seekPlain(from) : seekLong(from));
       return !exhausted;
     } catch (RuntimeException e) {
@@ -65,17 +65,17 @@ final class LmdbCursor implements StoreCursor {
   }
 
   private boolean seekPlain(byte[] from) {
-    return advanceToCompleteKey(root.get(transaction.key(from), GetOp.MDB_SET_RANGE));
+    return advanceToCompleteKey(rootCursor.get(transaction.key(from), GetOp.MDB_SET_RANGE));
   }
 
   private boolean seekLong(byte[] from) {
     long node = LongKeys.ROOT;
     int offset = 0;
     while (true) {
-      boolean continues = from.length - offset > LongKeys.PLAIN_BYTES;
+      boolean continues = from.length - offset > LongKeys.MAX_PLAIN_BYTES;
       ByteBuffer seekKey = LongKeys.fragmentKey(transaction, node, from, offset, continues);
       int seekKeyBytes = seekKey.remaining();
-      Cursor<ByteBuffer> cursor = node == LongKeys.ROOT ? root : nodes();
+      Cursor<ByteBuffer> cursor = node == LongKeys.ROOT ? rootCursor : nodeCursor();
       if (!cursor.get(seekKey, GetOp.MDB_SET_RANGE)) {
         return advanceToCompleteKey(false);
       }
@@ -87,7 +87,7 @@ final class LmdbCursor implements StoreCursor {
         return advanceToCompleteKey(true);
       }
       node = cursor.val().getLong(0);
-      int end = offset + LongKeys.PLAIN_BYTES;
+      int end = offset + LongKeys.MAX_PLAIN_BYTES;
       path.add(new Level(node, Arrays.copyOfRange(from, offset, end)));
       offset = end;
     }
@@ -102,9 +102,9 @@ final class LmdbCursor implements StoreCursor {
     try {
       if (!positioned) {
         positioned = true;
-        exhausted = !advanceToCompleteKey(root.first());
+        exhausted = !advanceToCompleteKey(rootCursor.first());
       } else {
-        exhausted = !advanceToCompleteKey(path.isEmpty() ? nextInRoot() : nodes().next());
+        exhausted = !advanceToCompleteKey(path.isEmpty() ? nextInRoot() : nodeCursor().next());
       }
       return !exhausted;
     } catch (RuntimeException e) {
@@ -118,7 +118,7 @@ final class LmdbCursor implements StoreCursor {
    */
   private boolean nextInRoot() {
     if (!pageEntered) {
-      page.enter(root.key(), root.val());
+      page.enter(rootCursor.key(), rootCursor.val());
       pageEntered = true;
     }
     if (page.next()) {
@@ -126,9 +126,9 @@ final class LmdbCursor implements StoreCursor {
       return true;
     }
     syncRootCursor();
-    boolean hasRow = root.next();
+    boolean hasRow = rootCursor.next();
     if (hasRow) {
-      page.enter(root.key(), root.val());
+      page.enter(rootCursor.key(), rootCursor.val());
     }
     return hasRow;
   }
@@ -137,8 +137,8 @@ final class LmdbCursor implements StoreCursor {
   private void syncRootCursor() {
     if (pageAheadOfCursor) {
       pageAheadOfCursor = false;
-      ByteBuffer currentKey = transaction.emptyKey().put(page.key()).flip();
-      if (!root.get(currentKey, GetOp.MDB_SET_RANGE)) {
+      ByteBuffer currentKey = transaction.clearKeyBuffer().put(page.key()).flip();
+      if (!rootCursor.get(currentKey, GetOp.MDB_SET_RANGE)) {
         throw LmdbErrors.corrupt("a row read from a leaf page cannot be found by its key");
       }
     }
@@ -155,15 +155,15 @@ final class LmdbCursor implements StoreCursor {
     boolean hasRow = moved;
     while (true) {
       if (path.isEmpty()) {
-        if (!hasRow || shortKeys || rootKey().remaining() <= LongKeys.PLAIN_BYTES) {
+        if (!hasRow || shortKeys || rootKey().remaining() <= LongKeys.MAX_PLAIN_BYTES) {
           return hasRow;
         }
         syncRootCursor();
-        hasRow = enterNode(root, 0);
-      } else if (!hasRow || nodes().key().getLong(0) != currentNode()) {
+        hasRow = enterNode(rootCursor, 0);
+      } else if (!hasRow || nodeCursor().key().getLong(0) != currentNode()) {
         hasRow = leaveNode();
-      } else if (nodes().key().remaining() > Long.BYTES + LongKeys.PLAIN_BYTES) {
-        hasRow = enterNode(nodes(), Long.BYTES);
+      } else if (nodeCursor().key().remaining() > Long.BYTES + LongKeys.MAX_PLAIN_BYTES) {
+        hasRow = enterNode(nodeCursor(), Long.BYTES);
       } else {
         return true;
       }
@@ -171,7 +171,7 @@ final class LmdbCursor implements StoreCursor {
   }
 
   private ByteBuffer rootKey() {
-    return pageAheadOfCursor ? page.key() : root.key();
+    return pageAheadOfCursor ? page.key() : rootCursor.key();
   }
 
   private long currentNode() {
@@ -183,14 +183,14 @@ final class LmdbCursor implements StoreCursor {
    * no row.
    */
   private boolean enterNode(Cursor<ByteBuffer> cursor, int fragmentOffset) {
-    byte[] fragment = new byte[LongKeys.PLAIN_BYTES];
+    byte[] fragment = new byte[LongKeys.MAX_PLAIN_BYTES];
     cursor.key().get(fragmentOffset, fragment);
     long node = cursor.val().getLong(0);
     if (!path.isEmpty() && node <= currentNode()) { // possible cycle: child numbers must increase
       throw LmdbErrors.corrupt("cycle in the long key trie at node " + node);
     }
     path.add(new Level(node, fragment));
-    return nodes().get(transaction.emptyKey().putLong(node).flip(), GetOp.MDB_SET_RANGE);
+    return nodeCursor().get(transaction.clearKeyBuffer().putLong(node).flip(), GetOp.MDB_SET_RANGE);
   }
 
   /**
@@ -198,20 +198,25 @@ final class LmdbCursor implements StoreCursor {
    * row.
    */
   private boolean leaveNode() {
-    Level left = path.remove(path.size() - 1);
+    Level exited = path.remove(path.size() - 1);
     if (path.isEmpty()) {
       return nextInRoot();
     }
     ByteBuffer row =
-        transaction.emptyKey().putLong(currentNode()).put(left.fragment()).put((byte) 0).flip();
-    return nodes().get(row, GetOp.MDB_SET_RANGE) && nodes().next();
+        transaction
+            .clearKeyBuffer()
+            .putLong(currentNode())
+            .put(exited.fragment())
+            .put((byte) 0)
+            .flip();
+    return nodeCursor().get(row, GetOp.MDB_SET_RANGE) && nodeCursor().next();
   }
 
-  private Cursor<ByteBuffer> nodes() {
-    Cursor<ByteBuffer> cursor = nodes;
+  private Cursor<ByteBuffer> nodeCursor() {
+    Cursor<ByteBuffer> cursor = nodeCursor;
     if (cursor == null) {
       cursor = transaction.databases.longKeys().openCursor(transaction.txn);
-      nodes = cursor;
+      nodeCursor = cursor;
     }
     return cursor;
   }
@@ -221,13 +226,13 @@ final class LmdbCursor implements StoreCursor {
     if (path.isEmpty()) {
       return rootKey();
     }
-    ByteBuffer last = nodes().key();
+    ByteBuffer last = nodeCursor().key();
     int lastBytes = last.remaining() - Long.BYTES;
-    byte[] key = new byte[path.size() * LongKeys.PLAIN_BYTES + lastBytes];
+    byte[] key = new byte[path.size() * LongKeys.MAX_PLAIN_BYTES + lastBytes];
     int offset = 0;
     for (Level level : path) {
-      System.arraycopy(level.fragment(), 0, key, offset, LongKeys.PLAIN_BYTES);
-      offset += LongKeys.PLAIN_BYTES;
+      System.arraycopy(level.fragment(), 0, key, offset, LongKeys.MAX_PLAIN_BYTES);
+      offset += LongKeys.MAX_PLAIN_BYTES;
     }
     last.get(Long.BYTES, key, offset, lastBytes);
     return ByteBuffer.wrap(key);
@@ -236,17 +241,17 @@ final class LmdbCursor implements StoreCursor {
   @Override
   public ByteBuffer value() {
     if (!path.isEmpty()) {
-      return nodes().val();
+      return nodeCursor().val();
     }
-    return pageAheadOfCursor ? page.value() : root.val();
+    return pageAheadOfCursor ? page.value() : rootCursor.val();
   }
 
   /** Frees the native cursors. The view calls this for cursors that are still open. */
   void release() {
     if (!closed) {
       closed = true;
-      root.close();
-      Cursor<ByteBuffer> cursor = nodes;
+      rootCursor.close();
+      Cursor<ByteBuffer> cursor = nodeCursor;
       if (cursor != null) {
         cursor.close();
       }
@@ -257,7 +262,7 @@ final class LmdbCursor implements StoreCursor {
   public void close() {
     if (!closed) {
       release();
-      view.closed(this);
+      view.onCursorClosed(this);
     }
   }
 }

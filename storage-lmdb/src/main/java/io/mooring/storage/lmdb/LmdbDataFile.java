@@ -41,7 +41,7 @@ final class LmdbDataFile implements Closeable {
   private static final int MAX_PAGE_BYTES = 64 << 10;
 
   /** One commit may free millions of pages, so their numbers are read in chunks of this size. */
-  private static final int READ_BYTES = 64 << 10;
+  private static final int READ_CHUNK_BYTES = 64 << 10;
 
   /** The contents of a meta page, which describe the file after a commit. */
   record Meta(long commit, long lastPage, Tree free, Tree main) {}
@@ -104,7 +104,7 @@ final class LmdbDataFile implements Closeable {
         && page.getInt(LmdbPageFormat.HEADER_BYTES) == MAGIC;
   }
 
-  static Path in(Path directory) {
+  static Path pathIn(Path directory) {
     return directory.resolve("data.mdb");
   }
 
@@ -123,8 +123,8 @@ final class LmdbDataFile implements Closeable {
 
   /** Returns the meta page that LMDB would use to open the file. No commit may be in progress. */
   Meta newestMeta() throws IOException {
-    Meta first = meta(0);
-    Meta second = meta(1);
+    Meta first = readMeta(0);
+    Meta second = readMeta(1);
     int page = Long.compareUnsigned(first.commit, second.commit) < 0 ? 1 : 0;
     Meta newest = page == 0 ? first : second;
     if (newest.commit < 0 || newest.commit % META_PAGES != page || newest.lastPage < 1) {
@@ -134,7 +134,7 @@ final class LmdbDataFile implements Closeable {
   }
 
   /** Returns the current contents of the meta page that the given commit wrote to. */
-  Meta meta(long commit) throws IOException {
+  Meta readMeta(long commit) throws IOException {
     ByteBuffer page = read(commit % META_PAGES * pageBytes, META_BYTES);
     return new Meta(
         page.getLong(COMMIT_AT),
@@ -147,7 +147,7 @@ final class LmdbDataFile implements Closeable {
    * Reads a page of a commit, and checks that its page number and flags are as expected and that no
    * rows are missing.
    */
-  ByteBuffer page(Meta meta, long number, int flags) throws IOException {
+  ByteBuffer readPage(Meta meta, long number, int flags) throws IOException {
     ByteBuffer page = read(checkPageNumber(meta, number) * pageBytes, pageBytes);
     if (page.getLong(0) != number || page.getChar(LmdbPageFormat.FLAGS_AT) != flags) {
       throw corrupt(number, "has an invalid header");
@@ -171,8 +171,8 @@ final class LmdbDataFile implements Closeable {
       throw corrupt(leafNumber, "has an invalid free page count");
     }
     long end = valueAt + Long.BYTES + count * Long.BYTES;
-    for (long at = valueAt + Long.BYTES; at < end; at += READ_BYTES) {
-      ByteBuffer numbers = read(at, (int) Math.min(READ_BYTES, end - at));
+    for (long at = valueAt + Long.BYTES; at < end; at += READ_CHUNK_BYTES) {
+      ByteBuffer numbers = read(at, (int) Math.min(READ_CHUNK_BYTES, end - at));
       while (numbers.hasRemaining()) {
         sink.accept(checkPageNumber(meta, numbers.getLong()));
       }
@@ -193,21 +193,21 @@ final class LmdbDataFile implements Closeable {
       file.seek(position);
       file.readFully(content);
     } catch (EOFException e) {
-      throw truncated();
+      throw truncatedError();
     }
     return ByteBuffer.wrap(content).order(ByteOrder.nativeOrder());
   }
 
-  EngineException truncated() throws IOException {
+  EngineException truncatedError() throws IOException {
     return corrupt("was truncated to " + file.length() + " bytes");
   }
 
-  EngineException corrupt(long page, String how) {
-    return corrupt("is corrupted: page " + page + " " + how);
+  EngineException corrupt(long page, String detail) {
+    return corrupt("is corrupted: page " + page + " " + detail);
   }
 
-  private EngineException corrupt(String how) {
-    return new EngineException(EngineException.Kind.CORRUPT, path + " " + how, null);
+  private EngineException corrupt(String detail) {
+    return new EngineException(EngineException.Kind.CORRUPT, path + " " + detail, null);
   }
 
   static EngineException unreadable(Path path, IOException cause) {

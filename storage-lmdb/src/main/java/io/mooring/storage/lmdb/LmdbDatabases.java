@@ -39,29 +39,29 @@ final class LmdbDatabases {
 
   private final Map<Space, Dbi<ByteBuffer>> bySpace = new EnumMap<>(Space.class);
   private final Dbi<ByteBuffer> longKeys;
-  private final LeafPage.Geometry pages;
+  private final LeafPage.Geometry geometry;
 
   LmdbDatabases(Env<ByteBuffer> env) {
     for (Space space : Space.values()) {
       bySpace.put(space, env.openDbi(space.storedName(), DbiFlags.MDB_CREATE));
     }
     longKeys = env.openDbi(LONG_KEYS, DbiFlags.MDB_CREATE);
-    pages = new LeafPage.Geometry(env.stat().pageSize);
+    geometry = new LeafPage.Geometry(env.stat().pageSize);
   }
 
   /**
    * Whether some databases are missing because the first open, which creates them, never completed.
    */
-  static boolean areIncomplete(Path data) {
-    if (LmdbDataFile.isMissingOrEmpty(data)) {
+  static boolean areIncomplete(Path dataFile) {
+    if (LmdbDataFile.isMissingOrEmpty(dataFile)) {
       return true;
     }
-    try (LmdbDataFile file = new LmdbDataFile(data)) {
+    try (LmdbDataFile file = new LmdbDataFile(dataFile)) {
       LmdbDataFile.Meta meta = file.newestMeta();
       return meta.commit() < COUNT
           && meta.main().rows() < COUNT; // creating each database takes one commit
     } catch (IOException e) {
-      throw LmdbDataFile.unreadable(data, e);
+      throw LmdbDataFile.unreadable(dataFile, e);
     }
   }
 
@@ -82,8 +82,8 @@ final class LmdbDatabases {
     return longKeys;
   }
 
-  LeafPage.Geometry pages() {
-    return pages;
+  LeafPage.Geometry geometry() {
+    return geometry;
   }
 
   Usage usage(Txn<ByteBuffer> txn) {

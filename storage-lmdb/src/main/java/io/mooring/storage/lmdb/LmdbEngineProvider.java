@@ -34,7 +34,7 @@ public final class LmdbEngineProvider implements EngineProvider {
           "map-bytes",
           "size of the memory map, which is the maximum store size (default: 1TiB; 1GiB on"
               + " Windows)",
-          LmdbStore.SMALLEST_MAP_BYTES,
+          LmdbStore.MIN_MAP_BYTES,
           64L << 40);
 
   private static final EngineOption<Boolean> READ_AHEAD =

@@ -18,7 +18,7 @@ final class LmdbErrors {
   private static final int ENOMEM = 12;
 
   /** A device with less free space than this counts as full. */
-  private static final long FULL_BYTES = 1L << 20;
+  private static final long MIN_FREE_BYTES = 1L << 20;
 
   private static final Pattern NATIVE_PREFIX =
       Pattern.compile("Platform constant error code: E[A-Z0-9]+ ");
@@ -41,15 +41,16 @@ final class LmdbErrors {
 
   /** LMDB reports a short write on a full device as EIO, the same as for a failed device. */
   private static boolean isDeviceFull(Path directory, RuntimeException cause) {
-    if (!(cause instanceof LmdbNativeException known)) {
+    if (!(cause instanceof LmdbNativeException nativeError)) {
       return false;
     }
-    return OperatingSystem.DISK_FULL_ERRORS.contains(known.getResultCode())
-        || (known.getResultCode() == EIO && directory.toFile().getUsableSpace() < FULL_BYTES);
+    return OperatingSystem.DISK_FULL_ERRORS.contains(nativeError.getResultCode())
+        || (nativeError.getResultCode() == EIO
+            && directory.toFile().getUsableSpace() < MIN_FREE_BYTES);
   }
 
-  static EngineException corrupt(String finding) {
-    return new EngineException(Kind.CORRUPT, "LMDB's data.mdb is corrupted: " + finding, null);
+  static EngineException corrupt(String detail) {
+    return new EngineException(Kind.CORRUPT, "LMDB's data.mdb is corrupted: " + detail, null);
   }
 
   static EngineException closed(Path directory) {
@@ -58,7 +59,8 @@ final class LmdbErrors {
 
   /** Whether the OS could not provide the address space for the map. */
   static boolean isOutOfAddressSpace(LmdbException cause) {
-    return cause instanceof LmdbNativeException known && known.getResultCode() == ENOMEM;
+    return cause instanceof LmdbNativeException nativeError
+        && nativeError.getResultCode() == ENOMEM;
   }
 
   private static Kind kind(RuntimeException cause) {
@@ -95,7 +97,7 @@ final class LmdbErrors {
     if (cause instanceof LmdbNativeException.PanicException) {
       return "an earlier commit failed; check the disk and its free space, then restart the member";
     }
-    if (cause instanceof LmdbException rejection && isOutOfAddressSpace(rejection)) {
+    if (cause instanceof LmdbException lmdbError && isOutOfAddressSpace(lmdbError)) {
       return text(cause) + "; increase the virtual memory limit (ulimit -v)";
     }
     return switch (kind(cause)) {

@@ -71,15 +71,15 @@ final class LmdbPageFormat {
     return filled == pageBytes - upper;
   }
 
-  static int rows(ByteBuffer page) {
+  static int rowCount(ByteBuffer page) {
     return (page.getChar(LOWER_AT) - HEADER_BYTES) / OFFSET_BYTES;
   }
 
-  static int node(ByteBuffer page, int row) {
+  static int nodeOffset(ByteBuffer page, int row) {
     return page.getChar(HEADER_BYTES + row * OFFSET_BYTES);
   }
 
-  static long child(ByteBuffer in, int node) {
+  static long childPageNumber(ByteBuffer in, int node) {
     return (long) in.getChar(node + NODE_FLAGS_AT) << Integer.SIZE
         | Integer.toUnsignedLong(in.getInt(node));
   }

@@ -36,19 +36,19 @@ final class LmdbStore implements OrderedStore {
 
   private static final Logger LOG = LoggerFactory.getLogger(LmdbStore.class);
 
-  private static final int PRIVATE_FILES = 0600;
+  private static final int PRIVATE_FILE_MODE = 0600;
 
-  static final long SMALLEST_MAP_BYTES = 1L << 30;
+  static final long MIN_MAP_BYTES = 1L << 30;
 
   /**
    * The address space to reserve. The request is halved until the OS grants it. On Windows, the map
    * also takes up disk space.
    */
   static final long DEFAULT_MAP_BYTES =
-      OperatingSystem.EXTENDS_MAPPED_FILES ? SMALLEST_MAP_BYTES : 1L << 40;
+      OperatingSystem.EXTENDS_MAPPED_FILES ? MIN_MAP_BYTES : 1L << 40;
 
   /** A member has one reader thread per CPU, or up to this many if it is embedded. */
-  private static final int EMBEDDED_READER_THREADS = 1024;
+  private static final int MAX_EMBEDDED_READER_THREADS = 1024;
 
   /**
    * A generous allowance for the views of all other threads. Their number does not depend on the
@@ -64,12 +64,12 @@ final class LmdbStore implements OrderedStore {
   private static final long CLOSE_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
 
   /** Number of commits between checks for stale readers left by dead processes. */
-  private static final int READER_CHECK_COMMITS = 1024;
+  private static final int COMMITS_PER_READER_CHECK = 1024;
 
   private final Path directory;
   private final Env<ByteBuffer> env;
   private final LmdbDatabases databases;
-  private final FileSpace space;
+  private final FileSpace fileSpace;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition released = lock.newCondition();
@@ -86,10 +86,10 @@ final class LmdbStore implements OrderedStore {
     this.directory = directory;
     this.env = env;
     databases = new LmdbDatabases(env);
-    space = new FileSpace(directory, env.stat().pageSize, limitBytes, mapBytes);
+    fileSpace = new FileSpace(directory, env.stat().pageSize, limitBytes, mapBytes);
     env.readerCheck();
     try (Txn<ByteBuffer> readTxn = env.txnRead()) {
-      space.onCommit(databases.usage(readTxn), 0, 0);
+      fileSpace.onCommit(databases.usage(readTxn), 0, 0);
     }
   }
 
@@ -99,12 +99,12 @@ final class LmdbStore implements OrderedStore {
   }
 
   static LmdbStore open(
-      Path directory, long largestMapBytes, boolean readAhead, BufferProxy<ByteBuffer> proxy) {
+      Path directory, long requestedMapBytes, boolean readAhead, BufferProxy<ByteBuffer> proxy) {
     EnvFlags[] flags =
         readAhead
             ? new EnvFlags[] {EnvFlags.MDB_NOTLS}
             : new EnvFlags[] {EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD};
-    return open(directory, largestMapBytes, proxy, flags);
+    return open(directory, requestedMapBytes, proxy, flags);
   }
 
   /**
@@ -113,12 +113,12 @@ final class LmdbStore implements OrderedStore {
    * or some of its databases, in which case an empty store is returned.
    */
   static OrderedStore openReadOnly(Path directory) {
-    if (LmdbDatabases.areIncomplete(LmdbDataFile.in(directory))) {
+    if (LmdbDatabases.areIncomplete(LmdbDataFile.pathIn(directory))) {
       return OrderedStore.empty();
     }
     return open(
         directory,
-        SMALLEST_MAP_BYTES, // a larger file is still mapped in full
+        MIN_MAP_BYTES, // a larger file is still mapped in full
         PortableProxy.best(),
         EnvFlags.MDB_NOTLS,
         EnvFlags.MDB_RDONLY_ENV,
@@ -126,9 +126,9 @@ final class LmdbStore implements OrderedStore {
   }
 
   private static LmdbStore open(
-      Path directory, long largestMapBytes, BufferProxy<ByteBuffer> proxy, EnvFlags... flags) {
-    FreeList.checkNotTruncated(LmdbDataFile.in(directory));
-    long limitBytes = largestMapBytes;
+      Path directory, long requestedMapBytes, BufferProxy<ByteBuffer> proxy, EnvFlags... flags) {
+    FreeList.checkNotTruncated(LmdbDataFile.pathIn(directory));
+    long limitBytes = requestedMapBytes;
     while (true) {
       long mapBytes = FileSpace.mapBytes(directory, limitBytes);
       try {
@@ -137,10 +137,10 @@ final class LmdbStore implements OrderedStore {
                 .setMapSize(mapBytes)
                 .setMaxDbs(LmdbDatabases.COUNT)
                 .setMaxReaders(readerSlots(Runtime.getRuntime().availableProcessors()))
-                .open(encodePathForBinding(directory), PRIVATE_FILES, flags);
+                .open(encodePathForBinding(directory), PRIVATE_FILE_MODE, flags);
         try {
           if (!env.isReadOnly()) {
-            logMap(largestMapBytes, limitBytes, mapBytes);
+            warnIfMapLimited(requestedMapBytes, limitBytes, mapBytes);
           }
           return new LmdbStore(directory, env, limitBytes, mapBytes);
         } catch (RuntimeException e) {
@@ -151,7 +151,7 @@ final class LmdbStore implements OrderedStore {
         // The binding recognizes only Unix error numbers.
         throw LmdbErrors.of(directory, unknownToBinding);
       } catch (LmdbException e) {
-        if (!LmdbErrors.isOutOfAddressSpace(e) || limitBytes <= SMALLEST_MAP_BYTES) {
+        if (!LmdbErrors.isOutOfAddressSpace(e) || limitBytes <= MIN_MAP_BYTES) {
           throw LmdbErrors.of(directory, e);
         }
         limitBytes /= 2;
@@ -176,7 +176,7 @@ final class LmdbStore implements OrderedStore {
     return new File(reencoded);
   }
 
-  private static void logMap(long requestedBytes, long limitBytes, long mapBytes) {
+  private static void warnIfMapLimited(long requestedBytes, long limitBytes, long mapBytes) {
     if (limitBytes < requestedBytes) {
       LOG.warn(
           "cannot reserve {} MiB of address space (engine option map-bytes), so the store is"
@@ -197,7 +197,7 @@ final class LmdbStore implements OrderedStore {
    * bytes.
    */
   static int readerSlots(int processors) {
-    return 2 * Math.max(processors, EMBEDDED_READER_THREADS) + OTHER_VIEWS;
+    return 2 * Math.max(processors, MAX_EMBEDDED_READER_THREADS) + OTHER_VIEWS;
   }
 
   Path directory() {
@@ -223,18 +223,18 @@ final class LmdbStore implements OrderedStore {
     try {
       return new LmdbTxn(this, new NativeTxn(env.txnWrite(), databases));
     } catch (RuntimeException e) {
-      release();
+      removeUser();
       throw LmdbErrors.of(directory, e);
     }
   }
 
   /** Called after a commit. See {@link FileSpace#onCommit} for the size parameters. */
   void onCommit(long sequence, LmdbDatabases.Usage usage, long writtenBytes, long largestBytes) {
-    space.onCommit(usage, writtenBytes, largestBytes);
+    fileSpace.onCommit(usage, writtenBytes, largestBytes);
     if (readAheadLimit != null) {
       readAheadLimit.onCommit(usage.bytes());
     }
-    if (++commits % READER_CHECK_COMMITS == 0) {
+    if (++commits % COMMITS_PER_READER_CHECK == 0) {
       env.readerCheck();
     }
     Listener current = listener;
@@ -253,7 +253,7 @@ final class LmdbStore implements OrderedStore {
       }
       return new LmdbView(this, new NativeTxn(env.txnRead(), databases));
     } catch (RuntimeException e) {
-      release();
+      removeUser();
       throw LmdbErrors.of(directory, e);
     }
   }
@@ -261,17 +261,17 @@ final class LmdbStore implements OrderedStore {
   /**
    * Adds a user of the environment.
    *
-   * @param reader whether the caller needs a read transaction
+   * @param needsReadTxn whether the caller needs a read transaction
    * @return a pooled read transaction if one is needed and available
    */
-  private @Nullable NativeTxn addUser(boolean reader) {
+  private @Nullable NativeTxn addUser(boolean needsReadTxn) {
     lock.lock();
     try {
       if (closing) {
         throw LmdbErrors.closed(directory);
       }
       users++;
-      return reader ? pool.pollLast() : null;
+      return needsReadTxn ? pool.pollLast() : null;
     } finally {
       lock.unlock();
     }
@@ -291,7 +291,7 @@ final class LmdbStore implements OrderedStore {
         lock.unlock();
       }
     } finally {
-      release();
+      removeUser();
     }
   }
 
@@ -305,7 +305,7 @@ final class LmdbStore implements OrderedStore {
   }
 
   /** Removes a user. The last user of a closing store closes the environment. */
-  void release() {
+  void removeUser() {
     lock.lock();
     try {
       users--;
@@ -338,7 +338,7 @@ final class LmdbStore implements OrderedStore {
     } catch (RuntimeException e) {
       throw LmdbErrors.of(directory, e);
     } finally {
-      release();
+      removeUser();
     }
   }
 
@@ -364,7 +364,7 @@ final class LmdbStore implements OrderedStore {
 
   @Override
   public Sizes sizes() {
-    return space.sizes();
+    return fileSpace.sizes();
   }
 
   @Override
@@ -372,10 +372,10 @@ final class LmdbStore implements OrderedStore {
     lock.lock();
     try {
       closing = true;
-      long leftNs = CLOSE_WAIT_NS;
-      while (users > 0 && leftNs > 0) {
+      long remainingNs = CLOSE_WAIT_NS;
+      while (users > 0 && remainingNs > 0) {
         try {
-          leftNs = released.awaitNanos(leftNs);
+          remainingNs = released.awaitNanos(remainingNs);
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           return;

@@ -29,7 +29,7 @@ final class LmdbTxn implements StoreTxn {
   public void put(Space space, byte[] key, ByteBuffer value) {
     try {
       ByteBuffer valueBuffer = recordValue(value);
-      if (key.length > LongKeys.PLAIN_BYTES) {
+      if (key.length > LongKeys.MAX_PLAIN_BYTES) {
         LongKeys.put(transaction, space, key, valueBuffer);
       } else {
         cursor(space).put(transaction.key(key), valueBuffer);
@@ -80,7 +80,7 @@ final class LmdbTxn implements StoreTxn {
   @Override
   public void delete(Space space, byte[] key) {
     try {
-      if (key.length > LongKeys.PLAIN_BYTES) {
+      if (key.length > LongKeys.MAX_PLAIN_BYTES) {
         LongKeys.delete(transaction, space, key);
       } else {
         transaction.databases.of(space).delete(transaction.txn, transaction.key(key));
@@ -125,7 +125,7 @@ final class LmdbTxn implements StoreTxn {
     } catch (RuntimeException e) {
       throw LmdbErrors.of(store.directory(), e);
     } finally {
-      store.release();
+      store.removeUser();
     }
   }
 
@@ -138,7 +138,7 @@ final class LmdbTxn implements StoreTxn {
         transaction.txn.abort();
         transaction.txn.close();
       } finally {
-        store.release();
+        store.removeUser();
       }
     }
   }

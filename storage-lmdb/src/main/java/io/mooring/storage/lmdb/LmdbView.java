@@ -53,7 +53,7 @@ final class LmdbView implements StoreView {
     return transaction.txn.getId();
   }
 
-  void closed(LmdbCursor cursor) {
+  void onCursorClosed(LmdbCursor cursor) {
     cursors.remove(cursor);
   }
 

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores keys that exceed LMDB's length limit as a trie of fragments, preserving their exact order.
  *
- * <p>A key of at most {@value #PLAIN_BYTES} bytes is stored unchanged in its space. A longer key is
- * stored as its first {@value #PLAIN_BYTES} bytes followed by a zero byte, with a node number as
- * the value. The rest of the key is stored in that node in the same way. All nodes share one
- * database. Widths are in bytes.
+ * <p>A key of at most {@value #MAX_PLAIN_BYTES} bytes is stored unchanged in its space. A longer
+ * key is stored as its first {@value #MAX_PLAIN_BYTES} bytes followed by a zero byte, with a node
+ * number as the value. The rest of the key is stored in that node in the same way. All nodes share
+ * one database. Widths are in bytes.
  *
  * <pre>
  *   in the space    | key, up to 502 |                    -> value
@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
 final class LongKeys {
 
   /** Maximum length of a key or fragment that is stored unchanged. */
-  static final int PLAIN_BYTES = 502;
+  static final int MAX_PLAIN_BYTES = 502;
 
   /** Maximum length of a key passed to LMDB, whose limit is 511. */
-  static final int MAX_STORED_BYTES = Long.BYTES + PLAIN_BYTES + 1;
+  static final int MAX_STORED_BYTES = Long.BYTES + MAX_PLAIN_BYTES + 1;
 
   /**
    * The node number that stands for the space itself. Its fragments are not prefixed with a node
@@ -47,13 +47,13 @@ final class LongKeys {
   static @Nullable ByteBuffer get(NativeTxn transaction, Space space, byte[] key) {
     long node = ROOT;
     int offset = 0;
-    while (key.length - offset > PLAIN_BYTES) {
+    while (key.length - offset > MAX_PLAIN_BYTES) {
       ByteBuffer next = lookUp(transaction, space, node, key, offset, true);
       if (next == null) {
         return null;
       }
       node = next.getLong();
-      offset += PLAIN_BYTES;
+      offset += MAX_PLAIN_BYTES;
     }
     return lookUp(transaction, space, node, key, offset, false);
   }
@@ -61,7 +61,7 @@ final class LongKeys {
   static void put(NativeTxn transaction, Space space, byte[] key, ByteBuffer value) {
     long node = ROOT;
     int offset = 0;
-    while (key.length - offset > PLAIN_BYTES) {
+    while (key.length - offset > MAX_PLAIN_BYTES) {
       ByteBuffer next = lookUp(transaction, space, node, key, offset, true);
       long child;
       if (next == null) {
@@ -72,7 +72,7 @@ final class LongKeys {
         child = next.getLong();
       }
       node = child;
-      offset += PLAIN_BYTES;
+      offset += MAX_PLAIN_BYTES;
     }
     ByteBuffer fragment = fragmentKey(transaction, node, key, offset, false);
     if (node == ROOT) {
@@ -87,19 +87,19 @@ final class LongKeys {
     List<Long> path = new ArrayList<>();
     long node = ROOT;
     int offset = 0;
-    while (key.length - offset > PLAIN_BYTES) {
+    while (key.length - offset > MAX_PLAIN_BYTES) {
       path.add(node);
       ByteBuffer next = lookUp(transaction, space, node, key, offset, true);
       if (next == null) {
         return;
       }
       node = next.getLong();
-      offset += PLAIN_BYTES;
+      offset += MAX_PLAIN_BYTES;
     }
     remove(transaction, space, node, fragmentKey(transaction, node, key, offset, false));
     for (int i = path.size() - 1; i >= 0 && isEmpty(transaction, node); i--) {
       node = path.get(i);
-      offset -= PLAIN_BYTES;
+      offset -= MAX_PLAIN_BYTES;
       remove(transaction, space, node, fragmentKey(transaction, node, key, offset, true));
     }
   }
@@ -112,12 +112,12 @@ final class LongKeys {
    */
   static ByteBuffer fragmentKey(
       NativeTxn transaction, long node, byte[] key, int offset, boolean continues) {
-    ByteBuffer stored = transaction.emptyKey();
+    ByteBuffer stored = transaction.clearKeyBuffer();
     if (node != ROOT) {
       stored.putLong(node);
     }
     if (continues) {
-      return stored.put(key, offset, PLAIN_BYTES).put((byte) 0).flip();
+      return stored.put(key, offset, MAX_PLAIN_BYTES).put((byte) 0).flip();
     }
     return stored.put(key, offset, key.length - offset).flip();
   }
@@ -132,7 +132,7 @@ final class LongKeys {
 
   private static void putChildLink(
       NativeTxn transaction, Space space, long node, ByteBuffer stored, long child) {
-    ByteBuffer value = transaction.number(child);
+    ByteBuffer value = transaction.encodeNumber(child);
     if (node == ROOT) {
       transaction.databases.of(space).put(transaction.txn, stored, value);
     } else {
@@ -149,16 +149,16 @@ final class LongKeys {
   }
 
   private static long newNode(NativeTxn transaction) {
-    ByteBuffer counter = transaction.emptyKey().putLong(ROOT).flip();
+    ByteBuffer counter = transaction.clearKeyBuffer().putLong(ROOT).flip();
     ByteBuffer last = transaction.databases.longKeys().get(transaction.txn, counter);
     long node = last == null ? 1 : last.getLong() + 1;
     counter.rewind();
-    transaction.databases.longKeys().put(transaction.txn, counter, transaction.number(node));
+    transaction.databases.longKeys().put(transaction.txn, counter, transaction.encodeNumber(node));
     return node;
   }
 
   private static boolean isEmpty(NativeTxn transaction, long node) {
-    ByteBuffer first = transaction.emptyKey().putLong(node).flip();
+    ByteBuffer first = transaction.clearKeyBuffer().putLong(node).flip();
     try (org.lmdbjava.Cursor<ByteBuffer> cursor =
         transaction.databases.longKeys().openCursor(transaction.txn)) {
       return !cursor.get(first, org.lmdbjava.GetOp.MDB_SET_RANGE)

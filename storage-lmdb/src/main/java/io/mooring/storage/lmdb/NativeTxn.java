@@ -30,18 +30,18 @@ final class NativeTxn {
    * Returns the cleared key buffer for the caller to fill and flip. It is valid until the next
    * call.
    */
-  ByteBuffer emptyKey() {
+  ByteBuffer clearKeyBuffer() {
     return key.clear();
   }
 
   /** Encodes a number as a value. The buffer is valid until the next call. */
-  ByteBuffer number(long value) {
+  ByteBuffer encodeNumber(long value) {
     return number.clear().putLong(value).flip();
   }
 
   /** Returns the value for a key of any length, or null. */
   @Nullable ByteBuffer get(Space space, byte[] bytes) {
-    if (bytes.length > LongKeys.PLAIN_BYTES && !space.shortKeys()) {
+    if (bytes.length > LongKeys.MAX_PLAIN_BYTES && !space.shortKeys()) {
       return LongKeys.get(this, space, bytes);
     }
     return databases.of(space).get(txn, key(bytes));

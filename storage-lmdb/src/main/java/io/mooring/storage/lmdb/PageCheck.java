@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class PageCheck implements FileCheck {
 
   /** A step takes about a millisecond, if the pages are in memory. */
-  private static final int STEP_PAGES = 256;
+  private static final int PAGES_PER_STEP = 256;
 
   /** The maximum depth that LMDB's cursors support. */
   private static final int MAX_DEPTH = 32;
@@ -43,7 +43,7 @@ final class PageCheck implements FileCheck {
   private static final int INTEGER_KEYS = 0x08;
   private static final byte[] EMPTY_KEY = {};
 
-  private final Path data;
+  private final Path dataFile;
   private final @Nullable LmdbStore openStore;
 
   // Where the next step resumes. Tree 0 is the free page tree, and the named databases follow.
@@ -63,21 +63,21 @@ final class PageCheck implements FileCheck {
    * @param openStore the store that has the directory open, or null if there is none
    */
   PageCheck(Path directory, @Nullable LmdbStore openStore) {
-    this.data = LmdbDataFile.in(directory);
+    this.dataFile = LmdbDataFile.pathIn(directory);
     this.openStore = openStore;
   }
 
   @Override
   public boolean step() {
-    if (openStore == null && LmdbDataFile.isMissingOrEmpty(data)) {
+    if (openStore == null && LmdbDataFile.isMissingOrEmpty(dataFile)) {
       return false;
     }
-    try (LmdbDataFile file = new LmdbDataFile(data)) {
+    try (LmdbDataFile file = new LmdbDataFile(dataFile)) {
       return openStore == null
           ? new Step(file, file.newestMeta()).run()
           : stepOnOpenStore(openStore, file);
     } catch (IOException e) {
-      throw LmdbDataFile.unreadable(data, e);
+      throw LmdbDataFile.unreadable(dataFile, e);
     }
   }
 
@@ -87,7 +87,7 @@ final class PageCheck implements FileCheck {
    */
   private boolean stepOnOpenStore(LmdbStore store, LmdbDataFile file) throws IOException {
     try (LmdbView view = store.view()) {
-      Meta meta = file.meta(view.commitId());
+      Meta meta = file.readMeta(view.commitId());
       try (LmdbView later = store.view()) {
         if (later.commitId() != view.commitId()) {
           return true;
@@ -114,7 +114,7 @@ final class PageCheck implements FileCheck {
 
     /** Returns whether another step is needed. */
     boolean run() throws IOException {
-      List<Tree> trees = trees();
+      List<Tree> trees = readTrees();
       if (meta.lastPage() >= Integer.MAX_VALUE || (firstMeta != null && !firstMeta.equals(meta))) {
         referencedPages = null;
       }
@@ -142,16 +142,16 @@ final class PageCheck implements FileCheck {
      * Returns the free page tree followed by the named trees, whose descriptors all fit in one
      * leaf. Some may be missing if the process was killed while creating them.
      */
-    private List<Tree> trees() throws IOException {
+    private List<Tree> readTrees() throws IOException {
       List<Tree> trees = new ArrayList<>(List.of(meta.free()));
       Tree main = meta.main();
       checkTreeDescriptor(main, false);
       if (main.depth() == 0) {
         return trees;
       }
-      ByteBuffer page = file.page(meta, main.root(), LmdbPageFormat.LEAF);
-      for (int row = 0; row < LmdbPageFormat.rows(page); row++) {
-        int node = LmdbPageFormat.node(page, row);
+      ByteBuffer page = file.readPage(meta, main.root(), LmdbPageFormat.LEAF);
+      for (int row = 0; row < LmdbPageFormat.rowCount(page); row++) {
+        int node = LmdbPageFormat.nodeOffset(page, row);
         if (page.getChar(node + LmdbPageFormat.NODE_FLAGS_AT) != LmdbPageFormat.VALUE_IS_TREE
             || LmdbPageFormat.valueBytes(page, node) != Tree.BYTES
             || !LmdbDatabases.isDatabaseName(
@@ -160,16 +160,16 @@ final class PageCheck implements FileCheck {
         }
         trees.add(Tree.at(page, LmdbPageFormat.valueAt(page, node)));
       }
-      if (main.depth() != 1 || main.rows() != LmdbPageFormat.rows(page)) {
+      if (main.depth() != 1 || main.rows() != LmdbPageFormat.rowCount(page)) {
         throw file.corrupt(main.root(), "does not list all databases");
       }
       return trees;
     }
 
-    private void checkTreeDescriptor(Tree tree, boolean ofFreePages) {
-      boolean rightFlags =
-          ofFreePages ? (tree.flags() & ORDER_FLAGS) == INTEGER_KEYS : tree.flags() == 0;
-      if (!rightFlags
+    private void checkTreeDescriptor(Tree tree, boolean isFreePageTree) {
+      boolean flagsValid =
+          isFreePageTree ? (tree.flags() & ORDER_FLAGS) == INTEGER_KEYS : tree.flags() == 0;
+      if (!flagsValid
           || tree.depth() > MAX_DEPTH
           || (tree.depth() == 0) != (tree.root() == LmdbDataFile.NO_PAGE)
           || Long.compareUnsigned(tree.pages(), meta.lastPage()) > 0) {
@@ -186,22 +186,23 @@ final class PageCheck implements FileCheck {
     private boolean walk(long number, int depth, byte[] low, byte @Nullable [] high)
         throws IOException {
       boolean leaf = depth == 1;
-      ByteBuffer page = file.page(meta, number, leaf ? LmdbPageFormat.LEAF : LmdbPageFormat.BRANCH);
+      ByteBuffer page =
+          file.readPage(meta, number, leaf ? LmdbPageFormat.LEAF : LmdbPageFormat.BRANCH);
       pagesRead++;
       if (Arrays.compareUnsigned(low, resumeKey) >= 0) {
         markReferenced(number);
       }
       byte[][] keys = orderedKeys(page, leaf, low, high);
       for (int row = 0; row < keys.length; row++) {
-        int node = LmdbPageFormat.node(page, row);
+        int node = LmdbPageFormat.nodeOffset(page, row);
         byte[] end = row + 1 < keys.length ? keys[row + 1] : high;
         if (leaf) {
           checkValue(page, node);
-        } else if (row > 0 && pagesRead >= STEP_PAGES) {
+        } else if (row > 0 && pagesRead >= PAGES_PER_STEP) {
           resumeKey = keys[row];
           return false;
         } else if (isBelow(resumeKey, end)
-            && !walk(LmdbPageFormat.child(page, node), depth - 1, keys[row], end)) {
+            && !walk(LmdbPageFormat.childPageNumber(page, node), depth - 1, keys[row], end)) {
           return false;
         }
       }
@@ -214,9 +215,9 @@ final class PageCheck implements FileCheck {
      */
     private byte[][] orderedKeys(
         ByteBuffer page, boolean leaf, byte[] low, byte @Nullable [] high) {
-      byte[][] keys = new byte[LmdbPageFormat.rows(page)][];
+      byte[][] keys = new byte[LmdbPageFormat.rowCount(page)][];
       for (int row = 0; row < keys.length; row++) {
-        byte[] key = row == 0 && !leaf ? low : key(page, LmdbPageFormat.node(page, row));
+        byte[] key = row == 0 && !leaf ? low : key(page, LmdbPageFormat.nodeOffset(page, row));
         boolean ascends = row == 0 ? !isBelow(key, low) : isBelow(keys[row - 1], key);
         if (!ascends || !isBelow(key, high)) {
           throw file.corrupt(page.getLong(0), "has a key that is out of order or out of bounds");
@@ -257,13 +258,14 @@ final class PageCheck implements FileCheck {
 
     private void checkOverflowPages(long first, long valueBytes) throws IOException {
       long count =
-          file.page(meta, first, LmdbPageFormat.OVERFLOW).getInt(LmdbPageFormat.OVERFLOW_COUNT_AT);
+          file.readPage(meta, first, LmdbPageFormat.OVERFLOW)
+              .getInt(LmdbPageFormat.OVERFLOW_COUNT_AT);
       pagesRead++;
       if (count * file.pageBytes() < LmdbPageFormat.HEADER_BYTES + valueBytes) {
         throw file.corrupt(first, "is too short for its value");
       }
       if (file.checkPageNumber(meta, first + count - 1) >= file.pageCount()) {
-        throw file.truncated();
+        throw file.truncatedError();
       }
       LongStream.range(first, first + count).forEach(this::markReferenced);
     }

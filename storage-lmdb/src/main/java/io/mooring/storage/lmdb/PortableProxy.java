@@ -19,7 +19,7 @@ import org.lmdbjava.ByteBufferProxy;
  */
 final class PortableProxy extends BufferProxy<ByteBuffer> {
 
-  private static final ByteBuffer NOTHING = ByteBuffer.allocateDirect(0);
+  private static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocateDirect(0);
 
   private final MemoryIO memory = MemoryIO.getInstance();
 
@@ -36,7 +36,7 @@ final class PortableProxy extends BufferProxy<ByteBuffer> {
 
   @Override
   protected ByteBuffer allocate() {
-    return NOTHING;
+    return EMPTY_BUFFER;
   }
 
   @Override
@@ -77,6 +77,6 @@ final class PortableProxy extends BufferProxy<ByteBuffer> {
   protected ByteBuffer out(ByteBuffer buffer, Pointer value) {
     long size = value.getLong(0);
     long address = value.getAddress(Long.BYTES);
-    return size == 0 ? NOTHING : memory.newDirectByteBuffer(address, (int) size);
+    return size == 0 ? EMPTY_BUFFER : memory.newDirectByteBuffer(address, (int) size);
   }
 }

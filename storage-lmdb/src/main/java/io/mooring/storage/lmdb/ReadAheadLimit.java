@@ -36,16 +36,17 @@ final class ReadAheadLimit {
   }
 
   private final Path directory;
-  private final long smallBytes;
+  private final long smallStoreBytes;
   private final LongSupplier memoryBytes;
   private long limitBytes = -1;
 
   /**
-   * @param smallBytes a store of up to this size keeps read-ahead regardless of the memory size
+   * @param smallStoreBytes a store of up to this size keeps read-ahead regardless of the memory
+   *     size
    */
-  ReadAheadLimit(Path directory, long smallBytes, LongSupplier memoryBytes) {
+  ReadAheadLimit(Path directory, long smallStoreBytes, LongSupplier memoryBytes) {
     this.directory = directory;
-    this.smallBytes = smallBytes;
+    this.smallStoreBytes = smallStoreBytes;
     this.memoryBytes = memoryBytes;
   }
 
@@ -65,7 +66,7 @@ final class ReadAheadLimit {
 
   /** Called with the store's size after each commit. */
   void onCommit(long usedBytes) {
-    if (usedBytes <= smallBytes) {
+    if (usedBytes <= smallStoreBytes) {
       return;
     }
     if (limitBytes < 0) {

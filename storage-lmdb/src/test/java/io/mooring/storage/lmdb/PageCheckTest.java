@@ -46,7 +46,7 @@ class PageCheckTest {
         }
       }
     }
-    Path data = LmdbDataFile.in(directory);
+    Path data = LmdbDataFile.pathIn(directory);
     byte[] sound = Files.readAllBytes(data);
     int refused = 0;
     try (RandomAccessFile file = new RandomAccessFile(data.toFile(), "rw")) {

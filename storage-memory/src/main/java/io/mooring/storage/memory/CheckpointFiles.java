@@ -40,7 +40,7 @@ import java.util.regex.Pattern;
 final class CheckpointFiles {
 
   private static final String SUFFIX = ".snapshot";
-  private static final String TEMPORARY = ".tmp";
+  private static final String TEMPORARY_SUFFIX = ".tmp";
   private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}\\.snapshot");
   private static final int RETAINED_FILES = 2;
   private static final int CHUNK_BYTES = 256 << 10;
@@ -80,7 +80,8 @@ final class CheckpointFiles {
 
   /** Deletes the files left by interrupted writes and deletions. */
   void removeTemporaries() throws IOException {
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + TEMPORARY)) {
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(directory, "*" + TEMPORARY_SUFFIX)) {
       for (Path file : files) {
         FileOps.delete(file);
       }
@@ -107,7 +108,7 @@ final class CheckpointFiles {
   /** Writes an engine snapshot to a checkpoint file, which is durable when this method returns. */
   void write(Snapshot snapshot) throws IOException {
     String index = HexFormat.of().toHexDigits(snapshot.state().appliedIndex());
-    Path temporary = directory.resolve(index + TEMPORARY);
+    Path temporary = directory.resolve(index + TEMPORARY_SUFFIX);
     Path complete = directory.resolve(index + SUFFIX);
     try (FileChannel channel = disk.create(temporary)) {
       TransferWriter writer = TransferWriter.ofFile(snapshot, CHUNK_BYTES);
@@ -142,28 +143,28 @@ final class CheckpointFiles {
    * @return the state that the file contains
    * @throws EngineException if the file is corrupt; the message names the file
    */
-  static EngineState read(Path file, TransferReader into) throws IOException {
-    return read(file, into, chunk -> {});
+  static EngineState read(Path file, TransferReader reader) throws IOException {
+    return read(file, reader, chunk -> {});
   }
 
   /** Reads a whole file, and also passes each chunk that the reader accepts to {@code receiver}. */
-  static EngineState read(Path file, TransferReader into, TransferSource.Receiver receiver)
+  static EngineState read(Path file, TransferReader reader, TransferSource.Receiver receiver)
       throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      return read(channel, file, into, receiver);
+      return read(channel, file, reader, receiver);
     }
   }
 
   private static EngineState read(
-      FileChannel channel, Path file, TransferReader into, TransferSource.Receiver receiver)
+      FileChannel channel, Path file, TransferReader reader, TransferSource.Receiver receiver)
       throws IOException {
     try {
       while (channel.position() < channel.size()) {
         byte[] chunk = readChunk(channel);
-        into.accept(chunk);
+        reader.accept(chunk);
         receiver.accept(chunk);
       }
-      return into.finish();
+      return reader.finish();
     } catch (EngineException e) {
       throw withFileName(file, e);
     }
@@ -207,22 +208,22 @@ final class CheckpointFiles {
 
   private static byte[] readChunk(FileChannel channel) throws IOException {
     boolean first = channel.position() == 0;
-    long rest = channel.size() - channel.position();
+    long remainingBytes = channel.size() - channel.position();
     ByteBuffer lengthPrefix = ByteBuffer.allocate(Integer.BYTES);
-    fill(channel, lengthPrefix);
+    readFully(channel, lengthPrefix);
     long length = TransferReader.chunkBytes(first, lengthPrefix.getInt(0));
-    if (length > rest || length > MAX_CHUNK_BYTES) {
+    if (length > remainingBytes || length > MAX_CHUNK_BYTES) {
       throw new EngineException(
           Kind.CORRUPT,
-          "a chunk announces " + length + " bytes but only " + rest + " are left",
+          "a chunk announces " + length + " bytes but only " + remainingBytes + " are left",
           null);
     }
     ByteBuffer whole = ByteBuffer.allocate((int) length).putInt(lengthPrefix.getInt(0));
-    fill(channel, whole);
+    readFully(channel, whole);
     return whole.array();
   }
 
-  private static void fill(FileChannel channel, ByteBuffer into) throws IOException {
+  private static void readFully(FileChannel channel, ByteBuffer into) throws IOException {
     while (into.hasRemaining()) {
       if (channel.read(into) < 0) {
         throw new EngineException(Kind.CORRUPT, "the file ends inside a chunk", null);
@@ -244,7 +245,8 @@ final class CheckpointFiles {
       return;
     }
     // Rename first, so that a crash cannot leave a truncated file under the name of a complete one.
-    Path temporary = directory.resolve(file.getFileName().toString().replace(SUFFIX, TEMPORARY));
+    Path temporary =
+        directory.resolve(file.getFileName().toString().replace(SUFFIX, TEMPORARY_SUFFIX));
     disk.rename(file, temporary);
     disk.forceDirectory(directory);
     try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {

@@ -32,7 +32,7 @@ final class CheckpointWriter {
   private volatile Durable durable = new Durable(0, 0);
 
   /** Applied index of the second-newest file, or 0 until there is one. */
-  private volatile long olderIndex;
+  private volatile long fallbackIndex;
 
   private volatile @Nullable EngineException failure;
   private volatile boolean busy;
@@ -62,8 +62,8 @@ final class CheckpointWriter {
    * Returns the applied index of the second-newest file, which is the fallback if the newest is
    * corrupt.
    */
-  long olderIndex() {
-    return olderIndex;
+  long fallbackIndex() {
+    return fallbackIndex;
   }
 
   @Nullable EngineException failure() {
@@ -71,7 +71,7 @@ final class CheckpointWriter {
   }
 
   /** Whether a checkpoint has been requested or is being written. */
-  boolean busy() {
+  boolean isBusy() {
     return busy;
   }
 
@@ -129,11 +129,12 @@ final class CheckpointWriter {
     } catch (IOException e) {
       // For some I/O exceptions the message is just a file name, and only the class says what
       // happened.
-      boolean withoutReason = e instanceof FileSystemException named && named.getReason() == null;
-      String why = withoutReason ? e.toString() : e.getMessage();
+      boolean withoutReason =
+          e instanceof FileSystemException fileError && fileError.getReason() == null;
+      String reason = withoutReason ? e.toString() : e.getMessage();
       fail(
           new EngineException(
-              Kind.IO, "cannot write a snapshot file in " + files.directory() + ": " + why, e));
+              Kind.IO, "cannot write a snapshot file in " + files.directory() + ": " + reason, e));
     } catch (Throwable e) { // every failure must be reported before the thread exits
       fail(new EngineException(Kind.IO, "snapshot writer failed: " + e, e));
     }
@@ -157,7 +158,7 @@ final class CheckpointWriter {
       written = new Durable(snapshot.state().appliedIndex(), snapshot.root().committedBytes());
     }
     synchronized (lock) {
-      olderIndex = durable.appliedIndex;
+      fallbackIndex = durable.appliedIndex;
       durable = written;
       lock.notifyAll();
     }

@@ -68,7 +68,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
       Revision at, byte[] key, long createRevision, long version, long leaseId, byte[] payload) {
     advanceRevision(at);
     require(key.length > 0 && version > 0, "a put needs a key and a version");
-    if (engine.isOpening()) {
+    if (engine.isLoadingCheckpoint()) {
       append(LinkedRow.put(at, key, createRevision, version, leaseId, payload));
       return;
     }
@@ -88,7 +88,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   @Override
   public void delete(Revision at, byte[] key) {
     advanceRevision(at);
-    if (engine.isOpening()) {
+    if (engine.isLoadingCheckpoint()) {
       append(LinkedRow.tombstone(at, key));
       return;
     }
@@ -227,7 +227,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     require(
         compactRevision >= old.compactRevision() && compactRevision <= revision,
         "the compact revision decreased or exceeds the revision");
-    if (engine.isOpening() && appliedIndex > 0) {
+    if (engine.isLoadingCheckpoint() && appliedIndex > 0) {
       HistoryIndexer.index(history.window(), live, dead);
     }
     closed = true;
@@ -294,7 +294,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   }
 
   @Override
-  long newestMain() {
+  long newestMainRevision() {
     return Math.max(newest.main(), base.state().revision());
   }
 

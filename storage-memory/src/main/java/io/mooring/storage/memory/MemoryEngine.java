@@ -54,7 +54,7 @@ final class MemoryEngine implements MvccEngine {
 
   // Apply thread only.
   private boolean batchOpen;
-  private boolean opening;
+  private boolean loadingCheckpoint;
 
   private MemoryEngine(EngineConfig config, CheckpointFiles files) {
     this.config = config;
@@ -126,13 +126,13 @@ final class MemoryEngine implements MvccEngine {
   private static MemoryEngine load(EngineConfig config, CheckpointFiles files, Path file)
       throws IOException {
     MemoryEngine engine = new MemoryEngine(config, files);
-    engine.opening = true;
+    engine.loadingCheckpoint = true;
     try (TransferReader loader = TransferReader.into(engine)) {
       CheckpointFiles.read(file, loader);
     }
-    engine.opening = false;
+    engine.loadingCheckpoint = false;
     Root loaded = engine.root;
-    engine.reclaimer.allReclaimedBelow(loaded.state().compactRevision());
+    engine.reclaimer.markReclaimedBelow(loaded.state().compactRevision());
     engine.writer.start(
         new CheckpointWriter.Durable(loaded.state().appliedIndex(), loaded.committedBytes()));
     return engine;
@@ -155,7 +155,7 @@ final class MemoryEngine implements MvccEngine {
 
   @Override
   public long fallbackIndex() {
-    return writer.olderIndex();
+    return writer.fallbackIndex();
   }
 
   @Override
@@ -164,7 +164,7 @@ final class MemoryEngine implements MvccEngine {
     if (batchOpen) {
       throw new IllegalStateException("a batch is already open");
     }
-    if (!opening && heapUsed(root) > config.heapBytes() / PRESSURE_HEAP_DIVISOR) {
+    if (!loadingCheckpoint && heapUsed(root) > config.heapBytes() / PRESSURE_HEAP_DIVISOR) {
       // During log replay, batches are applied faster than the maintain() calls between them can
       // keep up.
       maintain();
@@ -178,8 +178,8 @@ final class MemoryEngine implements MvccEngine {
    * are inserted into the trees only by the final commit, which is the first with a nonzero applied
    * index.
    */
-  boolean isOpening() {
-    return opening;
+  boolean isLoadingCheckpoint() {
+    return loadingCheckpoint;
   }
 
   /** Publishes the root of a committed batch. */
@@ -188,7 +188,7 @@ final class MemoryEngine implements MvccEngine {
     root = next;
     batchOpen = false;
     if (next.epoch() != before) {
-      reclaimer.epochEnded(before);
+      reclaimer.onEpochEnded(before);
     }
     limitReplay(next);
   }
@@ -203,12 +203,12 @@ final class MemoryEngine implements MvccEngine {
     if (next.state().appliedIndex() == 0) {
       return; // the store is still being loaded, so there is no log to replay yet
     }
-    long bound = Math.max(config.maxBacklogBytes(), next.state().logicalBytes());
+    long maxReplayBytes = Math.max(config.maxBacklogBytes(), next.state().logicalBytes());
     CheckpointWriter.Durable durable = writer.durable();
     long bytesSinceCheckpoint = next.committedBytes() - durable.committedBytes();
-    if (bytesSinceCheckpoint > bound && !writer.busy()) {
+    if (bytesSinceCheckpoint > maxReplayBytes && !writer.isBusy()) {
       writer.request(next.state().appliedIndex());
-    } else if (bytesSinceCheckpoint > 2 * bound) {
+    } else if (bytesSinceCheckpoint > 2 * maxReplayBytes) {
       writer.await(durable.appliedIndex() + 1);
     }
   }
@@ -225,7 +225,7 @@ final class MemoryEngine implements MvccEngine {
 
   /** Opens a snapshot. The checkpoint writer may do this even while the engine is closing. */
   MemorySnapshot openSnapshot() {
-    return new MemorySnapshot(this, enter());
+    return new MemorySnapshot(this, enterEpoch());
   }
 
   /**
@@ -233,7 +233,7 @@ final class MemoryEngine implements MvccEngine {
    * and entering its epoch, that epoch may end with no readers. In that case it is no longer the
    * current epoch, and the loop retries.
    */
-  private Root enter() {
+  private Root enterEpoch() {
     while (true) {
       Root current = root;
       current.epoch().enter();
@@ -245,7 +245,7 @@ final class MemoryEngine implements MvccEngine {
     }
   }
 
-  void leave(Root entered) {
+  void leaveEpoch(Root entered) {
     entered.epoch().leave();
     openSnapshots.decrement();
   }
@@ -336,7 +336,7 @@ final class MemoryEngine implements MvccEngine {
     long index = durableIndex();
     return index == 0
         ? FileCheck.NONE
-        : files.check(index, () -> writer.busy() || durableIndex() != index);
+        : files.check(index, () -> writer.isBusy() || durableIndex() != index);
   }
 
   @Override

@@ -26,7 +26,7 @@ abstract class MemoryReader implements VersionReader {
   abstract MemoryEngine engine();
 
   /** Returns the highest main revision that this reader can see. */
-  abstract long newestMain();
+  abstract long newestMainRevision();
 
   abstract TreeReader<LinkedRow> live();
 
@@ -40,7 +40,7 @@ abstract class MemoryReader implements VersionReader {
   public final @Nullable Version get(byte[] key, long atRevision, boolean withPayload) {
     checkOpen();
     LinkedRow newest = live().get(key);
-    if (newest == null && atRevision < newestMain()) {
+    if (newest == null && atRevision < newestMainRevision()) {
       newest = dead().get(key);
     }
     LinkedRow found = LinkedRow.aliveAt(newest, atRevision);
@@ -54,7 +54,7 @@ abstract class MemoryReader implements VersionReader {
   public final VersionCursor range(byte[] from, byte @Nullable [] to, long atRevision) {
     checkOpen();
     TreeCursor<LinkedRow> liveRows = live().cursor(from, to);
-    return atRevision >= newestMain()
+    return atRevision >= newestMainRevision()
         ? new RowCursor.Newest(this, liveRows)
         : new RowCursor.Historical(this, liveRows, dead().cursor(from, to), atRevision);
   }
@@ -63,7 +63,7 @@ abstract class MemoryReader implements VersionReader {
   public final long count(byte[] from, byte @Nullable [] to, long atRevision) {
     checkOpen();
     long count = live().count(from, to);
-    if (atRevision >= newestMain()) {
+    if (atRevision >= newestMainRevision()) {
       return count;
     }
     // Undo the later creations and deletions, unless scanning the keys is cheaper.
@@ -98,15 +98,15 @@ abstract class MemoryReader implements VersionReader {
   @Override
   public final TableCursor tableScan(Table table, byte[] from, byte @Nullable [] to) {
     checkOpen();
-    return new Rows(this, table(table).cursor(from, to));
+    return new TreeTableCursor(this, table(table).cursor(from, to));
   }
 
-  private static final class Rows implements TableCursor {
+  private static final class TreeTableCursor implements TableCursor {
     private final MemoryReader reader;
     private final TreeCursor<byte[]> rows;
     private boolean exhausted;
 
-    Rows(MemoryReader reader, TreeCursor<byte[]> rows) {
+    TreeTableCursor(MemoryReader reader, TreeCursor<byte[]> rows) {
       this.reader = reader;
       this.rows = rows;
     }

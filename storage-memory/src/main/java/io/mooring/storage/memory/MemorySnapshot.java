@@ -45,7 +45,7 @@ final class MemorySnapshot extends MemoryReader implements Snapshot {
   }
 
   @Override
-  long newestMain() {
+  long newestMainRevision() {
     return root.state().revision();
   }
 
@@ -72,7 +72,7 @@ final class MemorySnapshot extends MemoryReader implements Snapshot {
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
-      engine.leave(root);
+      engine.leaveEpoch(root);
     }
   }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class Reclaimer {
 
   /** A slice takes a few milliseconds even if every row is a cache miss. */
-  private static final int SLICE_ROWS = 8_192;
+  private static final int ROWS_PER_SLICE = 8_192;
 
   private static final long NO_PASS = -1;
 
@@ -50,7 +50,7 @@ final class Reclaimer {
    * Called after the store was loaded from a file, which contains nothing below its compact
    * revision.
    */
-  void allReclaimedBelow(long compactRevision) {
+  void markReclaimedBelow(long compactRevision) {
     oldEpochs.clear();
     reclaimedRevision = compactRevision;
   }
@@ -65,7 +65,7 @@ final class Reclaimer {
   }
 
   /** Called after a root with a newer epoch has been published. */
-  void epochEnded(ReaderEpoch epoch) {
+  void onEpochEnded(ReaderEpoch epoch) {
     oldEpochs.add(epoch);
   }
 
@@ -90,7 +90,7 @@ final class Reclaimer {
     long freedRows = 0;
     long freedTombstones = 0;
     long freedTombstoneKeyBytes = 0;
-    int sliceEnd = Math.min(window.size(), position + SLICE_ROWS);
+    int sliceEnd = Math.min(window.size(), position + ROWS_PER_SLICE);
     boolean done = sliceEnd == window.size();
     while (position < sliceEnd) {
       LinkedRow row = window.at(position);

@@ -39,11 +39,11 @@ final class FileCompactor implements AutoCloseable {
 
   /**
    * A store is quiet after this many consecutive polls that each saw fewer than {@link
-   * #QUIET_BYTES} written.
+   * #QUIET_THRESHOLD_BYTES} written.
    */
-  static final int QUIET_POLLS = 3;
+  static final int REQUIRED_QUIET_POLLS = 3;
 
-  private static final long QUIET_BYTES = 256 << 10;
+  private static final long QUIET_THRESHOLD_BYTES = 256 << 10;
 
   /** The pause after a compaction, as a multiple of the compaction's duration. */
   private static final int PAUSE_FACTOR = 9;
@@ -57,7 +57,7 @@ final class FileCompactor implements AutoCloseable {
    */
   static final int MIN_TOMBSTONES = 1_000;
 
-  private static final long REWRITTEN_BYTES_PER_TOMBSTONE = 4 << 10;
+  private static final long MAX_REWRITE_BYTES_PER_TOMBSTONE = 4 << 10;
 
   /**
    * The files contain up to two copies of each live version, and a compaction step writes them
@@ -66,9 +66,10 @@ final class FileCompactor implements AutoCloseable {
   private static final int SPACE_PER_LIVE_BYTE = 4;
 
   /**
-   * The key of the only row in the default column family, which stores {@link #compactedAtBytes}.
+   * The key of the only row in the default column family, which stores {@link
+   * #reclaimedBytesAtLastCompaction}.
    */
-  private static final byte[] COMPACTED_AT = "compacted-at".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] COMPACTED_AT_KEY = "compacted-at".getBytes(StandardCharsets.US_ASCII);
 
   /**
    * The inputs to the compactor's decisions. The suppliers may be called on any thread.
@@ -112,7 +113,7 @@ final class FileCompactor implements AutoCloseable {
    * The value of {@link Usage#reclaimedBytes} when all files were last rewritten. Null until it has
    * been loaded.
    */
-  private @Nullable Long compactedAtBytes;
+  private @Nullable Long reclaimedBytesAtLastCompaction;
 
   private long polledReclaimedBytes;
   private long polledSequence;
@@ -134,11 +135,12 @@ final class FileCompactor implements AutoCloseable {
   void poll(Usage usage, LongSupplier clock) throws RocksDBException {
     long reclaimedBytes = usage.reclaimedBytes.getAsLong();
     pausePolls = Math.max(0, pausePolls - 1);
-    if (!isQuiet(reclaimedBytes) || pausePolls > 0) {
+    if (!checkQuiet(reclaimedBytes) || pausePolls > 0) {
       return;
     }
     long startNs = clock.getAsLong();
-    if (isFullCompactionWorthwhile(reclaimedBytes - compactedAtBytes(), usage) && hasSpace(usage)) {
+    if (isFullCompactionWorthwhile(reclaimedBytes - reclaimedBytesAtLastCompaction(), usage)
+        && hasSpace(usage)) {
       compactAll(reclaimedBytes);
     } else {
       for (Space space : Space.values()) {
@@ -164,13 +166,14 @@ final class FileCompactor implements AutoCloseable {
    * Records a poll and returns whether the store is quiet. It is not quiet while the engine is
    * removing history: that writes little data, but more deletes are about to follow.
    */
-  private boolean isQuiet(long reclaimedBytes) throws RocksDBException {
-    boolean quiet = takeWrittenBytes() < QUIET_BYTES && reclaimedBytes == polledReclaimedBytes;
-    quietPolls = quiet ? Math.min(QUIET_POLLS, quietPolls + 1) : 0;
+  private boolean checkQuiet(long reclaimedBytes) throws RocksDBException {
+    boolean quiet =
+        takeWrittenBytes() < QUIET_THRESHOLD_BYTES && reclaimedBytes == polledReclaimedBytes;
+    quietPolls = quiet ? Math.min(REQUIRED_QUIET_POLLS, quietPolls + 1) : 0;
     polledReclaimedBytes = reclaimedBytes;
-    boolean oldView = hasViewBefore(polledSequence);
+    boolean hasOldView = hasViewBefore(polledSequence);
     polledSequence = db.getLatestSequenceNumber();
-    return quietPolls == QUIET_POLLS && !oldView;
+    return quietPolls == REQUIRED_QUIET_POLLS && !hasOldView;
   }
 
   private synchronized long takeWrittenBytes() {
@@ -188,12 +191,12 @@ final class FileCompactor implements AutoCloseable {
     return oldest > 0 && oldest < sequence;
   }
 
-  private long compactedAtBytes() throws RocksDBException {
-    if (compactedAtBytes == null) {
-      byte[] stored = db.get(COMPACTED_AT);
-      compactedAtBytes = stored == null ? 0 : ByteBuffer.wrap(stored).getLong();
+  private long reclaimedBytesAtLastCompaction() throws RocksDBException {
+    if (reclaimedBytesAtLastCompaction == null) {
+      byte[] stored = db.get(COMPACTED_AT_KEY);
+      reclaimedBytesAtLastCompaction = stored == null ? 0 : ByteBuffer.wrap(stored).getLong();
     }
-    return compactedAtBytes;
+    return reclaimedBytesAtLastCompaction;
   }
 
   private boolean isFullCompactionWorthwhile(long reclaimedBytes, Usage usage) {
@@ -214,7 +217,7 @@ final class FileCompactor implements AutoCloseable {
     long storedBytes =
         db.getAggregatedLongProperty("rocksdb.live-sst-files-size")
             + db.getAggregatedLongProperty("rocksdb.size-all-mem-tables");
-    long stepBytes = Math.min(storedBytes, RocksSettings.COMPACTION_BYTES);
+    long stepBytes = Math.min(storedBytes, RocksSettings.MAX_COMPACTION_BYTES);
     long withMarginBytes = stepBytes + stepBytes / 8;
     return hasViewBefore(polledSequence)
         ? withMarginBytes
@@ -222,8 +225,8 @@ final class FileCompactor implements AutoCloseable {
   }
 
   private void compactAll(long reclaimedBytes) throws RocksDBException {
-    boolean complete = !hasViewBefore(polledSequence);
-    if (complete) {
+    boolean purgesAll = !hasViewBefore(polledSequence);
+    if (purgesAll) {
       synchronized (this) {
         tombstones.clear();
       }
@@ -231,11 +234,11 @@ final class FileCompactor implements AutoCloseable {
     for (Space space : Space.values()) {
       db.compactRange(store.family(space), null, null, options);
     }
-    if (complete && reclaimedBytes != compactedAtBytes()) {
+    if (purgesAll && reclaimedBytes != reclaimedBytesAtLastCompaction()) {
       // Persist this, so that after a restart the compactor still knows how much is left to purge.
       store.putDefault(
-          COMPACTED_AT, ByteBuffer.allocate(Long.BYTES).putLong(reclaimedBytes).array());
-      compactedAtBytes = reclaimedBytes;
+          COMPACTED_AT_KEY, ByteBuffer.allocate(Long.BYTES).putLong(reclaimedBytes).array());
+      reclaimedBytesAtLastCompaction = reclaimedBytes;
     }
   }
 
@@ -246,7 +249,7 @@ final class FileCompactor implements AutoCloseable {
     }
     if (deleted != null
         && deleted.count >= MIN_TOMBSTONES
-        && fileBytes(space, deleted) <= deleted.count * REWRITTEN_BYTES_PER_TOMBSTONE
+        && fileBytes(space, deleted) <= deleted.count * MAX_REWRITE_BYTES_PER_TOMBSTONE
         && hasSpace(usage)) {
       synchronized (this) {
         tombstones.remove(space);

@@ -23,13 +23,13 @@ import org.rocksdb.WriteBatch;
  */
 final class Flusher {
 
-  private static final long RETRY_FLUSH_NS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long FLUSH_RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final RocksDB db;
   private final List<ColumnFamilyHandle> families;
   private final RocksSettings settings;
   private final RocksErrors errors;
-  private final long flushBytes;
+  private final long flushThresholdBytes;
 
   /** Null for a read-only store. */
   private final @Nullable ManifestMark mark;
@@ -59,12 +59,12 @@ final class Flusher {
       RocksErrors errors,
       @Nullable ManifestMark mark,
       RefCount users,
-      long flushBytes) {
+      long flushThresholdBytes) {
     this.db = db;
     this.families = families;
     this.settings = settings;
     this.errors = errors;
-    this.flushBytes = flushBytes;
+    this.flushThresholdBytes = flushThresholdBytes;
     this.mark = mark;
     thread = new StoreThread("rocksdb-flush", users, errors);
     measure();
@@ -83,7 +83,7 @@ final class Flusher {
   /** Called by the writer thread after each write. */
   void onCommit(long sequence, long bytes) {
     newest = new Commit(newest.number + 1, sequence);
-    if (unflushedBytes.addAndGet(bytes) >= flushBytes) {
+    if (unflushedBytes.addAndGet(bytes) >= flushThresholdBytes) {
       startFlush();
     }
   }
@@ -150,7 +150,7 @@ final class Flusher {
     long lastWrite = db.getLatestSequenceNumber();
     db.flush(options, families);
     while (!isFlushed(db, lastWrite)) {
-      LockSupport.parkNanos(RETRY_FLUSH_NS);
+      LockSupport.parkNanos(FLUSH_RETRY_DELAY_NS);
       db.flush(options, families); // unlike just waiting, this throws if the store has failed
     }
   }
@@ -187,8 +187,8 @@ final class Flusher {
    * reveals it only to the next write, so this method issues an empty write.
    */
   private EngineException backgroundError() {
-    try (WriteBatch nothing = new WriteBatch()) {
-      db.write(settings.writeOptions(), nothing);
+    try (WriteBatch emptyBatch = new WriteBatch()) {
+      db.write(settings.writeOptions(), emptyBatch);
       return errors.noSpaceInBackground();
     } catch (RocksDBException e) {
       return errors.ofWrite("a background job failed", e);
@@ -211,7 +211,7 @@ final class Flusher {
           new Sizes(
               allocatedBytes,
               inUseBytes,
-              Math.min(allocatedBytes, RocksSettings.COMPACTION_BYTES),
+              Math.min(allocatedBytes, RocksSettings.MAX_COMPACTION_BYTES),
               settings.cacheUsageBytes());
       if (filesChanged && mark != null) {
         mark.update(db);

@@ -25,7 +25,7 @@ final class Level0Trigger {
 
   private final RocksStore store;
   private final LongAdder scanMarginBytes = new LongAdder();
-  private int files = RocksSettings.LEVEL0_COMPACTION_FILES;
+  private int triggerFiles = RocksSettings.LEVEL0_COMPACTION_FILES;
 
   Level0Trigger(RocksStore store) {
     this.store = store;
@@ -45,10 +45,10 @@ final class Level0Trigger {
   void poll() {
     long marginBytes = scanMarginBytes.sumThenReset();
     int targetFiles = marginBytes > 0 ? FILES_FOR_SCANS : RocksSettings.LEVEL0_COMPACTION_FILES;
-    if (Math.abs(marginBytes) < MIN_MARGIN_BYTES || targetFiles == files) {
+    if (Math.abs(marginBytes) < MIN_MARGIN_BYTES || targetFiles == triggerFiles) {
       return;
     }
-    files = targetFiles;
+    triggerFiles = targetFiles;
     try {
       store
           .db()

@@ -30,9 +30,9 @@ final class ManifestMark {
   /** RocksDB ignores a file with this name. */
   static final String FILE = "durable-manifest";
 
-  private static final String MANIFEST = "MANIFEST-";
-  private static final int CHECKED_BYTES = 2 * Long.BYTES;
-  private static final int BYTES = CHECKED_BYTES + Integer.BYTES;
+  private static final String MANIFEST_PREFIX = "MANIFEST-";
+  private static final int CHECKSUMMED_BYTES = 2 * Long.BYTES;
+  private static final int BYTES = CHECKSUMMED_BYTES + Integer.BYTES;
 
   private final Path directory;
 
@@ -52,7 +52,8 @@ final class ManifestMark {
     ByteBuffer mark = ByteBuffer.wrap(Files.readAllBytes(file));
     long number = mark.getLong();
     long durableBytes = mark.getLong();
-    Path manifest = directory.resolve(String.format(Locale.ROOT, "%s%06d", MANIFEST, number));
+    Path manifest =
+        directory.resolve(String.format(Locale.ROOT, "%s%06d", MANIFEST_PREFIX, number));
     if (Arrays.equals(mark.array(), encode(number, durableBytes))
         && Files.exists(manifest)
         && Files.size(manifest) < durableBytes) {
@@ -66,9 +67,9 @@ final class ManifestMark {
   void update(RocksDB db) throws RocksDBException {
     RocksDB.LiveFiles live = db.getLiveFiles(false);
     for (String name : live.files) {
-      int at = name.indexOf(MANIFEST);
+      int at = name.indexOf(MANIFEST_PREFIX);
       if (at >= 0) {
-        write(Long.parseLong(name.substring(at + MANIFEST.length())), live.manifestFileSize);
+        write(Long.parseLong(name.substring(at + MANIFEST_PREFIX.length())), live.manifestFileSize);
       }
     }
   }
@@ -85,7 +86,7 @@ final class ManifestMark {
   private static byte[] encode(long number, long durableBytes) {
     ByteBuffer mark = ByteBuffer.allocate(BYTES).putLong(number).putLong(durableBytes);
     CRC32C crc = new CRC32C();
-    crc.update(mark.array(), 0, CHECKED_BYTES);
+    crc.update(mark.array(), 0, CHECKSUMMED_BYTES);
     return mark.putInt((int) crc.getValue()).array();
   }
 }

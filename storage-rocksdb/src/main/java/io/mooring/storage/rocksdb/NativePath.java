@@ -27,7 +27,7 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
 
   /** Returns the native path for a directory, which no other thread may open during this call. */
   static NativePath of(Path directory) throws IOException {
-    if (survivesJni(directory.toString())) {
+    if (isJniSafe(directory.toString())) {
       return new NativePath(directory.toString(), null);
     }
     if (!ProcFs.AVAILABLE) {
@@ -55,16 +55,16 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
     Path real = directory.toRealPath();
     if (Objects.equals(working.getRoot(), real.getRoot())) {
       String name = Path.of(".").resolve(working.relativize(real)).toString();
-      if (survivesJni(name)) {
+      if (isJniSafe(name)) {
         return new NativePath(name, null);
       }
     }
     throw new IOException(UNENCODABLE);
   }
 
-  private static boolean survivesJni(String path) {
-    int highest = "UTF-8".equals(System.getProperty("sun.jnu.encoding")) ? 0xffff : 0x7f;
-    return path.codePoints().allMatch(character -> character <= highest);
+  private static boolean isJniSafe(String path) {
+    int maxCodePoint = "UTF-8".equals(System.getProperty("sun.jnu.encoding")) ? 0xffff : 0x7f;
+    return path.codePoints().allMatch(character -> character <= maxCodePoint);
   }
 
   private static Set<Path> descriptorsOf(Path directory) throws IOException {

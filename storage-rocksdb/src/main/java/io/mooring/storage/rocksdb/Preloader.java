@@ -37,7 +37,7 @@ final class Preloader {
   // Guarded by this.
   private long pausedUntilNs;
   private long loadedBytes;
-  private @Nullable Thread loading;
+  private @Nullable Thread loaderThread;
 
   /**
    * @param limitBytes nothing is read if the total size of the files exceeds this limit
@@ -63,9 +63,9 @@ final class Preloader {
    * be called on any thread.
    */
   synchronized void start() {
-    if (!closed && loading == null && clock.getAsLong() - pausedUntilNs >= 0) {
-      loading = Threads.daemon("rocksdb-preload", this::loadAll);
-      loading.start();
+    if (!closed && loaderThread == null && clock.getAsLong() - pausedUntilNs >= 0) {
+      loaderThread = Threads.daemon("rocksdb-preload", this::loadAll);
+      loaderThread.start();
     }
   }
 
@@ -81,7 +81,7 @@ final class Preloader {
     synchronized (this) {
       loadedBytes += bytes;
       pausedUntilNs = endNs + Math.max(MIN_PAUSE_NS, PAUSE_FACTOR * (endNs - startNs));
-      loading = null;
+      loaderThread = null;
     }
   }
 
@@ -102,7 +102,7 @@ final class Preloader {
   long awaitIdle() throws InterruptedException {
     Thread thread;
     synchronized (this) {
-      thread = loading;
+      thread = loaderThread;
     }
     if (thread != null) {
       thread.join();

@@ -33,11 +33,11 @@ final class RefCount {
 
   /** Removes a user: called once by the owner, and once for each successful {@link #tryRetain}. */
   void releaseReference() {
-    int left = count.decrementAndGet();
-    if (left < 0) {
+    int remaining = count.decrementAndGet();
+    if (remaining < 0) {
       throw new IllegalStateException("reference count is negative");
     }
-    if (left == 0) {
+    if (remaining == 0) {
       onLastRelease.run();
     }
   }

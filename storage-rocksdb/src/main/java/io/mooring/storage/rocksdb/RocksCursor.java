@@ -15,7 +15,7 @@ import org.rocksdb.Slice;
  */
 final class RocksCursor implements StoreCursor {
 
-  private static final int MISSING = -1;
+  private static final int NOT_READ = -1;
 
   private final RocksView view;
   private final RocksStore store;
@@ -26,8 +26,8 @@ final class RocksCursor implements StoreCursor {
   private boolean positioned;
   private boolean valid;
   private boolean closed;
-  private int keyBytes = MISSING;
-  private int valueBytes = MISSING;
+  private int keyBytes = NOT_READ;
+  private int valueBytes = NOT_READ;
 
   RocksCursor(
       RocksView view,
@@ -47,7 +47,7 @@ final class RocksCursor implements StoreCursor {
       boundedReadOptions = new ReadOptions(snapshot.readOptions()).setIterateUpperBound(end);
       iterator = store.iterator(space, boundedReadOptions);
     }
-    scratch = store.scratch().take();
+    scratch = store.scratchPool().acquire();
   }
 
   @Override
@@ -55,7 +55,7 @@ final class RocksCursor implements StoreCursor {
     checkOpen();
     positioned = true;
     iterator.seek(from);
-    return checkValid();
+    return updateValid();
   }
 
   @Override
@@ -64,22 +64,22 @@ final class RocksCursor implements StoreCursor {
     if (!positioned) {
       positioned = true;
       iterator.seekToFirst();
-      return checkValid();
+      return updateValid();
     }
     if (!valid) {
       return false;
     }
     iterator.next();
-    return checkValid();
+    return updateValid();
   }
 
   /**
    * Updates the cursor's state after the iterator has moved. An iterator that hits a corrupt block
    * simply appears to be at its end, so its status must be checked.
    */
-  private boolean checkValid() {
-    keyBytes = MISSING;
-    valueBytes = MISSING;
+  private boolean updateValid() {
+    keyBytes = NOT_READ;
+    valueBytes = NOT_READ;
     valid = iterator.isValid();
     if (!valid) {
       try {
@@ -94,10 +94,10 @@ final class RocksCursor implements StoreCursor {
   @Override
   public ByteBuffer key() {
     checkPositioned();
-    if (keyBytes == MISSING) {
+    if (keyBytes == NOT_READ) {
       keyBytes = iterator.key(scratch.key().clear());
       if (!scratch.key().fits(keyBytes)) {
-        iterator.key(scratch.key().large(keyBytes));
+        iterator.key(scratch.key().heapArray(keyBytes));
       }
     }
     return scratch.key().readOnly(keyBytes);
@@ -106,10 +106,10 @@ final class RocksCursor implements StoreCursor {
   @Override
   public ByteBuffer value() {
     checkPositioned();
-    if (valueBytes == MISSING) {
+    if (valueBytes == NOT_READ) {
       valueBytes = iterator.value(scratch.value().clear());
       if (!scratch.value().fits(valueBytes)) {
-        iterator.value(scratch.value().large(valueBytes));
+        iterator.value(scratch.value().heapArray(valueBytes));
       }
     }
     return scratch.value().readOnly(valueBytes);
@@ -141,7 +141,7 @@ final class RocksCursor implements StoreCursor {
     if (end != null) {
       end.close();
     }
-    store.scratch().giveBack(scratch);
-    view.closed(this);
+    store.scratchPool().release(scratch);
+    view.onCursorClosed(this);
   }
 }

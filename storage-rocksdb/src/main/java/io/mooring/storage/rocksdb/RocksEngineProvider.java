@@ -18,7 +18,7 @@ public final class RocksEngineProvider implements EngineProvider {
   private static final int FORMAT_VERSION = 1;
 
   /** The heap caches get 1/4 of the configured cache size, and RocksDB gets 3/8. */
-  private static final int HEAP_CACHE_DIVISOR = 4;
+  private static final int CACHE_BUDGET_DIVISOR = 4;
 
   /**
    * Caps the heap caches at 1/16 of the heap, because a member with a small heap reserves no more
@@ -37,7 +37,7 @@ public final class RocksEngineProvider implements EngineProvider {
    * A larger overlay would use more memory without saving time, because the memtable also sorts
    * rows.
    */
-  private static final long OVERLAY_BYTES = 16L << 20;
+  private static final long MAX_OVERLAY_BYTES = 16L << 20;
 
   /**
    * A flush starts once half of the backlog limit has been written, so that commits do not have to
@@ -68,13 +68,13 @@ public final class RocksEngineProvider implements EngineProvider {
 
   @Override
   public int maxOpenFiles() {
-    return RocksSettings.openFiles();
+    return RocksSettings.maxOpenFiles();
   }
 
   @Override
   public MvccEngine open(EngineConfig config) {
-    long flushBytes = config.maxBacklogBytes() / FLUSH_DIVISOR;
-    RocksStore store = RocksStore.open(config.directory(), tuning(config), flushBytes);
+    long flushThresholdBytes = config.maxBacklogBytes() / FLUSH_DIVISOR;
+    RocksStore store = RocksStore.open(config.directory(), tuning(config), flushThresholdBytes);
     OrderedEngine engine =
         OrderedEngine.open(NAME, config, profile(config), ValueLayout.of(config), store);
     store.compactWhenQuiet(usage(engine, config));
@@ -89,16 +89,16 @@ public final class RocksEngineProvider implements EngineProvider {
   }
 
   private static OrderedProfile profile(EngineConfig config) {
-    long heapBytes = config.cacheBytes() / HEAP_CACHE_DIVISOR;
+    long heapCacheBytes = config.cacheBytes() / CACHE_BUDGET_DIVISOR;
     return OrderedProfile.lazy(
         config
             .option(OrderedProfile.CACHE_BYTES)
-            .orElse(Math.min(heapBytes, config.heapBytes() / CACHE_HEAP_DIVISOR)),
-        Math.min(OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_DIVISOR));
+            .orElse(Math.min(heapCacheBytes, config.heapBytes() / CACHE_HEAP_DIVISOR)),
+        Math.min(MAX_OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_DIVISOR));
   }
 
   private static RocksTuning tuning(EngineConfig config) {
-    long otherBytes = config.cacheBytes() - config.cacheBytes() / HEAP_CACHE_DIVISOR;
+    long otherBytes = config.cacheBytes() - config.cacheBytes() / CACHE_BUDGET_DIVISOR;
     return RocksTuning.of(Math.max(RocksTuning.MIN_CACHE_BYTES, otherBytes / 2)).with(config);
   }
 

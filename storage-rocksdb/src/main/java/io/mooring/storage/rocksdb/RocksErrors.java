@@ -63,9 +63,9 @@ final class RocksErrors {
    * Returns the exception for a directory with missing or truncated files, which RocksDB might
    * otherwise open as a new store or in an older state.
    */
-  EngineException incomplete(String fault) {
+  EngineException incomplete(String detail) {
 
-    return new EngineException(Kind.CORRUPT, "RocksDB in " + directory + ": " + fault, null);
+    return new EngineException(Kind.CORRUPT, "RocksDB in " + directory + ": " + detail, null);
   }
 
   /**

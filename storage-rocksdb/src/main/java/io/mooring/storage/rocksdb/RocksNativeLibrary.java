@@ -38,16 +38,17 @@ final class RocksNativeLibrary {
       loadFrom(store);
       loaded = true;
     } else {
-      loadUnder(System.getProperty("java.io.tmpdir"));
+      loadFromTemporaryDirectoryIn(System.getProperty("java.io.tmpdir"));
     }
   }
 
   /** Like {@link #load}, for a store whose directory must not be modified. */
   static synchronized void loadOutsideStore() {
-    loadUnder(System.getProperty(DIRECTORY_PROPERTY, System.getProperty("java.io.tmpdir")));
+    loadFromTemporaryDirectoryIn(
+        System.getProperty(DIRECTORY_PROPERTY, System.getProperty("java.io.tmpdir")));
   }
 
-  private static void loadUnder(String parent) {
+  private static void loadFromTemporaryDirectoryIn(String parent) {
     if (!loaded) {
       try (TemporaryDirectory directory =
           TemporaryDirectory.create(Path.of(parent), "mooring-rocksdb-")) {
@@ -55,7 +56,7 @@ final class RocksNativeLibrary {
       } catch (IOException e) {
         // If the directory could not be created, let the binding report the error. If the directory
         // could not be deleted, a later startup removes it.
-        loadFromTemporaryDirectory();
+        loadFromDefaultLocation();
       }
     }
     loaded = true;
@@ -67,13 +68,13 @@ final class RocksNativeLibrary {
     } catch (IOException | LinkageError | RuntimeException e) {
       // This happens on a file system that is mounted noexec, for example. The temporary directory
       // may still work.
-      loadFromTemporaryDirectory();
+      loadFromDefaultLocation();
     } finally {
-      deleteUnpacked(directory);
+      deleteExtracted(directory);
     }
   }
 
-  private static void loadFromTemporaryDirectory() {
+  private static void loadFromDefaultLocation() {
     try {
       RocksDB.loadLibrary();
     } catch (LinkageError | RuntimeException e) {
@@ -81,7 +82,7 @@ final class RocksNativeLibrary {
     }
   }
 
-  private static void deleteUnpacked(Path directory) {
+  private static void deleteExtracted(Path directory) {
     try (var files = Files.newDirectoryStream(directory, FILE_PREFIX + "*")) {
       for (Path file : files) {
         Files.deleteIfExists(file);

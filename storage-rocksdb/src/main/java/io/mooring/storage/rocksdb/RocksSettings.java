@@ -43,7 +43,7 @@ final class RocksSettings implements AutoCloseable {
   private static final int BLOCK_BYTES = 4 << 10;
 
   /** A search within a block ends with a linear scan of at most this many rows. */
-  private static final int RESTART_ROWS = 8;
+  private static final int RESTART_INTERVAL_ROWS = 8;
 
   /**
    * Fraction of a memtable used for a Bloom filter, which lets most reads skip searching the
@@ -82,16 +82,16 @@ final class RocksSettings implements AutoCloseable {
    * With separate values, level 0 of {@code latest} holds about 15 MB, and compacting it must not
    * rewrite much more than that.
    */
-  private static final long KEYS_LEVEL_BASE_BYTES = 48 * MIB;
+  private static final long LATEST_LEVEL_BASE_BYTES = 48 * MIB;
 
-  private static final int KEYS_LEVEL_RATIO = 5;
+  private static final int LATEST_LEVEL_MULTIPLIER = 5;
   private static final long TARGET_FILE_BYTES = 32 * MIB;
 
   /**
    * How much a compaction may write before it deletes its inputs: eight flushes plus the first
    * level.
    */
-  static final long COMPACTION_BYTES = 768 * MIB;
+  static final long MAX_COMPACTION_BYTES = 768 * MIB;
 
   /** Enough for 512 GiB. Reading from a file that is not open costs several disk reads. */
   private static final int MAX_OPEN_FILES = 16_384;
@@ -177,13 +177,13 @@ final class RocksSettings implements AutoCloseable {
 
   private static void configureResources(
       DBOptions options, int backgroundJobs, WriteBufferManager buffers) {
-    int openFiles = openFiles();
-    int shards = Math.max(1, openFiles / MIN_SHARD_FILES);
+    int maxOpenFiles = maxOpenFiles();
+    int shards = Math.max(1, maxOpenFiles / MIN_SHARD_FILES);
     options
         .setMaxBackgroundJobs(backgroundJobs)
         .setWriteBufferManager(buffers)
         .setAllowConcurrentMemtableWrite(false) // there is only one writer
-        .setMaxOpenFiles(openFiles)
+        .setMaxOpenFiles(maxOpenFiles)
         .setTableCacheNumshardbits(Integer.numberOfTrailingZeros(Integer.highestOneBit(shards)))
         .setSkipStatsUpdateOnDbOpen(true)
         // Preallocating each new file at its maximum size could fill a small disk.
@@ -197,15 +197,15 @@ final class RocksSettings implements AutoCloseable {
   }
 
   /** Returns the number of files that one store in this process may keep open. */
-  static int openFiles() {
-    return openFiles(processFileLimit());
+  static int maxOpenFiles() {
+    return maxOpenFiles(processFileLimit());
   }
 
   /**
-   * Like {@link #openFiles()}, for a given process limit. A negative limit means that there is
+   * Like {@link #maxOpenFiles()}, for a given process limit. A negative limit means that there is
    * none.
    */
-  static int openFiles(long processLimit) {
+  static int maxOpenFiles(long processLimit) {
     return processLimit < 0
         ? MAX_OPEN_FILES
         : (int)
@@ -225,7 +225,7 @@ final class RocksSettings implements AutoCloseable {
             .setBlockSize(BLOCK_BYTES)
             .setFormatVersion(BLOCK_FORMAT_VERSION)
             .setUniformCvThreshold(NO_UNIFORM_BLOCKS)
-            .setBlockRestartInterval(RESTART_ROWS);
+            .setBlockRestartInterval(RESTART_INTERVAL_ROWS);
     if (space == Space.HISTORY) {
       // Rely on the OS page cache. History blocks are seldom read twice and would evict the keys
       // from the block cache.
@@ -246,7 +246,7 @@ final class RocksSettings implements AutoCloseable {
         .setLevel0StopWritesTrigger(LEVEL0_STOP_FILES)
         .setMaxBytesForLevelBase(LEVEL_BASE_BYTES)
         .setTargetFileSizeBase(TARGET_FILE_BYTES)
-        .setMaxCompactionBytes(COMPACTION_BYTES)
+        .setMaxCompactionBytes(MAX_COMPACTION_BYTES)
         .setLevelCompactionDynamicLevelBytes(true)
         .setForceConsistencyChecks(true);
     if (space == Space.LATEST || space == Space.HISTORY) {
@@ -257,8 +257,8 @@ final class RocksSettings implements AutoCloseable {
     if (space == Space.LATEST) {
       // Don't compress the upper levels, which hold a fifth of the data and are soon rewritten.
       options
-          .setMaxBytesForLevelBase(KEYS_LEVEL_BASE_BYTES)
-          .setMaxBytesForLevelMultiplier(KEYS_LEVEL_RATIO)
+          .setMaxBytesForLevelBase(LATEST_LEVEL_BASE_BYTES)
+          .setMaxBytesForLevelMultiplier(LATEST_LEVEL_MULTIPLIER)
           .setCompressionType(CompressionType.NO_COMPRESSION)
           .setBottommostCompressionType(compression);
     }

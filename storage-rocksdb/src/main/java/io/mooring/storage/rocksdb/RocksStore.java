@@ -50,7 +50,7 @@ final class RocksStore implements OrderedStore {
   private final List<ColumnFamilyHandle> handles;
   private final ColumnFamilyHandle[] families = new ColumnFamilyHandle[Space.values().length];
   private final ReadOptions latestReadOptions = new ReadOptions().setVerifyChecksums(true);
-  private final ScratchPool scratch = new ScratchPool();
+  private final ScratchPool scratchPool = new ScratchPool();
   private final NativePath path;
   private final Flusher flusher;
   private final FileCompactor compactor;
@@ -60,8 +60,8 @@ final class RocksStore implements OrderedStore {
   private final long closeWaitMs;
 
   private final CountDownLatch released = new CountDownLatch(1);
-  private final RefCount users = new RefCount(this::release);
-  private final AtomicReference<@Nullable SharedSnapshot> shared = new AtomicReference<>();
+  private final RefCount users = new RefCount(this::freeNativeResources);
+  private final AtomicReference<@Nullable SharedSnapshot> sharedSnapshot = new AtomicReference<>();
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /** Number of commits. Written only by the writer thread, after a batch has become visible. */
@@ -76,7 +76,7 @@ final class RocksStore implements OrderedStore {
       RocksDB db,
       List<ColumnFamilyHandle> handles,
       Preloader preloader,
-      long flushBytes,
+      long flushThresholdBytes,
       long closeWaitMs,
       boolean readOnly) {
     this.path = path;
@@ -89,7 +89,7 @@ final class RocksStore implements OrderedStore {
       families[space.ordinal()] = handles.get(1 + space.ordinal());
     }
     ManifestMark mark = readOnly ? null : new ManifestMark(directory);
-    flusher = new Flusher(db, handles, settings, errors, mark, users, flushBytes);
+    flusher = new Flusher(db, handles, settings, errors, mark, users, flushThresholdBytes);
     compactor = new FileCompactor(this);
     compactorThread = new StoreThread("rocksdb-compact", users, errors);
     this.closeWaitMs = closeWaitMs;
@@ -98,19 +98,20 @@ final class RocksStore implements OrderedStore {
   /**
    * Opens or creates the database in a directory.
    *
-   * @param flushBytes the number of written bytes that triggers a flush
+   * @param flushThresholdBytes the number of written bytes that triggers a flush
    */
-  static RocksStore open(Path directory, RocksTuning tuning, long flushBytes) {
-    return open(directory, tuning, flushBytes, CLOSE_WAIT_MS);
+  static RocksStore open(Path directory, RocksTuning tuning, long flushThresholdBytes) {
+    return open(directory, tuning, flushThresholdBytes, CLOSE_WAIT_MS);
   }
 
   /**
    * Like {@link #open(Path, RocksTuning, long)}, but also sets how long {@link #close()} waits for
    * open views.
    */
-  static RocksStore open(Path directory, RocksTuning tuning, long flushBytes, long closeWaitMs) {
+  static RocksStore open(
+      Path directory, RocksTuning tuning, long flushThresholdBytes, long closeWaitMs) {
     RocksNativeLibrary.load(directory);
-    return open(directory, tuning, flushBytes, closeWaitMs, false);
+    return open(directory, tuning, flushThresholdBytes, closeWaitMs, false);
   }
 
   /**
@@ -130,7 +131,11 @@ final class RocksStore implements OrderedStore {
   }
 
   private static RocksStore open(
-      Path directory, RocksTuning tuning, long flushBytes, long closeWaitMs, boolean readOnly) {
+      Path directory,
+      RocksTuning tuning,
+      long flushThresholdBytes,
+      long closeWaitMs,
+      boolean readOnly) {
     RocksErrors errors = new RocksErrors(directory);
     boolean create;
     NativePath path;
@@ -163,7 +168,15 @@ final class RocksStore implements OrderedStore {
               directory, tuning.mmapReads() ? Preloader::halfOfMemory : () -> 0, System::nanoTime);
       RocksStore store =
           new RocksStore(
-              directory, path, settings, db, handles, preloader, flushBytes, closeWaitMs, readOnly);
+              directory,
+              path,
+              settings,
+              db,
+              handles,
+              preloader,
+              flushThresholdBytes,
+              closeWaitMs,
+              readOnly);
       store.checkTableFiles(directory);
       return store;
     } catch (RocksDBException e) {
@@ -232,9 +245,9 @@ final class RocksStore implements OrderedStore {
             level0.poll();
             compactor.poll(usage, System::nanoTime);
           } catch (RocksDBException e) {
-            compactionFailed(errors.ofWrite("cannot compact", e));
+            reportCompactionFailure(errors.ofWrite("cannot compact", e));
           } catch (RuntimeException | Error e) {
-            compactionFailed(errors.unexpected(e));
+            reportCompactionFailure(errors.unexpected(e));
           }
         });
   }
@@ -242,7 +255,7 @@ final class RocksStore implements OrderedStore {
   /**
    * Reports a compaction failure, unless the compaction was canceled because the store is closing.
    */
-  private EngineException compactionFailed(EngineException fault) {
+  private EngineException reportCompactionFailure(EngineException fault) {
     if (isClosed()) {
       return errors.closed();
     }
@@ -296,10 +309,10 @@ final class RocksStore implements OrderedStore {
    * rows.
    */
   private void releaseSharedSnapshot() {
-    releaseSnapshot(shared.getAndSet(null));
+    releaseSnapshot(sharedSnapshot.getAndSet(null));
   }
 
-  void txnClosed() {
+  void onTxnClosed() {
     users.releaseReference();
   }
 
@@ -312,7 +325,7 @@ final class RocksStore implements OrderedStore {
   @Override
   public StoreView view() {
     while (true) {
-      SharedSnapshot snapshot = shared.get();
+      SharedSnapshot snapshot = sharedSnapshot.get();
       if (snapshot == null || snapshot.commits() != commits) {
         replaceSharedSnapshot(snapshot);
       } else if (snapshot.tryRetain()) {
@@ -329,13 +342,13 @@ final class RocksStore implements OrderedStore {
   private void replaceSharedSnapshot(@Nullable SharedSnapshot old) {
     retain();
     SharedSnapshot created = new SharedSnapshot(db, users, commits);
-    if (!shared.compareAndSet(old, created)) {
+    if (!sharedSnapshot.compareAndSet(old, created)) {
       created.releaseReference(); // another thread won the race
       return;
     }
     releaseSnapshot(old);
     if (isClosed()) {
-      releaseSnapshot(shared.getAndSet(null));
+      releaseSnapshot(sharedSnapshot.getAndSet(null));
     }
   }
 
@@ -368,12 +381,12 @@ final class RocksStore implements OrderedStore {
     ScratchPool.Scratch value = scratch.value();
     try {
       // RocksJava signals a missing key with a C++ exception, which costs more than the lookup.
-      if (space == Space.DEAD && !db.keyMayExist(family, options, scratch.key().filledWith(key))) {
+      if (space == Space.DEAD && !db.keyMayExist(family, options, scratch.key().fill(key))) {
         return null;
       }
-      int bytes = db.get(family, options, scratch.key().filledWith(key), value.clear());
+      int bytes = db.get(family, options, scratch.key().fill(key), value.clear());
       if (!value.fits(bytes)) {
-        db.get(family, options, key, value.large(bytes));
+        db.get(family, options, key, value.heapArray(bytes));
       }
       return bytes == RocksDB.NOT_FOUND ? null : value.readOnly(bytes);
     } catch (RocksDBException e) {
@@ -414,8 +427,8 @@ final class RocksStore implements OrderedStore {
     return latestReadOptions;
   }
 
-  ScratchPool scratch() {
-    return scratch;
+  ScratchPool scratchPool() {
+    return scratchPool;
   }
 
   RocksErrors errors() {
@@ -451,7 +464,7 @@ final class RocksStore implements OrderedStore {
           try {
             compactor.compactNow(currentUsage);
           } catch (RocksDBException e) {
-            throw compactionFailed(errors.ofWrite("cannot compact", e));
+            throw reportCompactionFailure(errors.ofWrite("cannot compact", e));
           }
         });
     flusher.refreshSizes();
@@ -508,7 +521,7 @@ final class RocksStore implements OrderedStore {
     compactor.cancel();
     compactorThread.close();
     flusher.close(flush);
-    releaseSnapshot(shared.getAndSet(null));
+    releaseSnapshot(sharedSnapshot.getAndSet(null));
     users.releaseReference();
     try {
       released.await(closeWaitMs, TimeUnit.MILLISECONDS);
@@ -522,7 +535,7 @@ final class RocksStore implements OrderedStore {
    * Called when the last user has left. Closes the handles before the database, and the database
    * before its options.
    */
-  private void release() {
+  private void freeNativeResources() {
     latestReadOptions.close();
     handles.forEach(ColumnFamilyHandle::close);
     db.close();

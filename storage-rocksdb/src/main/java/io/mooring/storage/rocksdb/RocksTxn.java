@@ -16,7 +16,7 @@ final class RocksTxn implements StoreTxn {
   private final RocksStore store;
   private final WriteBatch batch = new WriteBatch();
   private final ScratchPool.Pair scratch;
-  private final ScratchPool.Scratch key;
+  private final ScratchPool.Scratch keyBuffer;
   private final Map<Space, Tombstones> deleted = new EnumMap<>(Space.class);
   private boolean closed;
 
@@ -25,16 +25,16 @@ final class RocksTxn implements StoreTxn {
    */
   RocksTxn(RocksStore store) {
     this.store = store;
-    scratch = store.scratch().take();
-    key = scratch.key();
+    scratch = store.scratchPool().acquire();
+    keyBuffer = scratch.key();
   }
 
   @Override
   public void put(Space space, byte[] key, ByteBuffer value) {
     checkOpen();
     try {
-      if (this.key.fits(key.length)) {
-        batch.put(store.family(space), this.key.filledWith(key), value);
+      if (this.keyBuffer.fits(key.length)) {
+        batch.put(store.family(space), this.keyBuffer.fill(key), value);
       } else {
         byte[] copy = new byte[value.remaining()];
         value.get(copy);
@@ -58,8 +58,8 @@ final class RocksTxn implements StoreTxn {
     } catch (RocksDBException e) {
       throw store.errors().ofWrite("cannot delete", e);
     }
-    byte[] kept = key.clone();
-    deleted.merge(space, new Tombstones(1, kept, kept), Tombstones::plus);
+    byte[] keyCopy = key.clone();
+    deleted.merge(space, new Tombstones(1, keyCopy, keyCopy), Tombstones::plus);
   }
 
   @Override
@@ -98,7 +98,7 @@ final class RocksTxn implements StoreTxn {
     }
     closed = true;
     batch.close();
-    store.scratch().giveBack(scratch);
-    store.txnClosed();
+    store.scratchPool().release(scratch);
+    store.onTxnClosed();
   }
 }

@@ -30,7 +30,7 @@ final class RocksView implements StoreView {
   public @Nullable ByteBuffer get(Space space, byte[] key) {
     checkOpen();
     if (scratch == null) {
-      scratch = store.scratch().take();
+      scratch = store.scratchPool().acquire();
     }
     return store.get(space, snapshot.readOptions(), key, scratch);
   }
@@ -58,7 +58,7 @@ final class RocksView implements StoreView {
   }
 
   /** Called by a cursor when it is closed. */
-  void closed(RocksCursor cursor) {
+  void onCursorClosed(RocksCursor cursor) {
     cursors.remove(cursor);
   }
 
@@ -81,7 +81,7 @@ final class RocksView implements StoreView {
       cursors.get(i).close();
     }
     if (scratch != null) {
-      store.scratch().giveBack(scratch);
+      store.scratchPool().release(scratch);
     }
     snapshot.releaseReference();
   }

@@ -21,15 +21,15 @@ final class ScratchPool {
   /** One buffer for keys and one for values. */
   record Pair(Scratch key, Scratch value) {}
 
-  /** Returns a pair for the caller's exclusive use until it calls {@link #giveBack}. */
-  Pair take() {
+  /** Returns a pair for the caller's exclusive use until it calls {@link #release}. */
+  Pair acquire() {
     @Nullable Pair pair = free.poll();
     return pair != null ? pair : new Pair(new Scratch(KEY_BYTES), new Scratch(VALUE_BYTES));
   }
 
-  void giveBack(Pair pair) {
-    pair.key.large = null;
-    pair.value.large = null;
+  void release(Pair pair) {
+    pair.key.heapArray = null;
+    pair.value.heapArray = null;
     free.push(pair);
   }
 
@@ -38,7 +38,7 @@ final class ScratchPool {
 
     private final ByteBuffer direct;
     private final ByteBuffer directView;
-    private byte @Nullable [] large;
+    private byte @Nullable [] heapArray;
 
     Scratch(int capacity) {
       direct = ByteBuffer.allocateDirect(capacity);
@@ -59,18 +59,18 @@ final class ScratchPool {
      * Copies a key into the direct buffer and returns it, ready for RocksDB to read. The key must
      * {@linkplain #fits fit}.
      */
-    ByteBuffer filledWith(byte[] bytes) {
+    ByteBuffer fill(byte[] bytes) {
       return clear().put(bytes).flip();
     }
 
     /**
      * Returns an array of at least this size, for content that does not fit in the direct buffer.
      */
-    byte[] large(int bytes) {
-      if (large == null || large.length < bytes) {
-        large = new byte[bytes];
+    byte[] heapArray(int bytes) {
+      if (heapArray == null || heapArray.length < bytes) {
+        heapArray = new byte[bytes];
       }
-      return large;
+      return heapArray;
     }
 
     /**
@@ -80,7 +80,7 @@ final class ScratchPool {
     ByteBuffer readOnly(int bytes) {
       return fits(bytes)
           ? directView.limit(bytes).position(0)
-          : ByteBuffer.wrap(large(bytes), 0, bytes).asReadOnlyBuffer();
+          : ByteBuffer.wrap(heapArray(bytes), 0, bytes).asReadOnlyBuffer();
     }
   }
 }

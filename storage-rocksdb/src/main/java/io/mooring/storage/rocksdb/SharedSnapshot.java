@@ -17,7 +17,7 @@ final class SharedSnapshot {
   private final Snapshot snapshot;
   private final ReadOptions readOptions;
 
-  private final RefCount users = new RefCount(this::release);
+  private final RefCount users = new RefCount(this::freeNativeResources);
   private final long commits;
 
   /**
@@ -53,7 +53,7 @@ final class SharedSnapshot {
     return readOptions;
   }
 
-  private void release() {
+  private void freeNativeResources() {
 
     readOptions.close();
     db.releaseSnapshot(snapshot);

@@ -17,32 +17,32 @@ final class StoreThread {
   private static final int CLOSE_WAIT_SECONDS = 30;
 
   private final RocksErrors errors;
-  private final ScheduledThreadPoolExecutor thread;
+  private final ScheduledThreadPoolExecutor executor;
 
   StoreThread(String name, RefCount users, RocksErrors errors) {
     if (!users.tryRetain()) {
       throw new IllegalStateException("the database was released before " + name + " started");
     }
     this.errors = errors;
-    thread =
+    executor =
         new ScheduledThreadPoolExecutor(1, task -> new Thread(task, name)) {
           @Override
           protected void terminated() {
             users.releaseReference();
           }
         };
-    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   /** Runs a task once per second. The task must not throw. */
   void scheduleEverySecond(Runnable task) {
-    var unused = thread.scheduleWithFixedDelay(task, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
+    var unused = executor.scheduleWithFixedDelay(task, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
   }
 
   /** Queues a task, which must not throw. Has no effect after {@link #close}. */
   void execute(Runnable task) {
     try {
-      thread.execute(task);
+      executor.execute(task);
     } catch (RejectedExecutionException e) {
       // The store is closing.
     }
@@ -53,7 +53,7 @@ final class StoreThread {
    */
   void runAndWait(Runnable task) {
     try {
-      thread.submit(task).get();
+      executor.submit(task).get();
     } catch (RejectedExecutionException | CancellationException e) {
       throw errors.closed();
     } catch (InterruptedException e) {
@@ -66,9 +66,9 @@ final class StoreThread {
 
   /** Stops the thread once the queued tasks have run. Waits a limited time. */
   void close() {
-    thread.shutdown();
+    executor.shutdown();
     try {
-      thread.awaitTermination(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS);
+      executor.awaitTermination(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

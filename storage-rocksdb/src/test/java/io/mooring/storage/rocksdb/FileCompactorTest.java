@@ -124,7 +124,7 @@ class FileCompactorTest {
   @Test
   void aBusyStoreIsLeftToRocksDb() throws RocksDBException {
     putDeleteAndCompact(KEYS, VALUE_BYTES);
-    for (int i = 0; i <= FileCompactor.QUIET_POLLS; i++) {
+    for (int i = 0; i <= FileCompactor.REQUIRED_QUIET_POLLS; i++) {
       put("/busy" + i, 1, 300_000);
       store.compactor().poll(usage, () -> 0);
     }
@@ -134,7 +134,7 @@ class FileCompactorTest {
   @Test
   void occasionalWritesDoNotPutItOff() throws RocksDBException {
     putDeleteAndCompact(KEYS, VALUE_BYTES);
-    for (int i = 0; i <= FileCompactor.QUIET_POLLS; i++) {
+    for (int i = 0; i <= FileCompactor.REQUIRED_QUIET_POLLS; i++) {
       put("/occasional" + i, 1, 100);
       store.compactor().poll(usage, () -> 0);
     }
@@ -260,7 +260,7 @@ class FileCompactorTest {
   }
 
   private void beQuiet() throws RocksDBException {
-    for (int i = 0; i <= FileCompactor.QUIET_POLLS; i++) {
+    for (int i = 0; i <= FileCompactor.REQUIRED_QUIET_POLLS; i++) {
       store.compactor().poll(usage, () -> 0);
     }
   }

@@ -705,9 +705,9 @@ class RocksStoreTest {
 
   @Test
   void openFilesFollowTheLimitOfTheProcess() {
-    assertThat(RocksSettings.openFiles(1_024)).isEqualTo(128);
-    assertThat(RocksSettings.openFiles(100)).as("what RocksDB takes anyway").isEqualTo(20);
-    assertThat(RocksSettings.openFiles(1 << 20)).isEqualTo(16_384);
-    assertThat(RocksSettings.openFiles(-1)).isEqualTo(16_384);
+    assertThat(RocksSettings.maxOpenFiles(1_024)).isEqualTo(128);
+    assertThat(RocksSettings.maxOpenFiles(100)).as("what RocksDB takes anyway").isEqualTo(20);
+    assertThat(RocksSettings.maxOpenFiles(1 << 20)).isEqualTo(16_384);
+    assertThat(RocksSettings.maxOpenFiles(-1)).isEqualTo(16_384);
   }
 }

@@ -52,7 +52,7 @@ public final class CommittedLog {
   }
 
   /** Returns the change that a revision made to an object, or null if it made none. */
-  @Nullable Change at(String object, long revision) {
+  @Nullable Change changeAt(String object, long revision) {
     List<Change> all = byObject.getOrDefault(object, List.of());
     int count = countUpTo(all, revision);
     return count > 0 && all.get(count - 1).revision() == revision ? all.get(count - 1) : null;
@@ -77,7 +77,7 @@ public final class CommittedLog {
    * each key's version and create revision follow from its earlier changes.
    */
   public void checkConsistency(Report report) {
-    report.checked("committed changes", changes.size());
+    report.addChecked("committed changes", changes.size());
     Map<String, Change> latest = new HashMap<>();
     long revision = FIRST_REVISION;
     for (Change change : changes) {

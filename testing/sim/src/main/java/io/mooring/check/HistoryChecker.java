@@ -23,8 +23,8 @@ public final class HistoryChecker {
     Report report = new Report();
     long unknown =
         history.stream().filter(each -> each.outcome() == Operation.Outcome.UNKNOWN).count();
-    report.checked("operations", history.size());
-    report.checked("unknown outcomes", unknown);
+    report.addChecked("operations", history.size());
+    report.addChecked("unknown outcomes", unknown);
     log.checkConsistency(report);
     Linearizability.check(history, report);
     RevisionOrder.check(history, report);

@@ -22,13 +22,13 @@ public final class LeaseCheck {
    */
   public static void check(
       List<RecordedLease> leases, List<RecordedWatch> watchers, Report report) {
-    Map<String, Long> goneNs = goneNs(watchers);
+    Map<String, Long> goneNs = deleteSeenNsByKey(watchers);
     for (RecordedLease lease : leases) {
       Long gone = goneNs.get(lease.key());
       if (gone == null) {
         continue;
       }
-      report.checked("expired leases", 1);
+      report.addChecked("expired leases", 1);
       for (Renewal renewal : lease.renewals()) {
         if (renewal.ttlSeconds() > 0) {
           check(lease, renewal, gone, report);
@@ -52,17 +52,17 @@ public final class LeaseCheck {
         renewal.ttlSeconds());
   }
 
-  private static Map<String, Long> goneNs(List<RecordedWatch> watchers) {
-    Map<String, Long> goneNs = new HashMap<>();
+  private static Map<String, Long> deleteSeenNsByKey(List<RecordedWatch> watchers) {
+    Map<String, Long> seenNsByKey = new HashMap<>();
     for (RecordedWatch watch : watchers) {
       for (RecordedWatch.Response response : watch.responses()) {
         for (Change change : response.changes()) {
           if (change.value() == null) {
-            goneNs.merge(change.key(), response.seenNs(), Math::min);
+            seenNsByKey.merge(change.key(), response.seenNs(), Math::min);
           }
         }
       }
     }
-    return goneNs;
+    return seenNsByKey;
   }
 }

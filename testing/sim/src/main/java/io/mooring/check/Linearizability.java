@@ -48,18 +48,18 @@ public final class Linearizability {
   private static void checkObject(
       String object, List<Operation> operations, Report report, int maxStates) {
     Resolved resolved = OutcomeResolver.resolve(operations);
-    report.checked(CHECKED_OPERATIONS, resolved.known().size());
-    report.checked("objects", 1);
+    report.addChecked(CHECKED_OPERATIONS, resolved.known().size());
+    report.addChecked("objects", 1);
     if (resolved.problem() != null) {
-      report.problem("%s (object %s)", resolved.problem(), object);
+      report.addProblem("%s (object %s)", resolved.problem(), object);
       return;
     }
-    boolean list = operations.stream().anyMatch(each -> each.kind() == Kind.APPEND);
+    boolean isList = operations.stream().anyMatch(each -> each.kind() == Kind.APPEND);
     Result result =
-        list
+        isList
             ? search(new ListModel(), resolved, maxStates)
             : search(new RegisterModel(), resolved, maxStates);
-    report.checked("states searched", result.states());
+    report.addChecked("states searched", result.states());
     report.check(
         result.verdict() == Verdict.LINEARIZABLE,
         "P1 object %s is %s: %s",

@@ -165,28 +165,28 @@ final class Linearizer<S> {
    */
   private int[] candidates() {
     long firstReturnNs = Operation.NEVER;
-    List<Integer> known = new ArrayList<>();
+    List<Integer> indexes = new ArrayList<>();
     for (int i = placed.nextClearBit(0); i < knownCount; i = placed.nextClearBit(i + 1)) {
       Operation operation = operations.get(i);
       if (operation.callNs() > firstReturnNs) {
         break;
       }
-      known.add(i);
+      indexes.add(i);
       firstReturnNs = Math.min(firstReturnNs, operation.returnNs());
     }
     long limitNs = firstReturnNs;
-    known.removeIf(i -> operations.get(i).callNs() > limitNs);
-    known.sort(Comparator.comparingLong(i -> rank(operations.get(i))));
+    indexes.removeIf(i -> operations.get(i).callNs() > limitNs);
+    indexes.sort(Comparator.comparingLong(i -> rank(operations.get(i))));
     int open = placed.nextClearBit(knownCount);
     if (open < operations.size() && operations.get(open).callNs() <= limitNs) {
-      known.add(open);
+      indexes.add(open);
     }
-    return known.stream().mapToInt(Integer::intValue).toArray();
+    return indexes.stream().mapToInt(Integer::intValue).toArray();
   }
 
   /** Returns a sort key: by revision, with a write before the reads at its revision. */
   private static long rank(Operation operation) {
-    return 2 * operation.revision() + (operation.changed() ? 0 : 1);
+    return 2 * operation.revision() + (operation.changedStore() ? 0 : 1);
   }
 
   private Configuration configuration(S state) {

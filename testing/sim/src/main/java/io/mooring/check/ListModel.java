@@ -74,7 +74,8 @@ final class ListModel implements ObjectModel<ListModel.State> {
         State next = state.append(new Version(operation.value(), operation.revision()));
         yield operation.observed() == null || next.matches(operation.observed()) ? next : null;
       }
-      case PUT, CAS, DELETE -> throw new IllegalArgumentException("not a list operation: " + operation);
+      case PUT, CAS, DELETE ->
+          throw new IllegalArgumentException("not a list operation: " + operation);
     };
   }
 }

@@ -74,14 +74,14 @@ public record Operation(
   }
 
   /** Returns whether the operation may change the store. */
-  public boolean writes() {
+  public boolean isWrite() {
     return kind != Kind.GET;
   }
 
   /** Returns whether the operation is known to have created a revision. */
-  public boolean changed() {
+  public boolean changedStore() {
     boolean deletedNothing = kind == Kind.DELETE && observed != null && observed.isEmpty();
-    return outcome == Outcome.DONE && writes() && !deletedNothing;
+    return outcome == Outcome.DONE && isWrite() && !deletedNothing;
   }
 
   /** Returns whether the operation received a response that depends on the state of the store. */
@@ -93,7 +93,7 @@ public record Operation(
    * Returns a copy of this write, marked as applied at {@code modRevision} and as having returned
    * at {@code seenNs}.
    */
-  Operation seenApplied(long modRevision, long seenNs) {
+  Operation asApplied(long modRevision, long seenNs) {
     return new Operation(
         client,
         object,
@@ -127,13 +127,13 @@ public record Operation(
     if (observed != null) {
       text.append(" saw ").append(observed);
     }
-    text.append(" [").append(ms(callNs, originNs)).append(", ");
-    return text.append(returnNs == NEVER ? "never" : ms(returnNs, originNs))
+    text.append(" [").append(formatMillis(callNs, originNs)).append(", ");
+    return text.append(returnNs == NEVER ? "never" : formatMillis(returnNs, originNs))
         .append("] ms")
         .toString();
   }
 
-  private static String ms(long timeNs, long originNs) {
+  private static String formatMillis(long timeNs, long originNs) {
     long micros = (timeNs - originNs) / 1_000;
     return micros / 1_000 + "." + String.valueOf(1_000 + micros % 1_000).substring(1);
   }

@@ -63,7 +63,7 @@ final class OutcomeResolver {
         Long seen = resolver.firstSeenNsByValue.get(operation.value());
         Long mod = resolver.modRevisionByValue.get(operation.value());
         if (seen != null && mod != null) {
-          known.add(operation.seenApplied(mod, seen));
+          known.add(operation.asApplied(mod, seen));
         }
       }
     }
@@ -107,7 +107,8 @@ final class OutcomeResolver {
     }
     String expected = valueByModRevision.get(operation.expectedMod());
     if (expected == null) {
-      throw new IllegalArgumentException("compare-and-set expects a revision that no response contained: " + operation);
+      throw new IllegalArgumentException(
+          "compare-and-set expects a revision that no response contained: " + operation);
     }
     if (operation.outcome() == Outcome.DONE) {
       firstSeenNsByValue.merge(expected, operation.returnNs(), Math::min);

@@ -18,18 +18,18 @@ public final class Report {
   private final List<String> problems = new ArrayList<>();
 
   /** Adds {@code count} to the number of checked items of one kind. */
-  public void checked(String what, long count) {
-    checked.merge(what, count, Long::sum);
+  public void addChecked(String kind, long count) {
+    checked.merge(kind, count, Long::sum);
   }
 
   /** Returns the number of checked items of one kind. */
-  public long count(String what) {
-    return checked.getOrDefault(what, 0L);
+  public long count(String kind) {
+    return checked.getOrDefault(kind, 0L);
   }
 
   /** Records a violation. The message starts with the rule's ID, such as P1 or R4. */
   @SuppressWarnings("AnnotateFormatMethod") // we don't depend on Error Prone's annotations
-  public void problem(String format, Object... args) {
+  public void addProblem(String format, Object... args) {
     if (problems.size() < MAX_PROBLEMS) {
       problems.add(String.format(Locale.ROOT, format, args));
     }
@@ -38,7 +38,7 @@ public final class Report {
   /** Records a violation unless the condition holds. */
   public void check(boolean holds, String format, @Nullable Object... args) {
     if (!holds) {
-      problem(format, args);
+      addProblem(format, args);
     }
   }
 

@@ -21,7 +21,7 @@ public final class ResponseCheck {
   public static void check(List<Operation> history, CommittedLog log, Report report) {
     long replayed = 0;
     for (Operation operation : history) {
-      if (operation.writes()) {
+      if (operation.isWrite()) {
         checkWrite(operation, log, report);
       }
       if (operation.responded()) {
@@ -29,13 +29,13 @@ public final class ResponseCheck {
         checkResponse(operation, log, report);
       }
     }
-    report.checked("replayed answers", replayed);
+    report.addChecked("replayed answers", replayed);
   }
 
   private static void checkWrite(Operation operation, CommittedLog log, Report report) {
     long origin = operation.callNs();
-    if (operation.changed()) {
-      Change change = log.at(operation.object(), operation.revision());
+    if (operation.changedStore()) {
+      Change change = log.changeAt(operation.object(), operation.revision());
       boolean present =
           operation.value() == null
               ? change != null && change.value() == null
@@ -55,7 +55,7 @@ public final class ResponseCheck {
   }
 
   private static void checkResponse(Operation operation, CommittedLog log, Report report) {
-    boolean reportsPreviousState = operation.changed() && operation.kind() != Kind.APPEND;
+    boolean reportsPreviousState = operation.changedStore() && operation.kind() != Kind.APPEND;
     List<Version> state =
         log.stateAt(
             operation.object(),

@@ -25,7 +25,7 @@ public final class RevisionOrder {
         history.stream()
             .filter(each -> each.responded() && each.mode() == Mode.LINEARIZABLE)
             .toList();
-    report.checked("ordered revisions", responded.size());
+    report.addChecked("ordered revisions", responded.size());
     checkUnique(responded, report);
     checkRealTime(responded, report);
     responded.forEach(operation -> checkObserved(operation, report));
@@ -34,7 +34,7 @@ public final class RevisionOrder {
   private static void checkUnique(List<Operation> responded, Report report) {
     Map<Long, Operation> byRevision = new HashMap<>();
     for (Operation operation : responded) {
-      if (operation.changed()) {
+      if (operation.changedStore()) {
         Operation other = byRevision.put(operation.revision(), operation);
         report.check(
             other == null && operation.revision() > 1,
@@ -61,7 +61,7 @@ public final class RevisionOrder {
         }
       }
       if (newest != null) {
-        long floor = newest.revision() + (operation.changed() ? 1 : 0);
+        long floor = newest.revision() + (operation.changedStore() ? 1 : 0);
         report.check(
             operation.revision() >= floor,
             "P3 %s came after %s had returned",

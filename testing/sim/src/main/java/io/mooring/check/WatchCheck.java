@@ -16,9 +16,10 @@ public final class WatchCheck {
   /**
    * Checks one watcher's history.
    *
-   * @param through the revision up to which the watcher must have received all events
+   * @param throughRevision the revision up to which the watcher must have received all events
    */
-  public static void check(RecordedWatch watch, CommittedLog log, long through, Report report) {
+  public static void check(
+      RecordedWatch watch, CommittedLog log, long throughRevision, Report report) {
     List<Change> expected =
         log.changes().stream()
             .filter(each -> each.revision() >= watch.startRevision())
@@ -29,7 +30,7 @@ public final class WatchCheck {
     for (Response response : watch.responses()) {
       for (Change change : response.changes()) {
         if (position == expected.size() || !expected.get(position).equals(change)) {
-          report.problem("%s", difference(watch, expected, position, change));
+          report.addProblem("%s", describeMismatch(watch, expected, position, change));
           return;
         }
         report.check(
@@ -53,13 +54,13 @@ public final class WatchCheck {
         checkRevisionNotSplit(watch, expected, position, report);
       }
     }
-    report.checked("watch events", position);
+    report.addChecked("watch events", position);
     report.check(
-        position == expected.size() || expected.get(position).revision() > through,
+        position == expected.size() || expected.get(position).revision() > throughRevision,
         "P11 %s: nothing from revision %s on, the log goes to %s",
         watch.name(),
         position < expected.size() ? expected.get(position).revision() : 0,
-        through);
+        throughRevision);
   }
 
   private static void checkRevisionNotSplit(
@@ -74,7 +75,7 @@ public final class WatchCheck {
         expected.get(position - 1).revision());
   }
 
-  private static String difference(
+  private static String describeMismatch(
       RecordedWatch watch, List<Change> expected, int position, Change got) {
     Change want = position < expected.size() ? expected.get(position) : null;
     int at = expected.indexOf(got);

@@ -20,26 +20,26 @@ public final class KeySpace {
   private static final int LISTS = 3;
 
   /** Keeps lists short, because every read of a list returns all of its elements. */
-  private static final int LIST_LIMIT = 40;
+  private static final int MAX_LIST_SIZE = 40;
 
   private final AtomicIntegerArray appended = new AtomicIntegerArray(LISTS);
 
-  public String register(Random random) {
+  public String randomRegister(Random random) {
     return "r/" + random.nextInt(REGISTERS);
   }
 
-  public int list(Random random) {
+  public int randomList(Random random) {
     return random.nextInt(LISTS);
   }
 
   /** Returns the current generation of a list, for reads. */
   public String generation(int list) {
-    return "l/" + list + "/" + appended.get(list) / LIST_LIMIT;
+    return "l/" + list + "/" + appended.get(list) / MAX_LIST_SIZE;
   }
 
   /** Returns the generation for the next append. */
-  public String append(int list) {
-    return "l/" + list + "/" + appended.getAndIncrement(list) / LIST_LIMIT;
+  public String generationForAppend(int list) {
+    return "l/" + list + "/" + appended.getAndIncrement(list) / MAX_LIST_SIZE;
   }
 
   public static String twin(int list) {
@@ -51,7 +51,7 @@ public final class KeySpace {
   }
 
   /** Returns the range end for a prefix. The empty prefix covers all keys. */
-  public static ByteString endOf(String prefix) {
+  public static ByteString prefixEnd(String prefix) {
     if (prefix.isEmpty()) {
       return ByteString.copyFrom(new byte[1]);
     }

@@ -39,17 +39,17 @@ public final class WorkloadRequests {
   public static RangeRequest list(String list, Mode mode, long revision) {
     String prefix = list + "/";
     return get(prefix, mode, revision).toBuilder()
-        .setRangeEnd(KeySpace.endOf(prefix))
+        .setRangeEnd(KeySpace.prefixEnd(prefix))
         .setSortOrder(SortOrder.ASCEND)
         .setSortTarget(SortTarget.MOD)
         .build();
   }
 
-  public static PutRequest put(String register, String value, boolean previous) {
+  public static PutRequest put(String register, String value, boolean withPrevKv) {
     return PutRequest.newBuilder()
         .setKey(bytes(register))
         .setValue(bytes(value))
-        .setPrevKv(previous)
+        .setPrevKv(withPrevKv)
         .build();
   }
 
@@ -60,7 +60,7 @@ public final class WorkloadRequests {
 
   /** Like {@link #delete}, but as a range delete whose range contains no other register. */
   public static DeleteRangeRequest deleteAsRange(String register) {
-    return delete(register).toBuilder().setRangeEnd(KeySpace.endOf(register)).build();
+    return delete(register).toBuilder().setRangeEnd(KeySpace.prefixEnd(register)).build();
   }
 
   /**

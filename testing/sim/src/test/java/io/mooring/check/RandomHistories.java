@@ -152,7 +152,7 @@ final class RandomHistories {
           of.observed(),
           of.revision());
     }
-    if (dice < 85 && of.writes()) {
+    if (dice < 85 && of.isWrite()) {
       return with(of, of.callNs(), of.returnNs(), Outcome.FAILED, null, 0);
     }
     if (dice < 92 && of.outcome() == Outcome.UNKNOWN && of.value() != null) {

@@ -40,7 +40,7 @@ public final class SimFileStore implements FileStore {
   public long failAtSync = Long.MAX_VALUE;
 
   /** Number of deletions that fail with EIO before the next one succeeds. */
-  public int failDeletions;
+  public int deletionsToFail;
 
   /** Number of writes that did not fit on the disk. */
   public long rejectedWrites;
@@ -168,8 +168,8 @@ public final class SimFileStore implements FileStore {
     if (!names.containsKey(name)) {
       throw new FileNotFoundException(name);
     }
-    if (failDeletions > 0) {
-      failDeletions--;
+    if (deletionsToFail > 0) {
+      deletionsToFail--;
       throw new IOException("Input/output error");
     }
     change(new NameChange(name, null, null));
@@ -182,7 +182,7 @@ public final class SimFileStore implements FileStore {
 
   @Override
   public void syncDirectory() throws IOException {
-    step(
+    runCall(
         () -> {
           failSyncIfPlanned();
           durableNames.clear();
@@ -197,7 +197,7 @@ public final class SimFileStore implements FileStore {
   }
 
   private void change(NameChange change) throws IOException {
-    step(
+    runCall(
         () -> {
           change.applyTo(names);
           pendingNames.add(change);
@@ -210,7 +210,7 @@ public final class SimFileStore implements FileStore {
     }
   }
 
-  private void step(Effect effect) throws IOException {
+  private void runCall(Effect effect) throws IOException {
     boolean crashes = ++calls >= crashAtCall;
     if (crashes && random.nextBoolean()) {
       throw new SimCrash();
@@ -340,14 +340,14 @@ public final class SimFileStore implements FileStore {
       }
       byte[] copy = new byte[bytes];
       from.get(copy);
-      step(() -> inode.write(new Write((int) position, copy)));
+      runCall(() -> inode.write(new Write((int) position, copy)));
       return bytes;
     }
 
     @Override
     public void sync() throws IOException {
       checkOpen();
-      step(
+      runCall(
           () -> {
             if (syncs + 1 == failAtSync) {
               inode.dropPending(random);

@@ -72,8 +72,8 @@ public final class SimScheduler {
    * @return false when neither tasks nor timers are left
    */
   public boolean step() {
-    fireDue();
-    SimLoop next = pick();
+    fireDueTimers();
+    SimLoop next = pickReadyLoop();
     if (next == null) {
       SimTimer timer = timers.poll();
       if (timer == null) {
@@ -90,8 +90,8 @@ public final class SimScheduler {
 
   /** Runs until no task is left, without waiting for timers. */
   public void runReady() {
-    fireDue();
-    while (pick() != null) {
+    fireDueTimers();
+    while (pickReadyLoop() != null) {
       step();
     }
   }
@@ -124,7 +124,7 @@ public final class SimScheduler {
     }
   }
 
-  private void fireDue() {
+  private void fireDueTimers() {
     for (SimTimer timer = timers.peek();
         timer != null && timer.dueNs <= nowNs;
         timer = timers.peek()) {
@@ -133,17 +133,17 @@ public final class SimScheduler {
     }
   }
 
-  private @Nullable SimLoop pick() {
+  private @Nullable SimLoop pickReadyLoop() {
     int ready = 0;
     for (SimLoop loop : loops) {
-      ready += loop.ready() ? 1 : 0;
+      ready += loop.isReady() ? 1 : 0;
     }
     if (ready == 0) {
       return null;
     }
     int chosen = random.nextInt(ready);
     for (SimLoop loop : loops) {
-      if (loop.ready() && chosen-- == 0) {
+      if (loop.isReady() && chosen-- == 0) {
         return loop;
       }
     }
@@ -160,7 +160,7 @@ public final class SimScheduler {
     private boolean dead;
     private Predicate<RuntimeException> failureHandler = failure -> false;
     private long pausedUntilNs;
-    private LongSupplier slownessNs = () -> 0;
+    private LongSupplier taskDelayNs = () -> 0;
 
     private SimLoop(String name, long driftPpm, long originNs) {
       this.name = name;
@@ -214,7 +214,7 @@ public final class SimScheduler {
 
     /** Delays the start of each subsequent task by the next value of {@code nextNs}. */
     public void slowDown(LongSupplier nextNs) {
-      slownessNs = nextNs;
+      taskDelayNs = nextNs;
     }
 
     /**
@@ -226,7 +226,7 @@ public final class SimScheduler {
     }
 
     private void applySlowdown() {
-      long durationNs = slownessNs.getAsLong();
+      long durationNs = taskDelayNs.getAsLong();
       if (durationNs > 0) {
         pauseUntil(nowNs + durationNs);
       }
@@ -241,7 +241,7 @@ public final class SimScheduler {
       }
     }
 
-    private boolean ready() {
+    private boolean isReady() {
       return !tasks.isEmpty() && pausedUntilNs <= nowNs;
     }
 

@@ -280,7 +280,7 @@ public final class MooringCluster implements AutoCloseable {
     private int members = 1;
     private long memoryBytes = 64L << 20;
     private ClusterSpec.Tls tls = ClusterSpec.Tls.OFF;
-    private @Nullable List<String> childOptions;
+    private @Nullable List<String> childJvmOptions;
 
     private Builder() {}
 
@@ -293,7 +293,7 @@ public final class MooringCluster implements AutoCloseable {
       copy.members = members;
       copy.memoryBytes = memoryBytes;
       copy.tls = tls;
-      copy.childOptions = childOptions;
+      copy.childJvmOptions = childJvmOptions;
       return copy;
     }
 
@@ -432,7 +432,7 @@ public final class MooringCluster implements AutoCloseable {
      * @param jvmOptions options for the child JVM, such as {@code -Xmx1g}
      */
     public Builder childProcess(String... jvmOptions) {
-      childOptions = List.of(jvmOptions);
+      childJvmOptions = List.of(jvmOptions);
       return this;
     }
 
@@ -450,7 +450,7 @@ public final class MooringCluster implements AutoCloseable {
       return new MooringCluster(
           ClusterHandle.start(
               directory -> new ClusterSpec(directory.toString(), all, memoryBytes, tls, allUsers),
-              childOptions));
+              childJvmOptions));
     }
 
     private List<Map<String, String>> flagsByMember() {

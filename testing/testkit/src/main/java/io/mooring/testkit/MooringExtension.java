@@ -127,7 +127,7 @@ public final class MooringExtension
 
   @Override
   public synchronized void beforeEach(ExtensionContext context) {
-    context.getStore(NAMESPACE).put(this, FailureLogs.record());
+    context.getStore(NAMESPACE).put(this, FailureLogs.startRecording());
     boolean usedBefore = builder == null || (openClasses > 0 && cluster != null);
     if (resets && usedBefore) {
       cluster().reset();

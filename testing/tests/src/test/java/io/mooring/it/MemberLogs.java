@@ -80,7 +80,7 @@ public final class MemberLogs implements TestExecutionListener {
   @Override
   public void executionStarted(TestIdentifier test) {
     forgetClosed();
-    ofKit.put(test, FailureLogs.record());
+    ofKit.put(test, FailureLogs.startRecording());
   }
 
   @Override

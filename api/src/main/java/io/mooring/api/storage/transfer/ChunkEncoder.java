@@ -24,8 +24,8 @@ public final class ChunkEncoder {
     this(true);
   }
 
-  ChunkEncoder(boolean digested) {
-    this.digest = digested ? Digests.sha256() : null;
+  ChunkEncoder(boolean withDigest) {
+    this.digest = withDigest ? Digests.sha256() : null;
   }
 
   /** Returns the first chunk. */

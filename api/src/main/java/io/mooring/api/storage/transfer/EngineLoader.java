@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EngineLoader implements TransferSink {
 
-  private static final long BATCH_BYTES = 4L << 20;
+  private static final long MAX_BATCH_BYTES = 4L << 20;
 
   private final MvccEngine engine;
   private @Nullable WriteBatch batch;
@@ -45,14 +45,15 @@ final class EngineLoader implements TransferSink {
 
   @Override
   public void seed(
-      Revision at, byte[] key, long create, long version, long leaseId, byte[] payload) {
-    batchFor(key.length + payload.length).seed(at, key, create, version, leaseId, payload);
+      Revision at, byte[] key, long createRevision, long version, long leaseId, byte[] payload) {
+    batchFor(key.length + payload.length).seed(at, key, createRevision, version, leaseId, payload);
   }
 
   @Override
   public void put(
-      Revision at, byte[] key, long create, long version, long leaseId, byte[] payload) {
-    batchFor(at, key.length + payload.length).put(at, key, create, version, leaseId, payload);
+      Revision at, byte[] key, long createRevision, long version, long leaseId, byte[] payload) {
+    batchFor(at, key.length + payload.length)
+        .put(at, key, createRevision, version, leaseId, payload);
   }
 
   @Override
@@ -92,7 +93,7 @@ final class EngineLoader implements TransferSink {
   }
 
   private WriteBatch batchFor(long bytes) {
-    if (batch != null && batchBytes > BATCH_BYTES) {
+    if (batch != null && batchBytes > MAX_BATCH_BYTES) {
       batch.commit(0, 0, newestMain, compactRevision);
       batch = null;
     }

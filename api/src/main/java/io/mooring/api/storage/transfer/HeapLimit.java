@@ -22,20 +22,20 @@ public record HeapLimit(long heapBytes) {
 
   private static final long XMX_GRANULARITY_BYTES = 64L << 20;
 
-  private static final long ROW_BYTES = 144;
+  private static final long VERSION_OVERHEAD_BYTES = 144;
 
   /**
    * The heap overhead of a table row, such as a lease. It allows for the second copy that the state
    * machine and the lessor keep.
    */
-  private static final long TABLE_ROW_BYTES = 256;
+  private static final long TABLE_ROW_OVERHEAD_BYTES = 256;
 
   /**
    * Estimates a store's heap usage from the total size and the number of its versions and table
    * rows.
    */
   public static long storeBytes(long dataBytes, long versions, long tableRows) {
-    return dataBytes + versions * ROW_BYTES + tableRows * TABLE_ROW_BYTES;
+    return dataBytes + versions * VERSION_OVERHEAD_BYTES + tableRows * TABLE_ROW_OVERHEAD_BYTES;
   }
 
   /** Returns the {@code -Xmx} value, in MiB, at which a store of this size is not full. */

@@ -48,21 +48,22 @@ public abstract sealed class RecordRange {
     long firstRevision = Math.max(1, state.compactRevision());
     long revisions = state.revision() - firstRevision + 1;
     long recordBytes = state.logicalBytes() / Math.max(1, Math.max(state.keyCount(), revisions));
-    long records = Math.max(1, rangeBytes / (TransferFormat.VERSION_BYTES + recordBytes));
+    long recordsPerRange = Math.max(1, rangeBytes / (TransferFormat.VERSION_BYTES + recordBytes));
 
     List<RecordRange> ranges = new ArrayList<>();
     ranges.add(new Tables(state));
     if (state.compactRevision() >= 1) {
       byte[] from = EMPTY_KEY;
-      for (byte[] to : snapshot.splitKeys(records)) {
+      for (byte[] to : snapshot.splitKeys(recordsPerRange)) {
         ranges.add(new Seeds(from, to, state.compactRevision()));
         from = to;
       }
       ranges.add(new Seeds(from, null, state.compactRevision()));
     }
-    long step = Math.min(revisions, Math.max(records, revisions / MAX_CHANGE_RANGES + 1));
-    for (long from = firstRevision; from <= state.revision(); from += step) {
-      ranges.add(new Changes(from, Math.min(from + step - 1, state.revision())));
+    long revisionsPerRange =
+        Math.min(revisions, Math.max(recordsPerRange, revisions / MAX_CHANGE_RANGES + 1));
+    for (long from = firstRevision; from <= state.revision(); from += revisionsPerRange) {
+      ranges.add(new Changes(from, Math.min(from + revisionsPerRange - 1, state.revision())));
     }
     return ranges;
   }
@@ -182,9 +183,9 @@ public abstract sealed class RecordRange {
       int skippedKeys = 0;
       try (VersionCursor seeds = snapshot.range(from, to, compactRevision)) {
         for (Step step = seeds.step(); step != Step.END; step = seeds.step()) {
-          boolean seed = step == Step.VERSION && seeds.modRevision() < compactRevision;
+          boolean isSeed = step == Step.VERSION && seeds.modRevision() < compactRevision;
           boolean consumed =
-              seed
+              isSeed
                   ? addVersion(buffer, TransferFormat.SEED, seeds)
                   : skippedKeys++ < MAX_SKIPPED_KEYS;
           if (!consumed) {

@@ -58,9 +58,9 @@ final class TransferFormat {
 
   private TransferFormat() {}
 
-  static byte[] header(boolean digested) {
+  static byte[] header(boolean withDigest) {
     ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-    header.putLong(digested ? DIGESTED_MAGIC : FILE_MAGIC).putInt(VERSION);
+    header.putLong(withDigest ? DIGESTED_MAGIC : FILE_MAGIC).putInt(VERSION);
     header.putInt(crc(header.array(), 0, 12));
     return header.array();
   }

@@ -51,7 +51,7 @@ public final class TransferReader implements AutoCloseable {
 
   /** Returns a reader that only validates the stream. */
   public static TransferReader verifying() {
-    return new TransferReader(TransferSink.NOTHING);
+    return new TransferReader(TransferSink.DISCARDING);
   }
 
   /**
@@ -87,7 +87,7 @@ public final class TransferReader implements AutoCloseable {
     }
     try {
       if (headerSeen) {
-        records(chunk);
+        readChunk(chunk);
       } else {
         readHeader(chunk);
         headerSeen = true;
@@ -181,11 +181,12 @@ public final class TransferReader implements AutoCloseable {
     }
   }
 
-  private void records(byte[] chunk) {
+  private void readChunk(byte[] chunk) {
     sequence++;
     int end = chunk.length - 4;
     if (end < TransferFormat.CHUNK_HEADER_BYTES) {
-      throw TransferFormat.corrupt("chunk " + sequence + " is too short: " + chunk.length + " bytes");
+      throw TransferFormat.corrupt(
+          "chunk " + sequence + " is too short: " + chunk.length + " bytes");
     }
     ByteBuffer in = ByteBuffer.wrap(chunk);
     if (in.getInt(end) != TransferFormat.crc(chunk, 0, end)) {
@@ -205,7 +206,7 @@ public final class TransferReader implements AutoCloseable {
       }
       int start = in.position();
       byte kind = in.get();
-      record(kind, in);
+      readRecord(kind, in);
       if (kind != TransferFormat.END) {
         if (digest != null) {
           digest.update(chunk, start, in.position() - start);
@@ -215,45 +216,45 @@ public final class TransferReader implements AutoCloseable {
     }
   }
 
-  private void record(byte kind, ByteBuffer in) {
-    boolean change = kind == TransferFormat.PUT || kind == TransferFormat.TOMBSTONE;
+  private void readRecord(byte kind, ByteBuffer in) {
+    boolean isChange = kind == TransferFormat.PUT || kind == TransferFormat.TOMBSTONE;
     boolean afterChange = lastKind == TransferFormat.PUT || lastKind == TransferFormat.TOMBSTONE;
     if ((state == null) != (kind == TransferFormat.STATE)
-        || (kind < lastKind && !(change && afterChange))) {
+        || (kind < lastKind && !(isChange && afterChange))) {
       throw TransferFormat.corrupt("unexpected record kind " + kind + " after kind " + lastKind);
     }
     switch (kind) {
-      case TransferFormat.STATE -> state(in);
-      case TransferFormat.ROW -> row(in);
-      case TransferFormat.SEED, TransferFormat.PUT -> version(kind, in);
-      case TransferFormat.TOMBSTONE -> tombstone(in);
-      case TransferFormat.END -> end(in);
+      case TransferFormat.STATE -> readState(in);
+      case TransferFormat.ROW -> readRow(in);
+      case TransferFormat.SEED, TransferFormat.PUT -> readVersion(kind, in);
+      case TransferFormat.TOMBSTONE -> readTombstone(in);
+      case TransferFormat.END -> readEnd(in);
       default -> throw TransferFormat.corrupt("unknown record kind " + kind);
     }
     lastKind = kind;
   }
 
-  private void state(ByteBuffer in) {
+  private void readState(ByteBuffer in) {
     EngineState declared =
         new EngineState(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong(), 0);
-    boolean sane =
+    boolean valid =
         declared.appliedIndex() >= 0
             && declared.revision() >= 1
             && declared.compactRevision() >= -1
             && declared.compactRevision() <= declared.revision();
-    if (!sane) {
+    if (!valid) {
       throw TransferFormat.corrupt("invalid state " + declared);
     }
     state = declared;
     sink.begin(declared);
   }
 
-  private void row(ByteBuffer in) {
+  private void readRow(ByteBuffer in) {
     int id = in.get();
     int keyBytes = in.getInt();
     int valueBytes = in.getInt();
-    byte[] key = bytes(in, keyBytes);
-    byte[] value = bytes(in, valueBytes);
+    byte[] key = readBytes(in, keyBytes);
+    byte[] value = readBytes(in, valueBytes);
     if (id != lastTable) {
       lastKey = null;
     }
@@ -262,10 +263,10 @@ public final class TransferReader implements AutoCloseable {
     }
     lastTable = id;
     lastKey = key;
-    sink.row(table(id), key, value);
+    sink.row(tableById(id), key, value);
   }
 
-  private static Table table(int id) {
+  private static Table tableById(int id) {
     for (Table table : Table.values()) {
       if (table.id() == id) {
         return table;
@@ -274,21 +275,22 @@ public final class TransferReader implements AutoCloseable {
     throw TransferFormat.corrupt("unknown table " + id);
   }
 
-  private void version(byte kind, ByteBuffer in) {
+  private void readVersion(byte kind, ByteBuffer in) {
     Revision at = new Revision(in.getLong(), in.getInt());
-    long create = in.getLong();
+    long createRevision = in.getLong();
     long version = in.getLong();
     long leaseId = in.getLong();
     int keyBytes = in.getInt();
     int payloadBytes = in.getInt();
-    byte[] key = bytes(in, keyBytes);
-    byte[] payload = bytes(in, payloadBytes);
-    if (key.length == 0 || version < 1 || create < 1 || create > at.main()) {
-      throw TransferFormat.corrupt("invalid key record: version " + version + " at revision " + at.main());
+    byte[] key = readBytes(in, keyBytes);
+    byte[] payload = readBytes(in, payloadBytes);
+    if (key.length == 0 || version < 1 || createRevision < 1 || createRevision > at.main()) {
+      throw TransferFormat.corrupt(
+          "invalid key record: version " + version + " at revision " + at.main());
     }
     if (kind == TransferFormat.PUT) {
       checkChangeOrder(at);
-      sink.put(at, key, create, version, leaseId, payload);
+      sink.put(at, key, createRevision, version, leaseId, payload);
       return;
     }
     if (lastKind != TransferFormat.SEED) {
@@ -298,12 +300,12 @@ public final class TransferReader implements AutoCloseable {
       throw TransferFormat.corrupt("versions out of order below the compact revision");
     }
     lastKey = key;
-    sink.seed(at, key, create, version, leaseId, payload);
+    sink.seed(at, key, createRevision, version, leaseId, payload);
   }
 
-  private void tombstone(ByteBuffer in) {
+  private void readTombstone(ByteBuffer in) {
     Revision at = new Revision(in.getLong(), in.getInt());
-    byte[] key = bytes(in, in.getInt());
+    byte[] key = readBytes(in, in.getInt());
     checkChangeOrder(at);
     sink.tombstone(at, key);
   }
@@ -318,12 +320,13 @@ public final class TransferReader implements AutoCloseable {
     lastRevision = at;
   }
 
-  private void end(ByteBuffer in) {
+  private void readEnd(ByteBuffer in) {
     long declaredRecords = in.getLong();
     byte @Nullable [] declaredDigest =
-        endsWithDigest ? bytes(in, TransferFormat.DIGEST_BYTES) : null;
+        endsWithDigest ? readBytes(in, TransferFormat.DIGEST_BYTES) : null;
     if (declaredRecords != records) {
-      throw TransferFormat.corrupt(records + " records were read, but " + declaredRecords + " were expected");
+      throw TransferFormat.corrupt(
+          records + " records were read, but " + declaredRecords + " were expected");
     }
     byte @Nullable [] computed = digest == null ? null : digest.digest();
     if (endsWithDigest && !Arrays.equals(declaredDigest, computed)) {
@@ -354,7 +357,7 @@ public final class TransferReader implements AutoCloseable {
   /**
    * Reads bytes from the chunk, checking the length against what remains before allocating memory.
    */
-  private static byte[] bytes(ByteBuffer in, int length) {
+  private static byte[] readBytes(ByteBuffer in, int length) {
     if (length < 0 || length > in.remaining()) {
       throw new BufferUnderflowException();
     }

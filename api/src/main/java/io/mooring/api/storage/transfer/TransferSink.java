@@ -18,9 +18,11 @@ interface TransferSink {
 
   void row(Table table, byte[] key, byte[] value);
 
-  void seed(Revision at, byte[] key, long create, long version, long leaseId, byte[] payload);
+  void seed(
+      Revision at, byte[] key, long createRevision, long version, long leaseId, byte[] payload);
 
-  void put(Revision at, byte[] key, long create, long version, long leaseId, byte[] payload);
+  void put(
+      Revision at, byte[] key, long createRevision, long version, long leaseId, byte[] payload);
 
   void tombstone(Revision at, byte[] key);
 
@@ -31,7 +33,7 @@ interface TransferSink {
   void abandon();
 
   /** Discards all records, for a stream that is only being validated. */
-  TransferSink NOTHING =
+  TransferSink DISCARDING =
       new TransferSink() {
         @Override
         public void begin(EngineState state) {}
@@ -41,11 +43,21 @@ interface TransferSink {
 
         @Override
         public void seed(
-            Revision at, byte[] key, long create, long version, long leaseId, byte[] payload) {}
+            Revision at,
+            byte[] key,
+            long createRevision,
+            long version,
+            long leaseId,
+            byte[] payload) {}
 
         @Override
         public void put(
-            Revision at, byte[] key, long create, long version, long leaseId, byte[] payload) {}
+            Revision at,
+            byte[] key,
+            long createRevision,
+            long version,
+            long leaseId,
+            byte[] payload) {}
 
         @Override
         public void tombstone(Revision at, byte[] key) {}

@@ -18,7 +18,7 @@ public final class TransferWriter {
   private final ChunkEncoder encoder;
   private final RecordBuffer buffer;
   private final ArrayDeque<RecordRange> ranges;
-  private boolean begun;
+  private boolean headerWritten;
   private boolean ended;
 
   /**
@@ -52,8 +52,8 @@ public final class TransferWriter {
 
   /** Returns the next chunk as a new array, or null after the last one. */
   public byte @Nullable [] nextChunk() {
-    if (!begun) {
-      begun = true;
+    if (!headerWritten) {
+      headerWritten = true;
       return encoder.header();
     }
     if (!ranges.isEmpty()) {

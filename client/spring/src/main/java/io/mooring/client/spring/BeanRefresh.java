@@ -110,7 +110,7 @@ final class BeanRefresh {
    */
   private <T extends ApplicationListener<EnvironmentChangeEvent>> void intercept(
       Class<T> type, BiConsumer<T, SelectiveEvent> onPush) {
-    ApplicationEventMulticaster listeners =
+    ApplicationEventMulticaster multicaster =
         context.getBean(
             AbstractApplicationContext.APPLICATION_EVENT_MULTICASTER_BEAN_NAME,
             ApplicationEventMulticaster.class);
@@ -119,7 +119,7 @@ final class BeanRefresh {
         .forEach(
             (name, rebinder) -> {
               if (rebinder.getClass() == type) {
-                listeners.removeApplicationListenerBean(name);
+                multicaster.removeApplicationListenerBean(name);
                 context.removeApplicationListener(rebinder);
                 context.addApplicationListener(
                     new Interceptor(rebinder, event -> onPush.accept(rebinder, event)));

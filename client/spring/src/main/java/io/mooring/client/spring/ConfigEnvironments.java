@@ -111,7 +111,7 @@ final class ConfigEnvironments {
    * this drops a source that no longer exists, such as the source for a deleted document or for the
    * last {@code {cipher}} value.
    */
-  static List<PropertySource<?>> updated(
+  static List<PropertySource<?>> updatedSources(
       ConfigurableApplicationContext context, Processed earlier, Processed later) {
     MutablePropertySources sources =
         new MutablePropertySources(context.getEnvironment().getPropertySources());
@@ -125,7 +125,7 @@ final class ConfigEnvironments {
         previous = source.getName();
       }
     }
-    PropertyReads.keepFirst(sources);
+    PropertyReads.moveRecorderToFront(sources);
     wrapForJasypt(context, sources);
     return sources.stream().toList();
   }
@@ -160,7 +160,7 @@ final class ConfigEnvironments {
     Set<String> removedNames = namesOf(from);
     removedNames.removeAll(namesOf(to));
     removedNames.forEach(sources::remove);
-    PropertyReads.keepFirst(sources);
+    PropertyReads.moveRecorderToFront(sources);
     sources.remove(overlay.getName());
   }
 

@@ -65,7 +65,8 @@ final class ConfigReader implements ConfigImport.Reader {
         snapshot = snapshot.merge(read);
       } catch (MooringException e) {
         boolean denied = e.reason() == Reason.PERMISSION_DENIED;
-        fail(e, denied ? findDeniedPaths(client.blocking(), paths) : paths, properties, request);
+        warnOrThrow(
+            e, denied ? findDeniedPaths(client.blocking(), paths) : paths, properties, request);
       }
     }
     return snapshot.select(layout, request.name());
@@ -133,7 +134,7 @@ final class ConfigReader implements ConfigImport.Reader {
    * say which read was denied.
    */
   private static List<String> findDeniedPaths(BlockingClient store, List<String> paths) {
-    List<String> forbidden = new ArrayList<>();
+    List<String> denied = new ArrayList<>();
     for (String path : paths) {
       try {
         var unused = store.execute(Get.prefix(path).countOnly());
@@ -141,13 +142,13 @@ final class ConfigReader implements ConfigImport.Reader {
         if (e.reason() != Reason.PERMISSION_DENIED) {
           return paths;
         }
-        forbidden.add(path);
+        denied.add(path);
       }
     }
-    return forbidden.isEmpty() ? paths : forbidden;
+    return denied.isEmpty() ? paths : denied;
   }
 
-  private static void fail(
+  private static void warnOrThrow(
       MooringException error,
       List<String> paths,
       MooringProperties properties,

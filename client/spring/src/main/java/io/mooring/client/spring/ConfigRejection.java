@@ -30,7 +30,7 @@ final class ConfigRejection extends IllegalStateException {
    * The prefix of Spring Cloud's error for an undecryptable {@code {cipher}} value. That message
    * contains only the property name.
    */
-  private static final String CANNOT_DECRYPT = "Cannot decrypt: key=";
+  private static final String CANNOT_DECRYPT_PREFIX = "Cannot decrypt: key=";
 
   private final boolean retryable;
 
@@ -64,7 +64,7 @@ final class ConfigRejection extends IllegalStateException {
       String message = String.valueOf(cause.getMessage());
       if (cause instanceof ConfigRejection
           || cause instanceof ConfigDataException
-          || message.startsWith(CANNOT_DECRYPT)) {
+          || message.startsWith(CANNOT_DECRYPT_PREFIX)) {
         return printable(message);
       } else if (cause instanceof BindValidationException invalid) {
         return printable(violations(invalid));

@@ -69,7 +69,7 @@ final class ConfigReload implements SmartInitializingSingleton {
     try {
       // Run the post-processors now to learn which sources they add. Otherwise, the source of a
       // file that is deleted before the first reload would never be removed.
-      var unused = processed();
+      var unused = ensureProcessed();
     } catch (ConfigRejection e) {
       LOG.log(Level.DEBUG, "Cannot prepare for configuration reloads yet: " + e.reason());
     }
@@ -146,12 +146,12 @@ final class ConfigReload implements SmartInitializingSingleton {
   }
 
   private Set<String> switchTo(ConfigSnapshot next, boolean refreshAll) {
-    Processed earlier = processed();
+    Processed earlier = ensureProcessed();
     Processed later = process(next);
 
     List<PropertySource<?>> before =
         context.getEnvironment().getPropertySources().stream().toList();
-    List<PropertySource<?>> after = ConfigEnvironments.updated(context, earlier, later);
+    List<PropertySource<?>> after = ConfigEnvironments.updatedSources(context, earlier, later);
     ConfigurableEnvironment candidate = ConfigEnvironments.of(after);
     candidate.setActiveProfiles(context.getEnvironment().getActiveProfiles());
     imported.settings().requireSameIn(candidate);
@@ -172,7 +172,7 @@ final class ConfigReload implements SmartInitializingSingleton {
    * Returns the post-processors' result for the applied snapshot. A reload removes a source only if
    * it is in this result and the post-processors no longer produce it.
    */
-  private synchronized Processed processed() {
+  private synchronized Processed ensureProcessed() {
     if (processed == null) {
       processed = process(applied);
     }

@@ -43,7 +43,8 @@ final class ConfigStart implements ApplicationListener<SpringApplicationEvent>, 
   }
 
   private void begin(SpringApplication application, ConfigurableEnvironment environment) {
-    ConfigReader reader = new ConfigReader(request -> settings(application, environment, request));
+    ConfigReader reader =
+        new ConfigReader(request -> resolveSettings(application, environment, request));
     start = new Start(reader, new ConfigEnvironments(application, environment));
     environment.getPropertySources().addLast(ConfigImport.using(reader));
   }
@@ -53,7 +54,7 @@ final class ConfigStart implements ApplicationListener<SpringApplicationEvent>, 
    * but those files may set the endpoints or the namespace. This method therefore loads all config
    * data except Mooring's in a preliminary pass.
    */
-  private static ConfigSettings settings(
+  private static ConfigSettings resolveSettings(
       SpringApplication application,
       ConfigurableEnvironment environment,
       ConfigImport.Request request) {

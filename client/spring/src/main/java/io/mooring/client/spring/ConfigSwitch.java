@@ -46,7 +46,7 @@ final class ConfigSwitch {
   private record Pending(Change change, ConfigUndo undo) {}
 
   private final ConfigurableApplicationContext context;
-  private final BeanRefresh beans;
+  private final BeanRefresh beanRefresh;
 
   /** Guards {@link #pending}, {@link #failure} and the environment's property sources. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -58,13 +58,13 @@ final class ConfigSwitch {
 
   ConfigSwitch(ConfigurableApplicationContext context, PropertyReads reads) {
     this.context = context;
-    beans = new BeanRefresh(context, reads);
+    beanRefresh = new BeanRefresh(context, reads);
   }
 
   /** Must be called once, after the {@code @RefreshScope} proxies have been created. */
   void prepare() {
-    beans.interceptRebinders();
-    for (String target : beans.refreshScopedBeanNames()) {
+    beanRefresh.interceptRebinders();
+    for (String target : beanRefresh.refreshScopedBeanNames()) {
       if (ScopedProxyUtils.isScopedTarget(target)
           && context.getBean(ScopedProxyUtils.getOriginalBeanName(target)) instanceof Advised proxy
           && proxy.getTargetSource().getClass() == SimpleBeanTargetSource.class) {
@@ -89,9 +89,9 @@ final class ConfigSwitch {
     ConfigUndo undo = new ConfigUndo(context.getBeanFactory(), change.properties.names());
     try {
       begin(change, undo);
-      beans.destroy(change);
+      beanRefresh.destroy(change);
       // Create the beans now, so that a bad value fails here rather than on a bean's next call.
-      for (String name : beans.refreshScopedBeanNames()) {
+      for (String name : beanRefresh.refreshScopedBeanNames()) {
         if (!context.getBeanFactory().getBeanDefinition(name).isLazyInit()) {
           var unused = context.getBean(name);
         }
@@ -106,7 +106,7 @@ final class ConfigSwitch {
     }
     RuntimeException cause = end();
     if (cause != null) {
-      beans.destroy(change); // Other beans may already have the new values.
+      beanRefresh.destroy(change); // Other beans may already have the new values.
       throw cause;
     }
   }
@@ -117,7 +117,7 @@ final class ConfigSwitch {
       pending = new Pending(change, undo);
       failure = null;
       switchOver(change.before, change.after);
-      beans.rebind(change);
+      beanRefresh.rebind(change);
     } finally {
       lock.unlock();
     }
@@ -146,7 +146,7 @@ final class ConfigSwitch {
     try {
       switchOver(failed.change.after, failed.change.before);
       failed.undo.restore();
-      beans.rebind(failed.change);
+      beanRefresh.rebind(failed.change);
     } catch (RuntimeException e) {
       LOG.log(
           Level.WARNING,

@@ -31,7 +31,7 @@ final class ConfigUndo {
 
   private static final System.Logger LOG = System.getLogger(ConfigUndo.class.getName());
 
-  private final List<Runnable> steps = new ArrayList<>();
+  private final List<Runnable> undoActions = new ArrayList<>();
 
   ConfigUndo(ConfigurableListableBeanFactory beans, Set<String> properties) {
     List<ConfigurationPropertyName> names =
@@ -55,7 +55,7 @@ final class ConfigUndo {
 
   /** Restores every value that has changed. */
   void restore() {
-    for (Runnable step : steps) {
+    for (Runnable step : undoActions) {
       try {
         step.run();
       } catch (RuntimeException e) {
@@ -85,7 +85,7 @@ final class ConfigUndo {
 
   private void saveEntries(Map<Object, Object> map) {
     Map<Object, Object> saved = new LinkedHashMap<>(map);
-    steps.add(
+    undoActions.add(
         () -> {
           if (!saved.equals(map)) {
             map.keySet().retainAll(saved.keySet());
@@ -96,7 +96,7 @@ final class ConfigUndo {
 
   private void saveElements(Collection<Object> collection) {
     List<Object> saved = new ArrayList<>(collection);
-    steps.add(
+    undoActions.add(
         () -> {
           if (!saved.equals(new ArrayList<>(collection))) {
             collection.clear();
@@ -111,7 +111,7 @@ final class ConfigUndo {
       if (saved != null) {
         save(saved, names, index + 1);
       }
-      steps.add(
+      undoActions.add(
           () -> {
             if (!Objects.equals(saved, property.get())) {
               property.set(saved);
@@ -136,17 +136,17 @@ final class ConfigUndo {
   private record Property(Object owner, String name) {
 
     @Nullable Object get() {
-      List<Method> getters = methods(0, "get", "is");
+      List<Method> getters = findMethods(0, "get", "is");
       if (!getters.isEmpty()) {
         return ReflectionUtils.invokeMethod(getters.get(0), owner);
       }
-      Field field = field();
+      Field field = findField();
       return field == null ? null : ReflectionUtils.getField(field, owner);
     }
 
     void set(@Nullable Object value) {
-      Field field = field();
-      for (Method setter : methods(1, "set")) {
+      Field field = findField();
+      for (Method setter : findMethods(1, "set")) {
         if (ClassUtils.isAssignableValue(setter.getParameterTypes()[0], value)) {
           try {
             ReflectionUtils.invokeMethod(setter, owner, new Object[] {value});
@@ -164,21 +164,21 @@ final class ConfigUndo {
       }
     }
 
-    private List<Method> methods(int parameters, String... prefixes) {
+    private List<Method> findMethods(int parameterCount, String... prefixes) {
       List<Method> found = new ArrayList<>();
       for (String prefix : prefixes) {
         ReflectionUtils.doWithMethods(
             owner.getClass(),
             found::add,
             method ->
-                method.getParameterCount() == parameters
+                method.getParameterCount() == parameterCount
                     && matches(method, prefix + name)
                     && method.trySetAccessible());
       }
       return found;
     }
 
-    private @Nullable Field field() {
+    private @Nullable Field findField() {
       List<Field> found = new ArrayList<>();
       ReflectionUtils.doWithFields(
           owner.getClass(), found::add, field -> matches(field, name) && field.trySetAccessible());

@@ -60,11 +60,11 @@ final class ConfigValidator implements AutoCloseable {
     try (ConfigValidator withCandidate = new ConfigValidator(context, candidate);
         ConfigValidator withCurrent = new ConfigValidator(context, context.getEnvironment())) {
       for (String name : context.getBeanDefinitionNames()) {
-        String fault = withCandidate.validationErrorOf(name, bound.contains(name));
+        String error = withCandidate.validationErrorOf(name, bound.contains(name));
         // If a bean also fails with the current values, it needs something that the scratch context
         // doesn't provide, so the change is not at fault.
-        if (fault != null && withCurrent.validationErrorOf(name, bound.contains(name)) == null) {
-          throw new ConfigRejection(fault);
+        if (error != null && withCurrent.validationErrorOf(name, bound.contains(name)) == null) {
+          throw new ConfigRejection(error);
         }
       }
     }

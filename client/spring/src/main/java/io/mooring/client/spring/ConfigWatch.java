@@ -23,8 +23,8 @@ import org.springframework.context.SmartLifecycle;
 final class ConfigWatch implements SmartLifecycle {
 
   private static final System.Logger LOG = System.getLogger(ConfigWatch.class.getName());
-  private static final int RETRY_S = 2;
-  private static final int MAX_RETRY_S = 60;
+  private static final int RETRY_DELAY_S = 2;
+  private static final int MAX_RETRY_DELAY_S = 60;
 
   private final MooringClient client;
   private final ConfigReader.Imported imported;
@@ -80,7 +80,7 @@ final class ConfigWatch implements SmartLifecycle {
           new WatchListener() {
             @Override
             public void onUpdate(WatchUpdate update) {
-              updateSoon();
+              scheduleReload();
             }
 
             @Override
@@ -93,42 +93,42 @@ final class ConfigWatch implements SmartLifecycle {
       }
     }
 
-    synchronized void updateSoon() {
+    synchronized void scheduleReload() {
       if (!thread.isShutdown() && reloadScheduled.compareAndSet(false, true)) {
         thread.execute(
             () -> {
               reloadScheduled.set(false);
-              run(RETRY_S);
+              run(RETRY_DELAY_S);
             });
       }
     }
 
-    private void run(int retryS) {
+    private void run(int retryDelayS) {
       if (nextAttempt != null) {
         nextAttempt.cancel(false);
       }
       try {
         Thread.currentThread().setContextClassLoader(classLoader);
-        update(retryS);
+        update(retryDelayS);
         if (failing) {
           failing = false;
           LOG.log(Level.INFO, "Resumed watching the configuration");
         }
       } catch (MooringException e) {
-        retry(e, this::updateSoon);
+        retry(e, this::scheduleReload);
       } catch (RuntimeException e) {
         LOG.log(Level.WARNING, "Cannot reload the configuration: " + ConfigRejection.reasonOf(e));
       }
     }
 
-    private void update(int retryS) {
+    private void update(int retryDelayS) {
       try {
         reload.update();
       } catch (ConfigRejection reported) {
         // A non-retryable rejection is not attempted again until a key changes.
         if (reported.isRetryable()) {
-          Runnable again = () -> run(Math.min(2 * retryS, MAX_RETRY_S));
-          nextAttempt = thread.schedule(again, retryS, TimeUnit.SECONDS);
+          Runnable again = () -> run(Math.min(2 * retryDelayS, MAX_RETRY_DELAY_S));
+          nextAttempt = thread.schedule(again, retryDelayS, TimeUnit.SECONDS);
         }
       }
     }
@@ -143,7 +143,7 @@ final class ConfigWatch implements SmartLifecycle {
         String cause = Diagnosis.of(error, imported.settings().properties(), access);
         LOG.log(Level.WARNING, "Cannot watch the configuration; retrying: " + cause);
       }
-      var unused = thread.schedule(task, RETRY_S, TimeUnit.SECONDS);
+      var unused = thread.schedule(task, RETRY_DELAY_S, TimeUnit.SECONDS);
     }
 
     synchronized void close() {

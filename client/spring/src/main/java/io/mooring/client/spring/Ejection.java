@@ -37,8 +37,9 @@ final class Ejection implements LoadBalancerLifecycle<Object, Object, ServiceIns
     if (all.stream().noneMatch(Ejection::isEjected)) {
       return all;
     }
-    List<ServiceInstance> left = all.stream().filter(instance -> !isEjected(instance)).toList();
-    return left.isEmpty() ? all : left;
+    List<ServiceInstance> remaining =
+        all.stream().filter(instance -> !isEjected(instance)).toList();
+    return remaining.isEmpty() ? all : remaining;
   }
 
   @Override

@@ -14,7 +14,7 @@ import org.springframework.context.SmartLifecycle;
  */
 final class HeartbeatPublisher implements SmartLifecycle, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(HeartbeatPublisher.class.getName());
-  private static final long BURST_MS = 200;
+  private static final long COALESCE_DELAY_MS = 200;
 
   private final ApplicationEventPublisher publisher;
   private final ScheduledExecutorService thread = Threads.scheduler("mooring-heartbeat");
@@ -30,7 +30,7 @@ final class HeartbeatPublisher implements SmartLifecycle, AutoCloseable {
    * Schedules an event without blocking. If the context has not started yet, the event is deferred
    * until it starts.
    */
-  void changed() {
+  void onRegistryChanged() {
     if (!pending.getAndSet(true)) {
       schedule();
     }
@@ -58,7 +58,7 @@ final class HeartbeatPublisher implements SmartLifecycle, AutoCloseable {
   }
 
   private void schedule() {
-    var unused = thread.schedule(this::publish, BURST_MS, TimeUnit.MILLISECONDS);
+    var unused = thread.schedule(this::publish, COALESCE_DELAY_MS, TimeUnit.MILLISECONDS);
   }
 
   private void publish() {

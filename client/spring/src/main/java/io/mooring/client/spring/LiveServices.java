@@ -66,7 +66,9 @@ final class LiveServices implements AutoCloseable {
         .get()
         .thenApply(
             known -> {
-              services.values().stream().filter(Service::isUp).forEach(up -> known.add(up.name));
+              services.values().stream()
+                  .filter(Service::hasInstances)
+                  .forEach(up -> known.add(up.name));
               return known;
             });
   }
@@ -126,16 +128,16 @@ final class LiveServices implements AutoCloseable {
     /** If the first attempt failed, this fails immediately until the watch delivers a list. */
     CompletableFuture<List<ServiceInstance>> instances() {
       return instances != null
-          ? completedFuture(known())
-          : firstAttempt.thenApply(listed -> known());
+          ? completedFuture(lastKnownInstances())
+          : firstAttempt.thenApply(listed -> lastKnownInstances());
     }
 
-    boolean isUp() {
-      return !known().isEmpty();
+    boolean hasInstances() {
+      return !lastKnownInstances().isEmpty();
     }
 
     boolean isUnused() {
-      return firstAttempt.isDone() && !isUp();
+      return firstAttempt.isDone() && !hasInstances();
     }
 
     void close() {
@@ -143,13 +145,13 @@ final class LiveServices implements AutoCloseable {
       discovery.close();
     }
 
-    private List<ServiceInstance> known() {
+    private List<ServiceInstance> lastKnownInstances() {
       List<ServiceInstance> known = instances;
       return known == null ? List.of() : known;
     }
 
     private void update(List<io.mooring.client.ServiceInstance> latest) {
-      boolean changed = isUp() || !latest.isEmpty();
+      boolean changed = hasInstances() || !latest.isEmpty();
       instances = latest.stream().<ServiceInstance>map(SpringInstance::new).toList();
       firstAttempt.complete(null);
       if (changed) {

@@ -58,7 +58,7 @@ public final class MooringAutoConfiguration {
 
     @Bean
     LiveServices mooringServices(MooringClient client, HeartbeatPublisher heartbeats) {
-      return new LiveServices(client, heartbeats::changed);
+      return new LiveServices(client, heartbeats::onRegistryChanged);
     }
 
     @Bean

@@ -33,7 +33,7 @@ import org.springframework.cloud.client.serviceregistry.ServiceRegistry;
  */
 final class MooringServiceRegistry implements ServiceRegistry<Registration>, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(MooringServiceRegistry.class.getName());
-  private static final int RETRY_S = 2;
+  private static final int RETRY_DELAY_S = 2;
 
   /**
    * Maps Mooring's status names, and their equivalents in the Eureka and Consul starters, to
@@ -70,7 +70,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
    * runs before this method returns; otherwise it runs later, on another thread.
    */
   void register(Registration registration, Runnable whenStored) {
-    ServiceInstance instance = describe(registration);
+    ServiceInstance instance = toInstance(registration);
     Entry entry;
     synchronized (this) {
       entry = entries.computeIfAbsent(key(registration), key -> new Entry(key, instance));
@@ -106,7 +106,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     if (entry == null) {
       return;
     }
-    entry.instance = own.describe();
+    entry.instance = own.toInstance();
     var unused =
         store(entry)
             .exceptionally(
@@ -138,7 +138,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
       if (entry == null) {
         throw new IllegalStateException(key(registration) + " is not registered in Mooring");
       }
-      stored = override(entry, requestedStatus);
+      stored = setOverride(entry, requestedStatus);
     }
     await(stored);
   }
@@ -151,7 +151,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     Entry entry = entries.get(key(registration));
     Status requestedStatus = STATUSES.get(status.toUpperCase(Locale.ROOT));
     if (entry != null && requestedStatus != null) {
-      var unused = override(entry, requestedStatus);
+      var unused = setOverride(entry, requestedStatus);
     }
   }
 
@@ -207,7 +207,9 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
                     LOG.log(Level.WARNING, "Cannot register in Mooring yet: " + cause);
                     var unusedRetry =
                         retries.schedule(
-                            () -> registerWithRetry(entry, whenStored), RETRY_S, TimeUnit.SECONDS);
+                            () -> registerWithRetry(entry, whenStored),
+                            RETRY_DELAY_S,
+                            TimeUnit.SECONDS);
                     return;
                   }
                   try {
@@ -245,7 +247,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     if (!isCurrent(entry)) {
       return completedFuture(null);
     }
-    ServiceInstance instance = entry.instance.toBuilder().status(status(entry)).build();
+    ServiceInstance instance = entry.instance.toBuilder().status(effectiveStatus(entry)).build();
     if (entry.stored != null) {
       return entry.stored.update(instance).exceptionallyCompose(e -> reopenIfClosed(entry, e));
     }
@@ -276,7 +278,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     if (entry.followsReadiness) {
       RegistrationObserver.ALL.forEach(testKit -> testKit.ownedByApplication(stored));
     }
-    if (status(entry) != written) {
+    if (effectiveStatus(entry) != written) {
       var unused = storeStatus(entry);
     }
   }
@@ -301,7 +303,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     return completedFuture(null);
   }
 
-  private CompletableFuture<Void> override(Entry entry, Status status) {
+  private CompletableFuture<Void> setOverride(Entry entry, Status status) {
     entry.override = status;
     return storeStatus(entry);
   }
@@ -311,10 +313,12 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
    * the initial registration includes the status.
    */
   private CompletableFuture<Void> storeStatus(Entry entry) {
-    return entry.stored == null ? completedFuture(null) : entry.stored.setStatus(status(entry));
+    return entry.stored == null
+        ? completedFuture(null)
+        : entry.stored.setStatus(effectiveStatus(entry));
   }
 
-  private Status status(Entry entry) {
+  private Status effectiveStatus(Entry entry) {
     return entry.override == Status.UP && entry.followsReadiness ? readiness : entry.override;
   }
 
@@ -322,9 +326,9 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     return entry.equals(entries.get(entry.key));
   }
 
-  private static ServiceInstance describe(Registration registration) {
+  private static ServiceInstance toInstance(Registration registration) {
     if (registration instanceof OwnRegistration own) {
-      return own.describe();
+      return own.toInstance();
     }
     String url = (registration.isSecure() ? "https://" : "http://") + address(registration);
     Map<String, String> metadata = registration.getMetadata();

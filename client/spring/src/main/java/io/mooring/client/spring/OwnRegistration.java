@@ -92,7 +92,7 @@ final class OwnRegistration implements Registration {
   }
 
   /** Builds the instance to register. Must be called after the web server has started. */
-  ServiceInstance describe() {
+  ServiceInstance toInstance() {
     if (name() == null) {
       throw new IllegalStateException(
           "cannot register in Mooring without a service name: set spring.application.name or"

@@ -28,7 +28,7 @@ import org.springframework.core.env.PropertySource;
  */
 record PropertyChanges(Set<String> names, Set<String> visible) {
 
-  private static final Pattern INDEX = Pattern.compile("[.\\[]\\d+([.\\[\\]]|$)");
+  private static final Pattern LIST_INDEX = Pattern.compile("[.\\[]\\d+([.\\[\\]]|$)");
 
   /**
    * A property in a particular source. Moving an unchanged value between sources counts as a
@@ -104,7 +104,7 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
   private static boolean isSame(String name, EffectiveValues before, EffectiveValues after) {
     ConfigurationPropertyName relaxed = ConfigurationPropertyName.adapt(name, '.');
     try {
-      return !INDEX.matcher(name).find()
+      return !LIST_INDEX.matcher(name).find()
           && !after.hasPropertiesBelow(relaxed)
           && Objects.equals(before.valueOf(name), after.valueOf(name))
           && Objects.equals(before.valueOf(relaxed), after.valueOf(relaxed));

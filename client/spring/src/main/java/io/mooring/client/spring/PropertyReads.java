@@ -26,9 +26,9 @@ import org.springframework.core.env.PropertySource;
  */
 final class PropertyReads {
 
-  static final String BEAN = "mooringPropertyReads";
+  static final String BEAN_NAME = "mooringPropertyReads";
 
-  private static final String SOURCE = "mooring-property-reads";
+  private static final String SOURCE_NAME = "mooring-property-reads";
 
   /** A bean that looks up this many names is assumed to read every property. */
   private static final int MAX_NAMES = 10_000;
@@ -61,12 +61,12 @@ final class PropertyReads {
     PropertyReads reads = new PropertyReads(context);
     context.getEnvironment().getPropertySources().addFirst(reads.new Recorder());
     context.getBeanFactory().addBeanPostProcessor(reads.new Binding()); // runs before Boot's binder
-    context.getBeanFactory().registerSingleton(BEAN, reads);
+    context.getBeanFactory().registerSingleton(BEAN_NAME, reads);
   }
 
   /** Moves the recording source back to the front, ahead of any sources that a change added. */
-  static void keepFirst(MutablePropertySources sources) {
-    PropertySource<?> recorder = sources.get(SOURCE);
+  static void moveRecorderToFront(MutablePropertySources sources) {
+    PropertySource<?> recorder = sources.get(SOURCE_NAME);
     if (recorder != null) {
       sources.addFirst(recorder);
     }
@@ -79,7 +79,7 @@ final class PropertyReads {
     try {
       return task.get();
     } finally {
-      resume(outer);
+      restoreReader(outer);
     }
   }
 
@@ -101,10 +101,10 @@ final class PropertyReads {
   /** Returns whether lookups reach the recording source, which the application may have removed. */
   boolean isRecording() {
     String probe = "mooring.config.probe";
-    namesByBean.remove(SOURCE);
+    namesByBean.remove(SOURCE_NAME);
     var unused =
-        record(SOURCE, () -> Binder.get(context.getEnvironment()).bind(probe, String.class));
-    return namesOf(SOURCE).contains(probe);
+        record(SOURCE_NAME, () -> Binder.get(context.getEnvironment()).bind(probe, String.class));
+    return namesOf(SOURCE_NAME).contains(probe);
   }
 
   /**
@@ -138,7 +138,7 @@ final class PropertyReads {
     return reader;
   }
 
-  private void resume(@Nullable Reader outer) {
+  private void restoreReader(@Nullable Reader outer) {
     if (outer == null) {
       current.remove();
     } else {
@@ -171,7 +171,7 @@ final class PropertyReads {
     public Object postProcessAfterInitialization(Object bean, String name) {
       Reader reader = find(name);
       if (reader != null && ConfigurationPropertiesBean.get(context, bean, name) != null) {
-        resume(reader.outer);
+        restoreReader(reader.outer);
       }
       return bean;
     }
@@ -183,7 +183,7 @@ final class PropertyReads {
    */
   private final class Recorder extends EnumerablePropertySource<Object> {
     Recorder() {
-      super(SOURCE);
+      super(SOURCE_NAME);
     }
 
     @Override

@@ -32,7 +32,7 @@ final class SelectiveRefreshScope extends RefreshScope {
   @Override
   public void setApplicationContext(ApplicationContext context) {
     super.setApplicationContext(context);
-    reads = context.getBean(PropertyReads.BEAN, PropertyReads.class);
+    reads = context.getBean(PropertyReads.BEAN_NAME, PropertyReads.class);
   }
 
   @Override

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServiceNames implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(ServiceNames.class.getName());
-  private static final int RETRY_S = 5;
+  private static final int RETRY_DELAY_S = 5;
 
   private final MooringClient client;
   private final Runnable onChange;
@@ -181,7 +181,8 @@ final class ServiceNames implements AutoCloseable {
       if (error.reason() != Reason.CLOSED) {
         report(error);
         idsByName.clear(); // The next watch lists all keys again.
-        CompletableFuture.delayedExecutor(RETRY_S, TimeUnit.SECONDS).execute(this::watchAgain);
+        CompletableFuture.delayedExecutor(RETRY_DELAY_S, TimeUnit.SECONDS)
+            .execute(this::watchAgain);
       }
     }
 

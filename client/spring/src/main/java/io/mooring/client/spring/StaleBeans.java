@@ -159,7 +159,7 @@ final class StaleBeans {
         dependencies.remove(
             definition.getFactoryBeanName()); // Rebinding does not call the factory.
       }
-      List<DependencyDescriptor> points = pointsOf(name, definition);
+      List<DependencyDescriptor> points = injectionPointsOf(name, definition);
       points.forEach(point -> dependencies.addAll(providedBy(point)));
       return new Node(
           hasReadChange,
@@ -179,7 +179,7 @@ final class StaleBeans {
    * Returns the injection points to examine. Singletons are never recreated, so only their fields
    * matter.
    */
-  private List<DependencyDescriptor> pointsOf(String name, RootBeanDefinition definition) {
+  private List<DependencyDescriptor> injectionPointsOf(String name, RootBeanDefinition definition) {
     Class<?> type = reads.classOf(name);
     if (type == null) {
       type =

@@ -58,14 +58,17 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
    */
   public static LoadBalancer weighted() {
     return servers -> {
-      long[] sums = servers.stream().mapToLong(MooringAddressResolver::weightOf).toArray();
-      Arrays.parallelPrefix(sums, Long::sum);
+      long[] cumulativeWeights =
+          servers.stream().mapToLong(MooringAddressResolver::weightOf).toArray();
+      Arrays.parallelPrefix(cumulativeWeights, Long::sum);
       return () -> {
-        if (sums.length == 0) {
+        if (cumulativeWeights.length == 0) {
           return -1;
         }
-        long point = ThreadLocalRandom.current().nextLong(sums[sums.length - 1]) + 1;
-        int found = Arrays.binarySearch(sums, point);
+        long point =
+            ThreadLocalRandom.current().nextLong(cumulativeWeights[cumulativeWeights.length - 1])
+                + 1;
+        int found = Arrays.binarySearch(cumulativeWeights, point);
         return found >= 0 ? found : -found - 1;
       };
     };
@@ -179,7 +182,8 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
         URI url = address.endpointOf(instance).orElse(null);
         if (url != null) {
           // Using the instance ID as the key makes consistent hashing agree across processes.
-          builder = builder.addServer(new Server(socket(url), instance.weight()), instance.id());
+          builder =
+              builder.addServer(new Server(socketAddressOf(url), instance.weight()), instance.id());
         }
       }
       E servers = builder.build();
@@ -187,7 +191,7 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
       return servers;
     }
 
-    private static SocketAddress socket(URI url) {
+    private static SocketAddress socketAddressOf(URI url) {
       return SocketAddress.inetSocketAddress(
           ServiceInstance.portOf(url), ServiceInstance.hostOf(url));
     }

@@ -130,7 +130,7 @@ public final class MooringClusterManager implements ClusterManager {
             leave((left, never) -> promise.fail(failure));
             return;
           }
-          membership.afterEvents(
+          membership.runAfterEvents(
               () -> {
                 joined = true;
                 executor.execute(promise::succeed);
@@ -150,7 +150,7 @@ public final class MooringClusterManager implements ClusterManager {
   @Override
   public void leave(Completable<Void> promise) {
     joined = false;
-    membership.listener(null);
+    membership.setListener(null);
     runOnExecutor(
         () -> {
           node().view().close();
@@ -177,7 +177,7 @@ public final class MooringClusterManager implements ClusterManager {
 
   @Override
   public void nodeListener(NodeListener listener) {
-    membership.listener(listener);
+    membership.setListener(listener);
   }
 
   @Override

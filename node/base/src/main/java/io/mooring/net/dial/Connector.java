@@ -131,7 +131,11 @@ public final class Connector {
               // Pending requests report the failure too. Without a handler, Vert.x would log its
               // own error.
               connection.exceptionHandler(
-                  e -> LOG.debug("connection to {} failed: {}", url, ParseFailure.ofConnection(e)));
+                  e ->
+                      LOG.debug(
+                          "connection to {} failed: {}",
+                          url,
+                          ParseFailure.describeConnectionFailure(e)));
               if (client.verifyHost && !hasCertificateFor(connection.sslSession(), url)) {
                 result.tryFail(
                     new SSLPeerUnverifiedException("its certificate is not valid for " + host));

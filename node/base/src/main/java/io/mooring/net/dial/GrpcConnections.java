@@ -32,7 +32,7 @@ public final class GrpcConnections {
    * A connection is replaced after this many calls. An HTTP/2 client has 2^30 stream IDs, and
    * Vert.x keeps a connection that has exhausted them.
    */
-  private static final int MAX_CALLS = 1 << 29;
+  private static final int MAX_CALLS_PER_CONNECTION = 1 << 29;
 
   /**
    * The Vert.x default, which Vert.x applies only to pooled connections. It far exceeds what one
@@ -67,7 +67,7 @@ public final class GrpcConnections {
    * @param maxMessageBytes the maximum size of a received message
    */
   public GrpcConnections(Vertx vertx, Connector connector, int maxMessageBytes) {
-    this(vertx, connector, maxMessageBytes, MAX_CALLS);
+    this(vertx, connector, maxMessageBytes, MAX_CALLS_PER_CONNECTION);
   }
 
   GrpcConnections(Vertx vertx, Connector connector, int maxMessageBytes, int maxCalls) {

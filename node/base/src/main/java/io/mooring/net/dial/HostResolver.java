@@ -29,7 +29,7 @@ public final class HostResolver {
   public static final HostResolver SYSTEM = ofSystem();
 
   /** Maximum concurrent lookups, far more than the number of host names in a cluster. */
-  private static final int MAX_LOOKUPS = 128;
+  private static final int MAX_CONCURRENT_LOOKUPS = 128;
 
   /** A blocking source of addresses. */
   public interface Lookup {
@@ -43,7 +43,7 @@ public final class HostResolver {
     private static final long serialVersionUID = 1;
 
     BusyException(String host) {
-      super(host + ": " + MAX_LOOKUPS + " other DNS lookups are in progress");
+      super(host + ": " + MAX_CONCURRENT_LOOKUPS + " other DNS lookups are in progress");
     }
   }
 
@@ -53,7 +53,7 @@ public final class HostResolver {
   private final Executor threads =
       new ThreadPoolExecutor(
           0,
-          MAX_LOOKUPS,
+          MAX_CONCURRENT_LOOKUPS,
           0, // no idle thread may outlive an embedded member
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),

@@ -102,11 +102,11 @@ public final class SrvResolver {
     while (root.getCause() != null) {
       root = root.getCause();
     }
-    boolean unknown =
+    boolean notFound =
         root instanceof DnsErrorCauseException error
             ? error.getCode().equals(DnsResponseCode.NXDOMAIN)
             : root instanceof UnknownHostException;
-    if (unknown) {
+    if (notFound) {
       return List.of();
     }
     throw new IOException(root.getMessage(), failure);

@@ -26,7 +26,7 @@ final class BandwidthProbe {
   private long sentBytes;
 
   /** Handles a ping, and returns whether its acknowledgment must be delayed. */
-  boolean delaysAck(long payload) {
+  boolean shouldDelayAck(long payload) {
     if (payload != PAYLOAD || ackPending) {
       return false;
     }

@@ -27,11 +27,11 @@ public interface ConnectionGuard {
    * @param hasStream whether any stream is open
    * @param responded whether the client has received headers or data since its last ping
    */
-  void ping(boolean hasStream, boolean responded) throws Http2Exception;
+  void onPing(boolean hasStream, boolean responded) throws Http2Exception;
 
   /** Returns whether there is memory for one more stream. */
   boolean admitStream(CharSequence path, int openStreams);
 
   /** Called after a stream closes, with the number of streams still open. */
-  void streamClosed(int openStreams);
+  void onStreamClosed(int openStreams);
 }

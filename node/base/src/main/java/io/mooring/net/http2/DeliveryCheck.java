@@ -42,7 +42,7 @@ final class DeliveryCheck {
   }
 
   /** Counts one write to the socket. */
-  void written(int bytes) {
+  void onWritten(int bytes) {
     long nowNs = executor.ticker().nanoTime();
     readByNs = nowNs + Math.min(MAX_WAIT_NS, Math.max(0, readByNs - nowNs) + bytes * NS_PER_BYTE);
   }
@@ -50,17 +50,17 @@ final class DeliveryCheck {
   /**
    * Writes a ping, and runs {@code action} when it is acknowledged or the wait expires.
    *
-   * @param limitNs the maximum wait
+   * @param maxWaitNs the maximum wait
    */
-  void begin(FrameWriter frames, long limitNs, Runnable action) {
-    frames.ping(++pingData, false);
+  void begin(FrameWriter frames, long maxWaitNs, Runnable action) {
+    frames.writePing(++pingData, false);
     onDelivered = action;
     long waitNs = MIN_WAIT_NS + Math.max(0, readByNs - executor.ticker().nanoTime());
-    timer = executor.schedule(this::finish, Math.min(waitNs, limitNs), TimeUnit.NANOSECONDS);
+    timer = executor.schedule(this::finish, Math.min(waitNs, maxWaitNs), TimeUnit.NANOSECONDS);
   }
 
   /** Handles the client's acknowledgment of any ping. */
-  void acknowledged(long data) {
+  void onPingAck(long data) {
     if (data == pingData) {
       finish();
     }

@@ -61,11 +61,11 @@ public final class FrameWriter {
   }
 
   /** Begins a DATA frame. The caller appends exactly {@code length} bytes to the result. */
-  public ByteBuf data(int streamId, int length, boolean last) {
-    return frame(Http2FrameTypes.DATA, last ? Http2Flags.END_STREAM : 0, streamId, length);
+  public ByteBuf beginData(int streamId, int length, boolean last) {
+    return beginFrame(Http2FrameTypes.DATA, last ? Http2Flags.END_STREAM : 0, streamId, length);
   }
 
-  public void headers(int streamId, HeaderBlock block, boolean last) {
+  public void writeHeaders(int streamId, HeaderBlock block, boolean last) {
     byte[] bytes = block.bytes;
     if (!wroteHeaders) {
       wroteHeaders = true;
@@ -77,46 +77,47 @@ public final class FrameWriter {
     int flags = last ? Http2Flags.END_STREAM : 0;
     int at = 0;
     for (; bytes.length - at > MAX_PAYLOAD_BYTES; at += MAX_PAYLOAD_BYTES) {
-      frame(type, flags, streamId, MAX_PAYLOAD_BYTES).writeBytes(bytes, at, MAX_PAYLOAD_BYTES);
+      beginFrame(type, flags, streamId, MAX_PAYLOAD_BYTES).writeBytes(bytes, at, MAX_PAYLOAD_BYTES);
       type = Http2FrameTypes.CONTINUATION;
       flags = 0;
     }
     int length = bytes.length - at;
-    frame(type, flags | Http2Flags.END_HEADERS, streamId, length).writeBytes(bytes, at, length);
+    beginFrame(type, flags | Http2Flags.END_HEADERS, streamId, length)
+        .writeBytes(bytes, at, length);
   }
 
-  public void reset(int streamId, long errorCode) {
-    frame(Http2FrameTypes.RST_STREAM, 0, streamId, Integer.BYTES).writeInt((int) errorCode);
+  public void writeReset(int streamId, long errorCode) {
+    beginFrame(Http2FrameTypes.RST_STREAM, 0, streamId, Integer.BYTES).writeInt((int) errorCode);
   }
 
-  public void windowUpdate(int streamId, int bytes) {
-    frame(Http2FrameTypes.WINDOW_UPDATE, 0, streamId, Integer.BYTES).writeInt(bytes);
+  public void writeWindowUpdate(int streamId, int bytes) {
+    beginFrame(Http2FrameTypes.WINDOW_UPDATE, 0, streamId, Integer.BYTES).writeInt(bytes);
   }
 
-  void ping(long data, boolean ack) {
-    frame(Http2FrameTypes.PING, ack ? Http2Flags.ACK : 0, 0, Long.BYTES).writeLong(data);
+  void writePing(long data, boolean ack) {
+    beginFrame(Http2FrameTypes.PING, ack ? Http2Flags.ACK : 0, 0, Long.BYTES).writeLong(data);
   }
 
-  public void setting(char name, int value) {
-    frame(Http2FrameTypes.SETTINGS, 0, 0, Http2CodecUtil.SETTING_ENTRY_LENGTH)
+  public void writeSetting(char name, int value) {
+    beginFrame(Http2FrameTypes.SETTINGS, 0, 0, Http2CodecUtil.SETTING_ENTRY_LENGTH)
         .writeShort(name)
         .writeInt(value);
   }
 
-  void settingsAck() {
-    frame(Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0, 0);
+  void writeSettingsAck() {
+    beginFrame(Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0, 0);
   }
 
-  void goAway(int lastStreamId, long errorCode, String reason) {
+  void writeGoAway(int lastStreamId, long errorCode, String reason) {
     byte[] text = reason.getBytes(StandardCharsets.UTF_8);
     int textBytes = Math.min(text.length, MAX_PAYLOAD_BYTES - 2 * Integer.BYTES);
-    frame(Http2FrameTypes.GO_AWAY, 0, 0, 2 * Integer.BYTES + textBytes)
+    beginFrame(Http2FrameTypes.GO_AWAY, 0, 0, 2 * Integer.BYTES + textBytes)
         .writeInt(lastStreamId)
         .writeInt((int) errorCode)
         .writeBytes(text, 0, textBytes);
   }
 
-  private ByteBuf frame(int type, int flags, int streamId, int length) {
+  private ByteBuf beginFrame(int type, int flags, int streamId, int length) {
     ByteBuf out = buffer;
     if (out == null) {
       out = allocator.ioBuffer(capacityBytes);

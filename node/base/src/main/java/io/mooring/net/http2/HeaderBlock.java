@@ -33,14 +33,14 @@ public final class HeaderBlock {
   public static HeaderBlock of(String... namesAndValues) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (int i = 0; i < namesAndValues.length; i += 2) {
-      field(out, namesAndValues[i], namesAndValues[i + 1]);
+      writeField(out, namesAndValues[i], namesAndValues[i + 1]);
     }
     return new HeaderBlock(out);
   }
 
   public static HeaderBlock of(Iterable<Map.Entry<CharSequence, CharSequence>> fields) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    fields.forEach(field -> field(out, field.getKey(), field.getValue()));
+    fields.forEach(field -> writeField(out, field.getKey(), field.getValue()));
     return new HeaderBlock(out);
   }
 
@@ -49,17 +49,17 @@ public final class HeaderBlock {
     return bytes.length;
   }
 
-  private static void field(ByteArrayOutputStream out, CharSequence name, CharSequence value) {
+  private static void writeField(ByteArrayOutputStream out, CharSequence name, CharSequence value) {
     if (":status".contentEquals(name) && "200".contentEquals(value)) {
       out.write(STATUS_OK);
     } else {
       out.write(0);
-      text(out, name);
-      text(out, value);
+      writeString(out, name);
+      writeString(out, value);
     }
   }
 
-  private static void text(ByteArrayOutputStream out, CharSequence text) {
+  private static void writeString(ByteArrayOutputStream out, CharSequence text) {
     int rest = text.length();
     if (rest >= LONG_LENGTH) {
       out.write(LONG_LENGTH);

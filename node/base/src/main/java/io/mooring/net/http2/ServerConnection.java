@@ -68,10 +68,10 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private static final long ERROR_LINGER_SECONDS = 1;
 
   /** Frames are flushed to the socket once this many bytes have accumulated. */
-  private static final int WRITE_BYTES = 96 << 10;
+  private static final int FLUSH_THRESHOLD_BYTES = 96 << 10;
 
   /** Maximum queued frames sent per task, after which the event loop serves other connections. */
-  private static final int FRAMES_PER_TASK = 128;
+  private static final int MAX_FRAMES_PER_TASK = 128;
 
   /**
    * Maximum acknowledgments and resets queued for a client that keeps sending but does not read.
@@ -102,7 +102,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private final Channel channel;
   private final Settings settings;
   private final ConnectionGuard guard;
-  private final BiConsumer<ServerStream, Http2Headers> requests;
+  private final BiConsumer<ServerStream, Http2Headers> requestHandler;
   private final DefaultHttp2FrameReader reader =
       new DefaultHttp2FrameReader(new HeadersCache(Limits.HEADERS_BYTES));
   private final Receiver receiver = new Receiver();
@@ -138,19 +138,19 @@ public final class ServerConnection extends ByteToMessageDecoder {
   /**
    * Creates the handler, which the caller must add to the channel's pipeline.
    *
-   * @param requests receives each new stream and its headers, which always include a method and a
-   *     path
+   * @param requestHandler receives each new stream and its headers, which always include a method
+   *     and a path
    */
   public ServerConnection(
       Channel channel,
       Settings settings,
       ConnectionGuard guard,
-      BiConsumer<ServerStream, Http2Headers> requests) {
+      BiConsumer<ServerStream, Http2Headers> requestHandler) {
     this.channel = channel;
     this.settings = settings;
     this.guard = guard;
     this.receiveWindow = new ReceiveWindow(settings.connectionWindowBytes());
-    this.requests = requests;
+    this.requestHandler = requestHandler;
     this.delivery = new DeliveryCheck(channel.eventLoop());
     this.frames = new FrameWriter(channel.alloc(), this::scheduleSend);
     this.initialSendWindow = settings.sendWindowBytes();
@@ -192,7 +192,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       if (id > lastStreamId && id % 2 == 1) {
         lastStreamId = id; // its headers were malformed, but its data may still arrive
         if (e instanceof Http2Exception.HeaderListSizeException) {
-          controlFrame().headers(id, HEADERS_TOO_LARGE, true);
+          controlFrameWriter().writeHeaders(id, HEADERS_TOO_LARGE, true);
         }
       }
       resetMalformed(id, e.error());
@@ -204,7 +204,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   private void resetMalformed(int id, Http2Error error) throws Http2Exception {
     guard.count(Event.MALFORMED_STREAM);
-    controlFrame().reset(id, error.code());
+    controlFrameWriter().writeReset(id, error.code());
     ServerStream stream = streams.get(id);
     if (stream != null) {
       stream.abort();
@@ -220,7 +220,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   public void extendWindow(int bytes) {
     int update = receiveWindow.credit(bytes);
     if (update > 0 && state != State.CLOSED) {
-      controlFrame().windowUpdate(0, update);
+      controlFrameWriter().writeWindowUpdate(0, update);
     }
   }
 
@@ -240,7 +240,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       } else if ((state != State.OPEN && state != State.ANNOUNCED)
           || streams.size() >= settings.maxStreams()
           || !guard.admitStream(headers.path(), streams.size())) {
-        controlFrame().reset(id, REFUSED_STREAM.code());
+        controlFrameWriter().writeReset(id, REFUSED_STREAM.code());
       } else {
         open(id, headers, last);
       }
@@ -268,7 +268,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       if (last) {
         stream.endRequest();
       }
-      requests.accept(stream, headers);
+      requestHandler.accept(stream, headers);
       if (last) {
         stream.deliver(Unpooled.EMPTY_BUFFER);
       }
@@ -319,7 +319,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
         if (last) {
           stream.endRequest();
         }
-        stream.consumed(padding); // also sends any window update that is now due
+        stream.markConsumed(padding); // also sends any window update that is now due
         stream.deliver(data);
       }
       return bytes;
@@ -379,16 +379,16 @@ public final class ServerConnection extends ByteToMessageDecoder {
           }
         }
       }
-      controlFrame().settingsAck();
+      controlFrameWriter().writeSettingsAck();
     }
 
     @Override
     public void onPingRead(ChannelHandlerContext unused, long data) throws Http2Exception {
       // As in etcd, acknowledge even a ping that causes the connection to be closed.
-      if (!probe.delaysAck(data)) {
-        controlFrame().ping(data, true);
+      if (!probe.shouldDelayAck(data)) {
+        controlFrameWriter().writePing(data, true);
       }
-      guard.ping(!streams.isEmpty(), respondedSincePing);
+      guard.onPing(!streams.isEmpty(), respondedSincePing);
       respondedSincePing = false;
     }
 
@@ -402,7 +402,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     @Override
     public void onPingAckRead(ChannelHandlerContext unused, long data) throws Http2Exception {
       guard.count(Event.CONTROL_FRAME);
-      delivery.acknowledged(data);
+      delivery.onPingAck(data);
     }
 
     // The other frames have no effect.
@@ -437,7 +437,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   /** Sends a keepalive ping. */
   public void ping() {
-    controlFrame().ping(0, false);
+    controlFrameWriter().writePing(0, false);
   }
 
   public Channel channel() {
@@ -456,7 +456,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
    * accumulated.
    */
   boolean writable() {
-    if (frames.size() >= WRITE_BYTES) {
+    if (frames.size() >= FLUSH_THRESHOLD_BYTES) {
       writeFrames();
     }
     return channel.isWritable();
@@ -470,24 +470,24 @@ public final class ServerConnection extends ByteToMessageDecoder {
     return initialSendWindow;
   }
 
-  void headersFrame(int id, HeaderBlock block, boolean last) {
+  void writeHeadersFrame(int id, HeaderBlock block, boolean last) {
     respondedSincePing = true;
-    frames.headers(id, block, last);
+    frames.writeHeaders(id, block, last);
   }
 
-  ByteBuf dataFrame(int id, int length, boolean last) {
+  ByteBuf beginDataFrame(int id, int length, boolean last) {
     respondedSincePing = true;
     sendWindow -= length;
     if (probe.shouldAckBefore(length)) {
-      frames.ping(BandwidthProbe.PAYLOAD, true);
+      frames.writePing(BandwidthProbe.PAYLOAD, true);
     }
-    return frames.data(id, length, last);
+    return frames.beginData(id, length, last);
   }
 
   /**
    * Returns the writer for a single frame that must be queued even if the socket is not writable.
    */
-  FrameWriter controlFrame() {
+  FrameWriter controlFrameWriter() {
     if (!channel.isWritable()) {
       unreadControlFrames++;
     }
@@ -523,7 +523,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   private void send() {
     try {
-      for (int i = 0; i < FRAMES_PER_TASK && !sendQueue().isEmpty() && writable(); i++) {
+      for (int i = 0; i < MAX_FRAMES_PER_TASK && !sendQueue().isEmpty() && writable(); i++) {
         sendQueue().removeFirst().sendNextFrame();
       }
     } catch (RuntimeException e) {
@@ -551,7 +551,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private void writeFrames() {
     ByteBuf collected = frames.take();
     if (collected != null && state != State.CLOSED) {
-      delivery.written(collected.readableBytes());
+      delivery.onWritten(collected.readableBytes());
       context.writeAndFlush(collected, context.voidPromise());
     } else {
       ReferenceCountUtil.release(collected);
@@ -566,7 +566,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       ready.remove(stream);
       windowBlocked.remove(stream);
     }
-    guard.streamClosed(streams.size());
+    guard.onStreamClosed(streams.size());
     extendWindow(unconsumedBytes);
     if (state == State.DRAINING) {
       scheduleSend();
@@ -580,7 +580,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   public void shutDown() {
     if (state == State.OPEN) {
       state = State.ANNOUNCED;
-      frames.goAway(Integer.MAX_VALUE, NO_ERROR.code(), "");
+      frames.writeGoAway(Integer.MAX_VALUE, NO_ERROR.code(), "");
       delivery.begin(frames, TimeUnit.SECONDS.toNanos(ANNOUNCEMENT_SECONDS), this::drain);
       scheduleSend();
       closeAfter(SHUTDOWN_SECONDS);
@@ -589,14 +589,14 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   private void drain() {
     state = State.DRAINING;
-    frames.goAway(lastAcceptedId, NO_ERROR.code(), "");
+    frames.writeGoAway(lastAcceptedId, NO_ERROR.code(), "");
     scheduleSend();
   }
 
   /** Aborts all streams and closes the connection with an HTTP/2 error code. */
   public void fail(long errorCode, String reason) {
     if (state != State.CLOSED) {
-      frames.goAway(lastAcceptedId, errorCode, reason);
+      frames.writeGoAway(lastAcceptedId, errorCode, reason);
       writeFrames();
       closeWhenWritten();
       closeAfter(ERROR_LINGER_SECONDS);
@@ -626,7 +626,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext unused, Throwable cause) {
-    LOG.debug("client connection failed: {}", ParseFailure.ofConnection(cause));
+    LOG.debug("client connection failed: {}", ParseFailure.describeConnectionFailure(cause));
     context.close();
   }
 

@@ -24,12 +24,12 @@ public final class ServerStream {
   private static final int PROGRESS_BYTES = 1 << 20;
 
   /** Data up to this size may be sent immediately, without waiting for the stream's turn. */
-  private static final int IMMEDIATE_SEND_BYTES = 64 << 10;
+  private static final int MAX_IMMEDIATE_SEND_BYTES = 64 << 10;
 
   /**
    * With more queued data than this, the stream is full regardless of how fast its client reads.
    */
-  private static final int FULL_BYTES = 256 << 10;
+  private static final int FULL_THRESHOLD_BYTES = 256 << 10;
 
   /** Time allowed for a client to finish its request after the response has ended. */
   static final long LINGER_SECONDS = 2;
@@ -67,8 +67,8 @@ public final class ServerStream {
   /** Receives a stream's events. */
   public interface Listener {
     /**
-     * Receives part of the request body. The listener must call {@link #consumed} when it has room
-     * for more.
+     * Receives part of the request body. The listener must call {@link #markConsumed} when it has
+     * room for more.
      *
      * @param data valid only during this call; may be empty
      * @param last whether this ends the request
@@ -91,7 +91,7 @@ public final class ServerStream {
     default void progress() {}
 
     /** Called once, when the stream no longer needs the data. */
-    void done(boolean written);
+    void onDone(boolean written);
   }
 
   private sealed interface QueuedWrite {}
@@ -147,14 +147,14 @@ public final class ServerStream {
   // Request
 
   /** Sets the listener. Without one, the request body is discarded. */
-  public void listen(Listener newListener) {
+  public void setListener(Listener newListener) {
     listener = newListener;
   }
 
   /**
    * Reports that the listener has consumed these bytes, which lets the client send that many more.
    */
-  public void consumed(int bytes) {
+  public void markConsumed(int bytes) {
     if (!closed) {
       unconsumedBytes -= bytes;
       connection.extendWindow(bytes);
@@ -180,7 +180,7 @@ public final class ServerStream {
   public void creditReceiveWindow(int bytes) {
     int update = requestEnded ? 0 : receiveWindow.credit(bytes);
     if (update > 0) {
-      connection.controlFrame().windowUpdate(id, update);
+      connection.controlFrameWriter().writeWindowUpdate(id, update);
     }
   }
 
@@ -203,7 +203,7 @@ public final class ServerStream {
 
   void deliver(ByteBuf data) {
     if (listener == null) {
-      consumed(data.readableBytes());
+      markConsumed(data.readableBytes());
     } else if (!closed) {
       listener.onData(data, requestEnded);
     }
@@ -237,18 +237,18 @@ public final class ServerStream {
    */
   public @Nullable ByteBuf tryWriteData(int length) {
     boolean possible = !closed && length <= FrameWriter.MAX_PAYLOAD_BYTES && maySendNow(length);
-    return possible ? dataFrame(length, false) : null;
+    return possible ? beginDataFrame(length, false) : null;
   }
 
   /**
    * Writes data of any size. Large data is interleaved with the connection's other streams.
    *
-   * @param chunks owned by the stream until {@link Delivery#done} is called
+   * @param chunks owned by the stream until {@link Delivery#onDone} is called
    * @param last whether this ends the response
    */
   public void writeData(List<ByteBuffer> chunks, boolean last, Delivery delivery) {
     if (closed) {
-      delivery.done(false);
+      delivery.onDone(false);
       return;
     }
     Data data = new Data(chunks, last, delivery);
@@ -264,13 +264,15 @@ public final class ServerStream {
   }
 
   private boolean maySendNow(int bytes) {
-    return queue == null && bytes <= availableWindow(IMMEDIATE_SEND_BYTES) && connection.writable();
+    return queue == null
+        && bytes <= availableWindow(MAX_IMMEDIATE_SEND_BYTES)
+        && connection.writable();
   }
 
   /** Returns whether the owner should wait for {@link Listener#onDrain} before writing more. */
   public boolean isFull() {
     return hasQueuedFrames()
-        && (queuedBytes > availableWindow(FULL_BYTES) || !connection.writable());
+        && (queuedBytes > availableWindow(FULL_THRESHOLD_BYTES) || !connection.writable());
   }
 
   boolean hasQueuedFrames() {
@@ -311,7 +313,8 @@ public final class ServerStream {
 
   /** Sends the next queued frame, and requests another turn if more remain. */
   void sendNextFrame() {
-    ArrayDeque<QueuedWrite> waiting = Check.present(queue, "stream was scheduled with no queued frames");
+    ArrayDeque<QueuedWrite> waiting =
+        Check.present(queue, "stream was scheduled with no queued frames");
     if (waiting.getFirst() instanceof Data data) {
       int length = Math.min(data.remainingBytes, availableWindow(FrameWriter.MAX_PAYLOAD_BYTES));
       if (length == 0 && data.remainingBytes > 0) {
@@ -345,7 +348,7 @@ public final class ServerStream {
 
   private void sendFrame(Data data, int length) {
     int before = data.remainingBytes;
-    data.moveTo(dataFrame(length, data.last && length == before), length);
+    data.moveTo(beginDataFrame(length, data.last && length == before), length);
     if (before / PROGRESS_BYTES != data.remainingBytes / PROGRESS_BYTES) {
       data.delivery.progress();
     }
@@ -355,16 +358,16 @@ public final class ServerStream {
     if (data.last) {
       endResponse();
     }
-    data.delivery.done(true);
+    data.delivery.onDone(true);
   }
 
-  private ByteBuf dataFrame(int length, boolean last) {
+  private ByteBuf beginDataFrame(int length, boolean last) {
     sendBalance -= length;
-    return connection.dataFrame(id, length, last);
+    return connection.beginDataFrame(id, length, last);
   }
 
   private void sendHeaders(HeaderBlock block, boolean last) {
-    connection.headersFrame(id, block, last);
+    connection.writeHeadersFrame(id, block, last);
     if (last) {
       endResponse();
     }
@@ -387,7 +390,7 @@ public final class ServerStream {
   }
 
   private void stopLingering() {
-    connection.controlFrame().reset(id, Http2Error.NO_ERROR.code());
+    connection.controlFrameWriter().writeReset(id, Http2Error.NO_ERROR.code());
     abort();
   }
 
@@ -400,7 +403,7 @@ public final class ServerStream {
   /** Immediately resets the stream with an HTTP/2 error code. */
   public void reset(long errorCode) {
     if (!closed) {
-      connection.controlFrame().reset(id, errorCode);
+      connection.controlFrameWriter().writeReset(id, errorCode);
       close();
     }
   }
@@ -429,7 +432,7 @@ public final class ServerStream {
       queue = null;
       for (QueuedWrite part : dropped) {
         if (part instanceof Data data) {
-          data.delivery.done(false);
+          data.delivery.onDone(false);
         }
       }
     }

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 /** The key and signature algorithms that Go accepts in certificates. */
 final class Algorithms {
 
-  static final String KEYS = "RSA (1024 bits or more), P-256, P-384, P-521 or Ed25519";
+  static final String ACCEPTED_KEY_TYPES =
+      "RSA (1024 bits or more), P-256, P-384, P-521 or Ed25519";
 
   private static final int MIN_RSA_BITS = 1024;
   private static final int ED25519_KEY_BYTES = 32;
@@ -65,7 +66,7 @@ final class Algorithms {
   static final class Key {
     final byte[] encoded;
 
-    /** Whether it is one of {@link #KEYS}. */
+    /** Whether it is one of {@link #ACCEPTED_KEY_TYPES}. */
     final boolean isAccepted;
 
     /**
@@ -94,7 +95,7 @@ final class Algorithms {
     }
   }
 
-  /** Returns whether a key is one of {@link #KEYS}. */
+  /** Returns whether a key is one of {@link #ACCEPTED_KEY_TYPES}. */
   static boolean isAccepted(PublicKey key) {
     try {
       return new Key(new Der(key.getEncoded()).next(Der.SEQUENCE)).isAccepted;
@@ -187,7 +188,7 @@ final class Algorithms {
    * strictly they check this.
    */
   private static boolean isValidEcdsaEncoding(Der signature) {
-    List<Der> numbers = signature.next(Der.SEQUENCE).all(Der.INTEGER);
+    List<Der> numbers = signature.next(Der.SEQUENCE).readAll(Der.INTEGER);
     return !signature.hasNext()
         && numbers.size() == 2
         && numbers.stream().allMatch(number -> number.asInteger().signum() > 0);

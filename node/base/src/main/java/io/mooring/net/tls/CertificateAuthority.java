@@ -61,11 +61,11 @@ public record CertificateAuthority(CertifiedKey key) {
     /** Authenticates a server to clients that trust this exact certificate. */
     SELF_SIGNED(true, KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth);
 
-    private final boolean signs;
+    private final boolean isCa;
     private final KeyPurposeId[] purposes;
 
-    Use(boolean signs, KeyPurposeId... purposes) {
-      this.signs = signs;
+    Use(boolean isCa, KeyPurposeId... purposes) {
+      this.isCa = isCa;
       this.purposes = purposes;
     }
   }
@@ -178,7 +178,7 @@ public record CertificateAuthority(CertifiedKey key) {
       throws GeneralSecurityException, IOException {
     JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
     certificate
-        .addExtension(Extension.basicConstraints, true, new BasicConstraints(use.signs))
+        .addExtension(Extension.basicConstraints, true, new BasicConstraints(use.isCa))
         .addExtension(
             Extension.subjectKeyIdentifier, false, ids.createSubjectKeyIdentifier(pair.getPublic()))
         .addExtension(
@@ -186,7 +186,7 @@ public record CertificateAuthority(CertifiedKey key) {
             false,
             ids.createAuthorityKeyIdentifier(
                 issuer == null ? pair.getPublic() : issuer.certificate().getPublicKey()));
-    int usage = use.signs ? KeyUsage.keyCertSign | KeyUsage.cRLSign : 0;
+    int usage = use.isCa ? KeyUsage.keyCertSign | KeyUsage.cRLSign : 0;
     if (use.purposes.length > 0) {
       usage |= KeyUsage.digitalSignature;
       certificate.addExtension(
@@ -195,14 +195,14 @@ public record CertificateAuthority(CertifiedKey key) {
     certificate.addExtension(Extension.keyUsage, true, new KeyUsage(usage));
     if (!hosts.isEmpty()) {
       GeneralName[] names =
-          hosts.stream().map(CertificateAuthority::host).toArray(GeneralName[]::new);
+          hosts.stream().map(CertificateAuthority::toGeneralName).toArray(GeneralName[]::new);
       certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
     }
   }
 
-  private static GeneralName host(String host) {
-    boolean address = NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
-    return new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host);
+  private static GeneralName toGeneralName(String host) {
+    boolean isIpAddress = NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
+    return new GeneralName(isIpAddress ? GeneralName.iPAddress : GeneralName.dNSName, host);
   }
 
   /**

@@ -39,7 +39,7 @@ final class CertificateExtensions {
    */
   void read(Der list) {
     Set<ASN1ObjectIdentifier> seen = new HashSet<>();
-    for (Der extension : list.all(Der.SEQUENCE)) {
+    for (Der extension : list.readAll(Der.SEQUENCE)) {
       ASN1ObjectIdentifier id = extension.nextOid();
       try {
         require(seen.add(id), "it occurs twice");
@@ -77,16 +77,16 @@ final class CertificateExtensions {
       case "2.5.29.33" -> policies.readMappings(value);
       case "2.5.29.35" -> { // authorityKeyIdentifier
         require(!critical, "it must not be critical");
-        value.next(Der.SEQUENCE).optional(Der.PRIMITIVE);
+        value.next(Der.SEQUENCE).nextOptional(Der.PRIMITIVE);
       }
       case "2.5.29.36" -> policies.readConstraints(value);
       case "2.5.29.37" -> readPurposes(value.next(Der.SEQUENCE));
       case "2.5.29.54" -> policies.readInhibitAny(value);
       case "1.3.6.1.5.5.7.1.1" -> { // authorityInfoAccess
         require(!critical, "it must not be critical");
-        for (Der access : value.next(Der.SEQUENCE).all(Der.SEQUENCE)) {
+        for (Der access : value.next(Der.SEQUENCE).readAll(Der.SEQUENCE)) {
           access.nextOid();
-          access.optional(URI);
+          access.nextOptional(URI);
         }
       }
       default -> unchecked = id.getId();
@@ -105,7 +105,7 @@ final class CertificateExtensions {
 
   private void readBasicConstraints(Der fields) {
     isCa = fields.nextFlag();
-    Der length = fields.optional(Der.INTEGER);
+    Der length = fields.nextOptional(Der.INTEGER);
     if (length != null) {
       maxIntermediates = length.asLong();
       require(maxIntermediates >= 0, "the path length is negative");
@@ -119,8 +119,8 @@ final class CertificateExtensions {
   }
 
   private static void checkDistributionPoints(Der list) {
-    for (Der point : list.all(Der.SEQUENCE)) {
-      Der name = point.optional(Der.CONSTRUCTED);
+    for (Der point : list.readAll(Der.SEQUENCE)) {
+      Der name = point.nextOptional(Der.CONSTRUCTED);
       if (name != null) {
         for (Der fullName = name.next(Der.CONSTRUCTED); fullName.hasNext(); ) {
           fullName.next();

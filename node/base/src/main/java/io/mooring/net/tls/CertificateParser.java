@@ -17,8 +17,8 @@ public final class CertificateParser {
    * Sets a hook that runs before each file is parsed. Changing the security providers is slow, so
    * the hook defers that work, and a member that starts without TLS never does it.
    */
-  public static void setBeforeParseHook(Runnable step) {
-    beforeParseHook = step;
+  public static void setBeforeParseHook(Runnable hook) {
+    beforeParseHook = hook;
   }
 
   static CertificateFactory get() throws CertificateException {

@@ -45,9 +45,11 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   static CertifiedKey parse(KeyFiles files, Map<PemFile, String> contents) {
     PemFile certificateFile = files.certificate();
     CertifiedKey pair =
-        new CertifiedKey(files.key().privateKey(contents), certificateFile.certificates(contents));
+        new CertifiedKey(
+            files.key().parsePrivateKey(contents), certificateFile.parseCertificates(contents));
     if (!Algorithms.isAccepted(pair.certificate().getPublicKey())) {
-      throw certificateFile.reject("has an unsupported key type; use " + Algorithms.KEYS);
+      throw certificateFile.reject(
+          "has an unsupported key type; use " + Algorithms.ACCEPTED_KEY_TYPES);
     }
     if (!pair.keyMatchesCertificate()) {
       throw files.key().reject("does not match the certificate " + certificateFile.path());
@@ -100,7 +102,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
    */
   public static X509Certificate readCertificate(Path path) {
     PemFile file = new PemFile("certificate", path);
-    return file.certificates(Map.of(file, file.read())).get(0);
+    return file.parseCertificates(Map.of(file, file.read())).get(0);
   }
 
   /** Returns the leaf certificate. */
@@ -136,16 +138,16 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   public void write(Path certificateFile, Path keyFile) throws IOException {
     StringBuilder certificates = new StringBuilder();
     for (X509Certificate each : chain) {
-      certificates.append(pem(each));
+      certificates.append(toPem(each));
     }
-    write(keyFile, pem("PRIVATE KEY", key.getEncoded()));
+    write(keyFile, toPem("PRIVATE KEY", key.getEncoded()));
     write(certificateFile, certificates.toString());
   }
 
   /** Encodes a certificate as PEM. */
-  public static String pem(X509Certificate certificate) {
+  public static String toPem(X509Certificate certificate) {
     try {
-      return pem("CERTIFICATE", certificate.getEncoded());
+      return toPem("CERTIFICATE", certificate.getEncoded());
     } catch (CertificateEncodingException e) {
       throw new IllegalStateException("cannot encode the certificate", e);
     }
@@ -166,7 +168,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   }
 
   /** Encodes a PEM block of the given type, such as {@code PUBLIC KEY}. */
-  public static String pem(String type, byte[] der) {
+  public static String toPem(String type, byte[] der) {
     String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
     return "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";
   }

@@ -105,7 +105,7 @@ final class ChainVerifier {
   private static ParsedCertificate parse(X509Certificate certificate) throws CertificateException {
     ParsedCertificate parsed = ParsedCertificate.of(certificate);
     if (!parsed.key.isAccepted) {
-      throw parsed.reject("has an unsupported key type; use " + Algorithms.KEYS);
+      throw parsed.reject("has an unsupported key type; use " + Algorithms.ACCEPTED_KEY_TYPES);
     }
     return parsed;
   }
@@ -191,8 +191,8 @@ final class ChainVerifier {
   private void checkIssuer(ParsedCertificate issuer, List<ParsedCertificate> below)
       throws CertificateException {
     CertificateExtensions issuerExtensions = issuer.extensions;
-    boolean isOldRoot = below.size() == path.size() - 1 && issuer.predatesExtensions();
-    if (!(issuerExtensions.isCa || isOldRoot) || !issuerExtensions.maySignCertificates) {
+    boolean isLegacyRoot = below.size() == path.size() - 1 && issuer.predatesExtensions();
+    if (!(issuerExtensions.isCa || isLegacyRoot) || !issuerExtensions.maySignCertificates) {
       throw issuer.reject("is not a CA certificate");
     }
     if (below.size() - 1 > issuerExtensions.maxIntermediates) {
@@ -204,7 +204,7 @@ final class ChainVerifier {
     }
     for (ParsedCertificate certificate : below) {
       try {
-        String name = constraints.violation(certificate.extensions.names);
+        String name = constraints.findViolation(certificate.extensions.names);
         if (name != null) {
           throw issuer.reject("is not permitted to issue certificates for " + name);
         }

@@ -27,18 +27,18 @@ public final class ClientTls {
 
   private final @Nullable CertifiedKey key;
   private final @Nullable TrustManager trust;
-  private final boolean verifies;
+  private final boolean verifiesServer;
   private final Supplier<Instant> clock;
 
   private ClientTls(
       @Nullable CertifiedKey key,
       @Nullable TrustManager trust,
-      boolean verifies,
+      boolean verifiesServer,
       Supplier<Instant> clock) {
     this.clock = clock;
     this.key = key;
     this.trust = trust;
-    this.verifies = verifies;
+    this.verifiesServer = verifiesServer;
   }
 
   /**
@@ -54,12 +54,15 @@ public final class ClientTls {
       return new ClientTls(
           key, InsecureTrustManagerFactory.INSTANCE.getTrustManagers()[0], false, clock);
     }
-    PemFile cas = file(options, "cacert");
+    PemFile caFile = file(options, "cacert");
     TrustManager trust =
-        cas == null
+        caFile == null
             ? null
             : new ReloadableTrustManager(
-                TlsConfig.NONE.trust(), cas.authorities(Map.of(cas, cas.read())), List.of(), clock);
+                TlsConfig.NONE.trust(),
+                caFile.parseAuthorities(Map.of(caFile, caFile.read())),
+                List.of(),
+                clock);
     return new ClientTls(key, trust, true, clock);
   }
 
@@ -83,8 +86,8 @@ public final class ClientTls {
   }
 
   /** Returns whether the server's certificate is verified. */
-  public boolean verifies() {
-    return verifies;
+  public boolean verifiesServer() {
+    return verifiesServer;
   }
 
   /** Returns the user identified by this client's certificate, or null if there is none. */
@@ -98,7 +101,7 @@ public final class ClientTls {
   }
 
   /** Returns a socket factory for plain JDK connections. */
-  public SSLSocketFactory sockets() {
+  public SSLSocketFactory socketFactory() {
     return context().getSocketFactory();
   }
 

@@ -96,12 +96,12 @@ final class Der {
   /**
    * Returns the next element if it has the expected tag. Otherwise, returns null without advancing.
    */
-  @Nullable Der optional(int expectedTag) {
+  @Nullable Der nextOptional(int expectedTag) {
     return hasNext() && (bytes[position] & 0xff) == expectedTag ? next() : null;
   }
 
   /** Returns the remaining elements, which must all have the expected tag. */
-  List<Der> all(int expectedTag) {
+  List<Der> readAll(int expectedTag) {
     List<Der> elements = new ArrayList<>();
     while (hasNext()) {
       elements.add(next(expectedTag));
@@ -111,7 +111,7 @@ final class Der {
 
   /** Reads an optional boolean that defaults to false. */
   boolean nextFlag() {
-    Der flag = optional(BOOLEAN);
+    Der flag = nextOptional(BOOLEAN);
     if (flag == null) {
       return false;
     }

@@ -33,13 +33,13 @@ public final class HandshakeLimit {
    * A handshake counts as stalled after this time, which is long enough for a full set of
    * concurrently admitted handshakes to finish.
    */
-  private static final long STALLED_NS = TimeUnit.SECONDS.toNanos(5);
+  private static final long STALL_THRESHOLD_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final int limit;
-  private final long stalledNs;
+  private final long stallThresholdNs;
   private final AtomicLong sequence = new AtomicLong();
   private final AtomicInteger count = new AtomicInteger();
-  private final ConcurrentSkipListMap<Long, Handshake> unfinished = new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<Long, Handshake> pending = new ConcurrentSkipListMap<>();
 
   private record Handshake(Channel connection, long startedNs) {}
 
@@ -47,20 +47,22 @@ public final class HandshakeLimit {
    * Creates a limit.
    *
    * @param limit the maximum number of concurrent handshakes, at least 1
-   * @param stalledNs the time after which a handshake is assumed to be waiting for its client
+   * @param stallThresholdNs the time after which a handshake is assumed to be waiting for its
+   *     client
    */
-  HandshakeLimit(int limit, long stalledNs) {
+  HandshakeLimit(int limit, long stallThresholdNs) {
     this.limit = limit;
-    this.stalledNs = stalledNs;
+    this.stallThresholdNs = stallThresholdNs;
   }
 
   /** Returns a limit scaled to the member's processor count. */
   public static HandshakeLimit ofProcessors(Resources resources) {
-    return new HandshakeLimit(Limits.HANDSHAKES_PER_PROCESSOR * resources.processors(), STALLED_NS);
+    return new HandshakeLimit(
+        Limits.HANDSHAKES_PER_PROCESSOR * resources.processors(), STALL_THRESHOLD_NS);
   }
 
   /** Returns the number of handshakes in progress. */
-  int unfinished() {
+  int pendingCount() {
     return count.get();
   }
 
@@ -75,26 +77,26 @@ public final class HandshakeLimit {
       return;
     }
     long number = sequence.incrementAndGet();
-    unfinished.put(number, new Handshake(connection, nowNs));
+    pending.put(number, new Handshake(connection, nowNs));
     count.incrementAndGet();
     tls.handshakeFuture()
         .addListener(
             (Future<Channel> handshake) -> {
-              if (unfinished.remove(number) != null) {
+              if (pending.remove(number) != null) {
                 count.decrementAndGet();
               }
               if (!handshake.isSuccess()) {
-                report(connection, handshake.cause());
+                logFailure(connection, handshake.cause());
               }
             });
   }
 
   /** Closes the oldest handshake if it has stalled, and returns whether it did. */
   private boolean closeStalled(long nowNs) {
-    Map.Entry<Long, Handshake> oldest = unfinished.firstEntry();
+    Map.Entry<Long, Handshake> oldest = pending.firstEntry();
     if (oldest == null
-        || nowNs - oldest.getValue().startedNs < stalledNs
-        || unfinished.remove(oldest.getKey()) == null) {
+        || nowNs - oldest.getValue().startedNs < stallThresholdNs
+        || pending.remove(oldest.getKey()) == null) {
       return false;
     }
     count.decrementAndGet();
@@ -113,12 +115,12 @@ public final class HandshakeLimit {
    * Logs a failed handshake. Connections that merely close, such as load balancer checks, don't
    * merit a warning.
    */
-  private void report(Channel connection, Throwable cause) {
+  private void logFailure(Channel connection, Throwable cause) {
     if (!TlsFailures.isTlsError(cause)) {
       LOG.debug(
           "TLS handshake with {} did not complete: {}",
           connection.remoteAddress(),
-          ParseFailure.ofConnection(cause));
+          ParseFailure.describeConnectionFailure(cause));
     } else {
       LOG.warn(
           "TLS handshake with {} failed: {}",

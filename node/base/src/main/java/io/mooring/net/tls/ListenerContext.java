@@ -40,7 +40,7 @@ final class ListenerContext extends SslContext {
   private final TlsConfig config;
   private final ReloadableKeyManager keys;
   private final @Nullable ReloadableTrustManager trust;
-  private final Executor handshakes;
+  private final Executor handshakeExecutor;
   private volatile Choice current;
 
   private record Choice(SslContext context, String description) {}
@@ -54,11 +54,11 @@ final class ListenerContext extends SslContext {
       TlsConfig config,
       ReloadableKeyManager keys,
       @Nullable ReloadableTrustManager trust,
-      Executor handshakes) {
+      Executor handshakeExecutor) {
     this.config = config;
     this.keys = keys;
     this.trust = trust;
-    this.handshakes = handshakes;
+    this.handshakeExecutor = handshakeExecutor;
     current = choose();
   }
 
@@ -76,7 +76,7 @@ final class ListenerContext extends SslContext {
     CertifiedKey key = keys.current();
     String fallbackReason = BoringSsl.jdkFallbackReason(config, key);
     if (fallbackReason != null) {
-      return jdk(fallbackReason);
+      return useJdk(fallbackReason);
     }
     try {
       SslContextBuilder builder =
@@ -90,11 +90,11 @@ final class ListenerContext extends SslContext {
               .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, TlsSupport.MAX_CHAIN_BYTES);
       return new Choice(build(builder), "BoringSSL");
     } catch (SSLException e) {
-      return jdk("BoringSSL rejected the certificates: " + BoringSsl.rootCause(e));
+      return useJdk("BoringSSL rejected the certificates: " + BoringSsl.rootCause(e));
     }
   }
 
-  private Choice jdk(String reason) {
+  private Choice useJdk(String reason) {
     try {
       return new Choice(
           build(SslContextBuilder.forServer(keys).sslProvider(SslProvider.JDK)),
@@ -121,13 +121,13 @@ final class ListenerContext extends SslContext {
   @Override
   protected SslHandler newHandler(
       ByteBufAllocator allocator, boolean startTls, Executor vertxExecutor) {
-    return current.context.newHandler(allocator, handshakes);
+    return current.context.newHandler(allocator, handshakeExecutor);
   }
 
   @Override
   protected SslHandler newHandler(
       ByteBufAllocator allocator, String host, int port, boolean startTls, Executor vertxExecutor) {
-    return current.context.newHandler(allocator, host, port, handshakes);
+    return current.context.newHandler(allocator, host, port, handshakeExecutor);
   }
 
   @Override

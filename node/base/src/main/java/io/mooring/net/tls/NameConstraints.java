@@ -46,16 +46,22 @@ final class NameConstraints {
             NetUtil.createByteArrayFromIpAddressString(domain) == null,
             "a URI constraint is an IP address");
       }
-      domains = bases.domains.stream().map(Subtrees::domain).toList();
-      uriDomains = bases.uris.stream().map(Subtrees::domain).toList();
+      domains = bases.domains.stream().map(Subtrees::parseBase).toList();
+      uriDomains = bases.uris.stream().map(Subtrees::parseBase).toList();
       mailDomains =
-          bases.mailboxes.stream().filter(it -> !it.contains("@")).map(Subtrees::domain).toList();
+          bases.mailboxes.stream()
+              .filter(it -> !it.contains("@"))
+              .map(Subtrees::parseBase)
+              .toList();
       mailboxes =
-          bases.mailboxes.stream().filter(it -> it.contains("@")).map(NameSyntax::mailbox).toList();
+          bases.mailboxes.stream()
+              .filter(it -> it.contains("@"))
+              .map(NameSyntax::parseMailbox)
+              .toList();
       networks = bases.addresses.stream().map(Network::new).toList();
     }
 
-    private static String domain(String base) {
+    private static String parseBase(String base) {
       return base.length() > 1 && base.startsWith(".")
           ? "." + NameSyntax.domain(base.substring(1))
           : NameSyntax.domain(base);
@@ -89,8 +95,8 @@ final class NameConstraints {
    */
   NameConstraints(Der extension) {
     Der lists = extension.next(Der.SEQUENCE);
-    Der permits = lists.optional(Der.CONSTRUCTED);
-    Der excludes = lists.optional(Der.CONSTRUCTED + 1);
+    Der permits = lists.nextOptional(Der.CONSTRUCTED);
+    Der excludes = lists.nextOptional(Der.CONSTRUCTED + 1);
     require(!lists.hasNext() && !extension.hasNext(), "trailing data after the constraints");
     require(
         (permits != null && permits.hasNext()) || (excludes != null && excludes.hasNext()),
@@ -109,7 +115,7 @@ final class NameConstraints {
    *
    * @throws IllegalArgumentException if a name is malformed, even if its type is not constrained
    */
-  @Nullable String violation(AlternativeNames names) {
+  @Nullable String findViolation(AlternativeNames names) {
     for (String name : names.domains) {
       if (!allows(permitted.domains, excluded.domains, NameSyntax.domain(name))) {
         return name;
@@ -121,7 +127,7 @@ final class NameConstraints {
       }
     }
     for (String address : names.mailboxes) {
-      if (!allows(NameSyntax.mailbox(address))) {
+      if (!allows(NameSyntax.parseMailbox(address))) {
         return address;
       }
     }
@@ -134,16 +140,16 @@ final class NameConstraints {
   }
 
   private static boolean allows(List<String> permitted, List<String> excluded, String domain) {
-    return (permitted.isEmpty() || any(permitted, NameConstraints::contains, domain))
-        && !any(excluded, NameConstraints::overlaps, domain);
+    return (permitted.isEmpty() || anyMatch(permitted, NameConstraints::contains, domain))
+        && !anyMatch(excluded, NameConstraints::overlaps, domain);
   }
 
   private boolean allows(Mailbox mailbox) {
     return ((permitted.mailboxes.isEmpty() && permitted.mailDomains.isEmpty())
             || permitted.mailboxes.contains(mailbox)
-            || any(permitted.mailDomains, NameConstraints::contains, mailbox.domain()))
+            || anyMatch(permitted.mailDomains, NameConstraints::contains, mailbox.domain()))
         && !excluded.mailboxes.contains(mailbox)
-        && !any(excluded.mailDomains, NameConstraints::overlaps, mailbox.domain());
+        && !anyMatch(excluded.mailDomains, NameConstraints::overlaps, mailbox.domain());
   }
 
   private boolean allows(byte[] address) {
@@ -152,8 +158,8 @@ final class NameConstraints {
       // constraints.
       return permitted.networks.isEmpty() && excluded.networks.isEmpty();
     }
-    return (permitted.networks.isEmpty() || any(permitted.networks, this::permits, address))
-        && !any(excluded.networks, Network::contains, address);
+    return (permitted.networks.isEmpty() || anyMatch(permitted.networks, this::permits, address))
+        && !anyMatch(excluded.networks, Network::contains, address);
   }
 
   /**
@@ -192,7 +198,7 @@ final class NameConstraints {
             && domain.substring(domain.indexOf('.')).equals(base.substring(dot)));
   }
 
-  private static <B, N> boolean any(List<B> bases, BiPredicate<B, N> matches, N name) {
+  private static <B, N> boolean anyMatch(List<B> bases, BiPredicate<B, N> matches, N name) {
     return bases.stream().anyMatch(base -> matches.test(base, name));
   }
 }

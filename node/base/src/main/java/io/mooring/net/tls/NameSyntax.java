@@ -53,7 +53,7 @@ final class NameSyntax {
     return name.toLowerCase(Locale.ROOT);
   }
 
-  static Mailbox mailbox(String address) {
+  static Mailbox parseMailbox(String address) {
     String malformed = "\"" + address + "\" is not a valid email address";
     Matcher parts = MAILBOX.matcher(address);
     require(parts.matches(), malformed);

@@ -19,8 +19,8 @@ final class ParsedCertificate {
   /** The encoded value of version 3. */
   private static final int VERSION_3 = 2;
 
-  private static final DateTimeFormatter SECONDS = timeFormat("uuuuMMddHHmmssXX");
-  private static final DateTimeFormatter MINUTES = timeFormat("uuuuMMddHHmmXX");
+  private static final DateTimeFormatter SECONDS_FORMAT = timeFormat("uuuuMMddHHmmssXX");
+  private static final DateTimeFormatter MINUTES_FORMAT = timeFormat("uuuuMMddHHmmXX");
 
   final X509Certificate x509;
   final CertificateExtensions extensions = new CertificateExtensions();
@@ -51,23 +51,23 @@ final class ParsedCertificate {
     signatureAlgorithm = outer.next(Der.SEQUENCE).content();
     outer.next(Der.BITS).asBytes();
 
-    Der number = fields.optional(Der.CONSTRUCTED);
-    version = number == null ? 0 : number.next(Der.INTEGER).asLong();
-    require(number == null || !number.hasNext(), "trailing data after its version");
+    Der versionField = fields.nextOptional(Der.CONSTRUCTED);
+    version = versionField == null ? 0 : versionField.next(Der.INTEGER).asLong();
+    require(versionField == null || !versionField.hasNext(), "trailing data after its version");
     require(version >= 0 && version <= VERSION_3, "its version is unknown");
     require(fields.next(Der.INTEGER).asInteger().signum() >= 0, "its serial number is negative");
     require(
         Arrays.equals(fields.next(Der.SEQUENCE).content(), signatureAlgorithm),
         "its signature algorithms do not match");
-    issuer = name(fields.next(Der.SEQUENCE));
+    issuer = readName(fields.next(Der.SEQUENCE));
     Der validity = fields.next(Der.SEQUENCE);
     checkTime(validity.next());
     checkTime(validity.next());
-    subject = name(fields.next(Der.SEQUENCE));
+    subject = readName(fields.next(Der.SEQUENCE));
     key = new Algorithms.Key(fields.next(Der.SEQUENCE));
-    fields.optional(Der.PRIMITIVE + 1); // the issuer and subject unique IDs
-    fields.optional(Der.PRIMITIVE + 2);
-    Der list = fields.optional(Der.CONSTRUCTED + 3);
+    fields.nextOptional(Der.PRIMITIVE + 1); // the issuer and subject unique IDs
+    fields.nextOptional(Der.PRIMITIVE + 2);
+    Der list = fields.nextOptional(Der.CONSTRUCTED + 3);
     require(!fields.hasNext(), "it has an unknown field");
     if (list != null) {
       require(version == VERSION_3, "it has extensions before version 3");
@@ -99,9 +99,9 @@ final class ParsedCertificate {
     return ChainVerifier.reject(x509, problem);
   }
 
-  private static byte[] name(Der name) {
-    for (Der part : name.all(Der.SET)) {
-      for (Der attribute : part.all(Der.SEQUENCE)) {
+  private static byte[] readName(Der name) {
+    for (Der part : name.readAll(Der.SET)) {
+      for (Der attribute : part.readAll(Der.SEQUENCE)) {
         attribute.nextOid();
         require(isText(attribute.next()), "its subject or issuer has a value that is not a string");
       }
@@ -130,7 +130,8 @@ final class ParsedCertificate {
     boolean shortYear = time.tag() == BERTags.UTC_TIME;
     require(shortYear || time.tag() == BERTags.GENERALIZED_TIME, "a time has the wrong type");
     String text = (shortYear ? "20" : "") + time.asLatin1();
-    DateTimeFormatter format = shortYear && text.matches("\\d{12}\\D.*") ? MINUTES : SECONDS;
+    DateTimeFormatter format =
+        shortYear && text.matches("\\d{12}\\D.*") ? MINUTES_FORMAT : SECONDS_FORMAT;
     require(format.format(OffsetDateTime.parse(text, format)).equals(text), "a time is invalid");
   }
 

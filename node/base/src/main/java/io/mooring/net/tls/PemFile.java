@@ -45,7 +45,7 @@ public record PemFile(String flag, Path path) {
   private static final int MAX_BYTES = 16 << 20;
 
   /** Alternative block types that other tools use for certificates. */
-  private static final Set<String> OTHER_CERTIFICATES =
+  private static final Set<String> OTHER_CERTIFICATE_TYPES =
       Set.of("X509 CERTIFICATE", "TRUSTED CERTIFICATE");
 
   /** Parses a part of a file. */
@@ -80,16 +80,17 @@ public record PemFile(String flag, Path path) {
    * @param contents file contents, including this file's
    * @throws TlsException if there is none, or one is malformed
    */
-  List<X509Certificate> certificates(Map<PemFile, String> contents) {
-    return certificates(contents, Set.of());
+  List<X509Certificate> parseCertificates(Map<PemFile, String> contents) {
+    return parseCertificates(contents, Set.of());
   }
 
   /** Returns the certificates in a trusted CA file, in which etcd accepts blocks of any type. */
-  List<X509Certificate> authorities(Map<PemFile, String> contents) {
-    return certificates(contents, OTHER_CERTIFICATES);
+  List<X509Certificate> parseAuthorities(Map<PemFile, String> contents) {
+    return parseCertificates(contents, OTHER_CERTIFICATE_TYPES);
   }
 
-  private List<X509Certificate> certificates(Map<PemFile, String> contents, Set<String> moreTypes) {
+  private List<X509Certificate> parseCertificates(
+      Map<PemFile, String> contents, Set<String> moreTypes) {
     List<X509Certificate> certificates = new ArrayList<>();
     for (PemBlock block : PemBlock.parse(content(contents))) {
       boolean plain = block.type().equals("CERTIFICATE");
@@ -114,13 +115,13 @@ public record PemFile(String flag, Path path) {
    *
    * @throws TlsException if there is none, or it is encrypted or malformed
    */
-  PrivateKey privateKey(Map<PemFile, String> contents) {
+  PrivateKey parsePrivateKey(Map<PemFile, String> contents) {
     for (PemBlock block : PemBlock.parse(content(contents))) {
       if (block.type().endsWith("PRIVATE KEY")) {
         if (block.isEncrypted()) {
           throw reject("its private key is encrypted; decrypt it with openssl pkey");
         }
-        return parse("private key", () -> new JcaPEMKeyConverter().getPrivateKey(pkcs8(block)));
+        return parse("private key", () -> new JcaPEMKeyConverter().getPrivateKey(toPkcs8(block)));
       }
     }
     throw reject("contains no private key (BEGIN PRIVATE KEY block)");
@@ -130,7 +131,7 @@ public record PemFile(String flag, Path path) {
    * Converts a key to PKCS #8. As in Go, the format is detected from the content, because tools
    * often write the wrong block type.
    */
-  private static PrivateKeyInfo pkcs8(PemBlock block) throws IOException {
+  private static PrivateKeyInfo toPkcs8(PemBlock block) throws IOException {
     ASN1Sequence key = ASN1Sequence.getInstance(block.der());
     ASN1Encodable afterVersion = key.getObjectAt(1);
     if (afterVersion instanceof ASN1Integer) {
@@ -152,7 +153,7 @@ public record PemFile(String flag, Path path) {
    *
    * @throws TlsException if there is none, or one is malformed
    */
-  List<X509CRL> revocations(Map<PemFile, String> contents) {
+  List<X509CRL> parseCrls(Map<PemFile, String> contents) {
     List<X509CRL> lists =
         parse(
             "certificate revocation list",

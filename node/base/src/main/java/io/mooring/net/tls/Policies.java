@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Policies {
 
-  private static final ASN1ObjectIdentifier ANY = Extension.certificatePolicies.branch("0");
+  private static final ASN1ObjectIdentifier ANY_POLICY = Extension.certificatePolicies.branch("0");
   private static final long UNLIMITED = Long.MAX_VALUE;
 
   private final Set<ASN1ObjectIdentifier> asserted = new HashSet<>();
@@ -30,13 +30,13 @@ final class Policies {
   private long inhibitAny = UNLIMITED;
 
   void readPolicies(Der extension) {
-    for (Der policy : extension.next(Der.SEQUENCE).all(Der.SEQUENCE)) {
+    for (Der policy : extension.next(Der.SEQUENCE).readAll(Der.SEQUENCE)) {
       Der.require(asserted.add(policy.next(Der.OID).asOid()), "a policy occurs twice");
     }
   }
 
   void readMappings(Der extension) {
-    for (Der pair : extension.next(Der.SEQUENCE).all(Der.SEQUENCE)) {
+    for (Der pair : extension.next(Der.SEQUENCE).readAll(Der.SEQUENCE)) {
       mappings
           .computeIfAbsent(pair.next(Der.OID).asOid(), from -> new HashSet<>())
           .add(pair.next(Der.OID).asOid());
@@ -45,15 +45,15 @@ final class Policies {
 
   void readConstraints(Der extension) {
     Der limits = extension.next(Der.SEQUENCE);
-    requireExplicit = limit(limits.optional(Der.PRIMITIVE));
-    inhibitMapping = limit(limits.optional(Der.PRIMITIVE + 1));
+    requireExplicit = readLimit(limits.nextOptional(Der.PRIMITIVE));
+    inhibitMapping = readLimit(limits.nextOptional(Der.PRIMITIVE + 1));
   }
 
   void readInhibitAny(Der extension) {
-    inhibitAny = limit(extension.next(Der.INTEGER));
+    inhibitAny = readLimit(extension.next(Der.INTEGER));
   }
 
-  private static long limit(@Nullable Der number) {
+  private static long readLimit(@Nullable Der number) {
     return number == null || number.asLong() < 0 ? UNLIMITED : number.asLong();
   }
 
@@ -69,16 +69,18 @@ final class Policies {
     long requireExplicit = UNLIMITED;
     long inhibitMapping = UNLIMITED;
     long inhibitAny = UNLIMITED;
-    Set<ASN1ObjectIdentifier> expected = Set.of(ANY);
+    Set<ASN1ObjectIdentifier> expected = Set.of(ANY_POLICY);
     boolean allAssert = true;
     for (int i = path.size() - 2; i > 0; i--) {
       Policies ca = path.get(i).extensions.policies;
       boolean selfIssued = path.get(i).isIssuedBy(path.get(i));
       allAssert &= !ca.asserted.isEmpty();
-      if (allAssert && inhibitMapping > 0 && ca.mapsAny()) {
+      if (allAssert && inhibitMapping > 0 && ca.mapsAnyPolicy()) {
         return false;
       }
-      expected = ca.map(ca.valid(expected, inhibitAny > 0 || selfIssued), inhibitMapping > 0);
+      expected =
+          ca.applyMappings(
+              ca.validPolicies(expected, inhibitAny > 0 || selfIssued), inhibitMapping > 0);
       int step = selfIssued ? 0 : 1;
       requireExplicit = Math.min(requireExplicit - step, ca.requireExplicit);
       inhibitMapping = Math.min(inhibitMapping - step, ca.inhibitMapping);
@@ -86,36 +88,38 @@ final class Policies {
     }
     Policies leaf = path.get(0).extensions.policies;
     boolean required = requireExplicit <= 1 || leaf.requireExplicit == 0;
-    return !required || !leaf.valid(expected, inhibitAny > 0).isEmpty();
+    return !required || !leaf.validPolicies(expected, inhibitAny > 0).isEmpty();
   }
 
   /** Returns this certificate's policies that the CAs above it allow. */
-  private Set<ASN1ObjectIdentifier> valid(Set<ASN1ObjectIdentifier> expected, boolean anyCounts) {
+  private Set<ASN1ObjectIdentifier> validPolicies(
+      Set<ASN1ObjectIdentifier> expected, boolean anyPolicyAllowed) {
     Set<ASN1ObjectIdentifier> valid = new HashSet<>(asserted);
-    valid.remove(ANY);
-    if (!expected.contains(ANY)) {
+    valid.remove(ANY_POLICY);
+    if (!expected.contains(ANY_POLICY)) {
       valid.retainAll(expected);
     }
-    if (anyCounts && asserted.contains(ANY)) {
+    if (anyPolicyAllowed && asserted.contains(ANY_POLICY)) {
       valid.addAll(expected);
     }
     return valid;
   }
 
   /** Applies the policy mappings, and returns the policies expected in the next certificate. */
-  private Set<ASN1ObjectIdentifier> map(Set<ASN1ObjectIdentifier> valid, boolean mayMap) {
+  private Set<ASN1ObjectIdentifier> applyMappings(Set<ASN1ObjectIdentifier> valid, boolean mayMap) {
     Set<ASN1ObjectIdentifier> expected = new HashSet<>(valid);
     expected.removeAll(mappings.keySet());
     mappings.forEach(
         (from, to) -> {
-          if (mayMap && (valid.contains(from) || valid.contains(ANY))) {
+          if (mayMap && (valid.contains(from) || valid.contains(ANY_POLICY))) {
             expected.addAll(to);
           }
         });
     return expected;
   }
 
-  private boolean mapsAny() {
-    return mappings.containsKey(ANY) || mappings.values().stream().anyMatch(to -> to.contains(ANY));
+  private boolean mapsAnyPolicy() {
+    return mappings.containsKey(ANY_POLICY)
+        || mappings.values().stream().anyMatch(to -> to.contains(ANY_POLICY));
   }
 }

@@ -71,7 +71,8 @@ final class ReloadableTrustManager extends X509ExtendedTrustManager
     new ChainVerifier(trusted.authorities, List.of(chain), role, clock.get()).verify();
     if (host != null && !SubjectNames.matchesHost(certificate, host)) {
       throw ChainVerifier.reject(
-          certificate, "is valid for " + SubjectNames.hosts(certificate) + ", not for " + host);
+          certificate,
+          "is valid for " + SubjectNames.describeHosts(certificate) + ", not for " + host);
     }
     checkNotRevoked(chain, trusted.revocations);
     checkAllowed(certificate);
@@ -90,14 +91,15 @@ final class ReloadableTrustManager extends X509ExtendedTrustManager
   }
 
   private void checkAllowed(X509Certificate certificate) throws CertificateException {
-    if (!trust.names().isEmpty()) {
+    if (!trust.allowedCommonNames().isEmpty()) {
       String name = SubjectNames.commonName(certificate);
-      if (name == null || !trust.names().contains(name)) {
+      if (name == null || !trust.allowedCommonNames().contains(name)) {
         throw new CertificateException("common name " + name + " is not allowed");
       }
     }
-    if (!trust.hosts().isEmpty()
-        && trust.hosts().stream().noneMatch(host -> SubjectNames.matchesHost(certificate, host))) {
+    if (!trust.allowedHosts().isEmpty()
+        && trust.allowedHosts().stream()
+            .noneMatch(host -> SubjectNames.matchesHost(certificate, host))) {
       throw new CertificateException(
           "client certificate authentication failed: it matches none of the allowed host names");
     }

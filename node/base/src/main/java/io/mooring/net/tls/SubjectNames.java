@@ -53,15 +53,15 @@ public final class SubjectNames {
    */
   public static boolean matchesHost(X509Certificate certificate, String host) {
     byte[] literal = NetUtil.createByteArrayFromIpAddressString(host);
-    InetAddress address = literal == null ? null : address(literal);
+    InetAddress address = literal == null ? null : toInetAddress(literal);
     AlternativeNames names = alternativeNames(certificate);
     return address == null
         ? names.domains.stream().anyMatch(pattern -> matches(pattern, host))
-        : names.addresses.stream().map(SubjectNames::address).anyMatch(address::equals);
+        : names.addresses.stream().map(SubjectNames::toInetAddress).anyMatch(address::equals);
   }
 
   /** Lists a certificate's hosts, for use in a message. */
-  static String hosts(X509Certificate certificate) {
+  static String describeHosts(X509Certificate certificate) {
     AlternativeNames names = alternativeNames(certificate);
     List<String> hosts = new ArrayList<>(names.domains);
     names.addresses.forEach(address -> hosts.add(NetUtil.bytesToIpAddress(address)));
@@ -106,7 +106,7 @@ public final class SubjectNames {
   /**
    * Converts to an {@link InetAddress}, so that an IPv4 address equals its IPv4-mapped IPv6 form.
    */
-  private static InetAddress address(byte[] octets) {
+  private static InetAddress toInetAddress(byte[] octets) {
     try {
       return InetAddress.getByAddress(octets);
     } catch (UnknownHostException e) {

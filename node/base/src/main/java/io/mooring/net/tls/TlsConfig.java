@@ -56,7 +56,7 @@ public record TlsConfig(
         files.add(pair.key);
       }
     }
-    for (PemFile file : new PemFile[] {trust.authorities, trust.revoked}) {
+    for (PemFile file : new PemFile[] {trust.authorities, trust.crlFile}) {
       if (file != null) {
         files.add(file);
       }
@@ -82,18 +82,18 @@ public record TlsConfig(
    *
    * @param authorities the trusted CAs. If null, listeners require no client certificate, and
    *     outgoing connections use the JVM's default trust store
-   * @param revoked the certificate revocation lists
-   * @param names the allowed common names; empty to allow any
-   * @param hosts host names or IP addresses, at least one of which a certificate must be valid for;
-   *     empty to allow any
-   * @param userNames whether a client certificate's common name identifies its user
+   * @param crlFile the certificate revocation lists
+   * @param allowedCommonNames the allowed common names; empty to allow any
+   * @param allowedHosts host names or IP addresses, at least one of which a certificate must be
+   *     valid for; empty to allow any
+   * @param identifiesUsers whether a client certificate's common name identifies its user
    */
   public record Trust(
       @Nullable PemFile authorities,
-      @Nullable PemFile revoked,
-      List<String> names,
-      List<String> hosts,
-      boolean userNames) {}
+      @Nullable PemFile crlFile,
+      List<String> allowedCommonNames,
+      List<String> allowedHosts,
+      boolean identifiesUsers) {}
 
   /**
    * TLS versions and cipher suites, by their Java names, in order of preference.
@@ -122,10 +122,10 @@ public record TlsConfig(
             "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
     /** All secure suites. */
-    public static final List<String> CIPHER_SUITES = join(TLS13_SUITES, TLS12_SUITES);
+    public static final List<String> CIPHER_SUITES = concat(TLS13_SUITES, TLS12_SUITES);
 
     /** Concatenates two lists. */
-    public static List<String> join(List<String> some, List<String> more) {
+    public static List<String> concat(List<String> some, List<String> more) {
       List<String> all = new ArrayList<>(some);
       all.addAll(more);
       return List.copyOf(all);

@@ -25,7 +25,7 @@ public final class TlsDiagnosis {
   private static final int TIMEOUT_MS = 5_000;
 
   /** The certificate counts as accepted if the server has not rejected it within this time. */
-  private static final int REJECTION_MS = 2_000;
+  private static final int REJECTION_TIMEOUT_MS = 2_000;
 
   private final String host;
   private final int port;
@@ -66,8 +66,8 @@ public final class TlsDiagnosis {
 
   private @Nullable String explainTls(Socket socket) {
     try (SSLSocket secure = handshake(socket)) {
-      secure.setSoTimeout(REJECTION_MS);
-      return certificateRequested && secure.getInputStream().read() < 0 ? rejection() : null;
+      secure.setSoTimeout(REJECTION_TIMEOUT_MS);
+      return certificateRequested && secure.getInputStream().read() < 0 ? explainRejection() : null;
     } catch (SocketTimeoutException accepted) {
       return null;
     } catch (IOException e) {
@@ -78,7 +78,7 @@ public final class TlsDiagnosis {
             : "the server's certificate was rejected: " + reason;
       }
       if (certificateRequested) {
-        return rejection();
+        return explainRejection();
       }
       if (isAlert(e)) {
         return "TLS handshake failed: " + TlsFailures.reason(e);
@@ -87,7 +87,7 @@ public final class TlsDiagnosis {
     }
   }
 
-  private String rejection() {
+  private String explainRejection() {
     if (tls.key() == null) {
       return "the server requires a client certificate; specify --cert and --key";
     }

@@ -67,8 +67,8 @@ final class TlsFiles implements AutoCloseable {
 
   // Accessed by the constructor, and afterward by the reload thread.
   private Map<PemFile, String> contents;
-  private String rejection = "";
-  private int rejectedChecks;
+  private String lastReloadError = "";
+  private int sameErrorCount;
   private Instant nextExpiryWarning = Instant.MIN;
 
   /** The parsed file contents. */
@@ -86,7 +86,7 @@ final class TlsFiles implements AutoCloseable {
     this.contents = read();
     Parsed parsed = parse(contents);
     CertifiedKey listener =
-        config.selfSigned() == null ? parsed.listener : selfSigned(config.selfSigned());
+        config.selfSigned() == null ? parsed.listener : loadOrCreateSelfSigned(config.selfSigned());
     CertifiedKey connection = parsed.connection == null ? listener : parsed.connection;
     this.listenerKey = listener == null ? null : new ReloadableKeyManager(listener);
     this.connectionKey = connection == null ? null : new ReloadableKeyManager(connection);
@@ -118,7 +118,7 @@ final class TlsFiles implements AutoCloseable {
    * Returns the self-signed certificate from a previous run, or generates one if that is missing or
    * expired.
    */
-  private CertifiedKey selfSigned(SelfSigned settings) {
+  private CertifiedKey loadOrCreateSelfSigned(SelfSigned settings) {
     Path directory = settings.directory();
     Instant now = clock.get();
     try {
@@ -154,18 +154,18 @@ final class TlsFiles implements AutoCloseable {
    */
   void refresh() {
     try {
-      Map<PemFile, String> now = read();
-      if (!now.equals(contents)) {
-        set(parse(now));
-        LOG.info("reloaded TLS files: {}", changed(now));
-        contents = now;
+      Map<PemFile, String> newContents = read();
+      if (!newContents.equals(contents)) {
+        set(parse(newContents));
+        LOG.info("reloaded TLS files: {}", changedFlags(newContents));
+        contents = newContents;
       }
-      rejection = "";
+      lastReloadError = "";
     } catch (RuntimeException e) {
       String reason = String.valueOf(e.getMessage());
-      rejectedChecks = reason.equals(rejection) ? rejectedChecks + 1 : 1;
-      rejection = reason;
-      if (rejectedChecks == 2) {
+      sameErrorCount = reason.equals(lastReloadError) ? sameErrorCount + 1 : 1;
+      lastReloadError = reason;
+      if (sameErrorCount == 2) {
         LOG.warn("failed to reload TLS files; keeping the previous ones: {}", reason);
       }
     }
@@ -203,11 +203,11 @@ final class TlsFiles implements AutoCloseable {
     }
   }
 
-  private String changed(Map<PemFile, String> now) {
+  private String changedFlags(Map<PemFile, String> newContents) {
     return String.join(
         ", ",
         config.files().stream()
-            .filter(file -> !Objects.equals(now.get(file), contents.get(file)))
+            .filter(file -> !Objects.equals(newContents.get(file), contents.get(file)))
             .map(PemFile::flag)
             .toList());
   }
@@ -271,12 +271,12 @@ final class TlsFiles implements AutoCloseable {
     return new Parsed(
         config.listener() == null ? null : CertifiedKey.parse(config.listener(), files),
         config.connection() == null ? null : CertifiedKey.parse(config.connection(), files),
-        trust.authorities() == null ? List.of() : trust.authorities().authorities(files),
-        trust.revoked() == null ? List.of() : revocations(trust.revoked(), files, now));
+        trust.authorities() == null ? List.of() : trust.authorities().parseAuthorities(files),
+        trust.crlFile() == null ? List.of() : parseCrls(trust.crlFile(), files, now));
   }
 
-  private static List<X509CRL> revocations(PemFile file, Map<PemFile, String> files, Instant now) {
-    List<X509CRL> lists = file.revocations(files);
+  private static List<X509CRL> parseCrls(PemFile file, Map<PemFile, String> files, Instant now) {
+    List<X509CRL> lists = file.parseCrls(files);
     for (X509CRL list : lists) {
       if (list.getNextUpdate() != null && now.isAfter(list.getNextUpdate().toInstant())) {
         LOG.warn(

@@ -33,7 +33,7 @@ public final class TlsSupport implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TlsSupport.class);
 
   /** The handshake timeout, as in etcd. */
-  private static final int HANDSHAKE_SECONDS = 10;
+  private static final int HANDSHAKE_TIMEOUT_SECONDS = 10;
 
   static final int HANDSHAKE_THREADS = 2;
 
@@ -46,8 +46,8 @@ public final class TlsSupport implements AutoCloseable {
   private final TlsConfig config;
   final TlsFiles files;
   private final TrustOptions trustOptions;
-  private final @Nullable ListenerContext listeners;
-  private final ExecutorService handshakes =
+  private final @Nullable ListenerContext listenerContext;
+  private final ExecutorService handshakeExecutor =
       Executors.newFixedThreadPool(HANDSHAKE_THREADS, new DefaultThreadFactory("handshake", true));
 
   /**
@@ -62,10 +62,10 @@ public final class TlsSupport implements AutoCloseable {
     ReloadableTrustManager trustManager = files.trustManager;
     this.trustOptions =
         TrustOptions.wrap(trustManager == null ? new SystemTrustManager() : trustManager);
-    this.listeners =
+    this.listenerContext =
         files.listenerKey == null
             ? null
-            : new ListenerContext(config, files.listenerKey, trustManager, handshakes);
+            : new ListenerContext(config, files.listenerKey, trustManager, handshakeExecutor);
   }
 
   /** See {@link TlsFiles#start}. */
@@ -75,7 +75,7 @@ public final class TlsSupport implements AutoCloseable {
 
   @Override
   public void close() {
-    handshakes.shutdown();
+    handshakeExecutor.shutdown();
     files.close();
   }
 
@@ -84,8 +84,8 @@ public final class TlsSupport implements AutoCloseable {
    * a thousand simultaneous connections would otherwise stall an event loop or another member for
    * seconds. {@link HandshakeLimit} bounds the queue.
    */
-  Executor handshakes() {
-    return handshakes;
+  Executor handshakeExecutor() {
+    return handshakeExecutor;
   }
 
   /**
@@ -99,26 +99,26 @@ public final class TlsSupport implements AutoCloseable {
   /** Enables TLS in a listener's options. Requires a certificate. */
   public HttpServerOptions enableTls(HttpServerOptions options) {
     enableTls(options, files.listenerKey);
-    return options.setSslEngineOptions(new FixedSslContextOptions(listeners()));
+    return options.setSslEngineOptions(new FixedSslContextOptions(listenerContext()));
   }
 
   /** Returns a TLS handler for a connection on a listener that also serves plaintext. */
   public SslHandler newHandler(ByteBufAllocator allocator) {
-    SslHandler handler = listeners().newHandler(allocator, handshakes);
-    handler.setHandshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
+    SslHandler handler = listenerContext().newHandler(allocator, handshakeExecutor);
+    handler.setHandshakeTimeout(HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     return handler;
   }
 
   /** Describes the listeners' TLS provider, for the server log. Requires a certificate. */
-  public String provider() {
-    return listeners().description();
+  public String describeProvider() {
+    return listenerContext().description();
   }
 
-  private ListenerContext listeners() {
-    if (listeners == null) {
+  private ListenerContext listenerContext() {
+    if (listenerContext == null) {
       throw new IllegalStateException("no certificate for a listener");
     }
-    return listeners;
+    return listenerContext;
   }
 
   /** Enables TLS in the options for outgoing peer connections. */
@@ -126,7 +126,7 @@ public final class TlsSupport implements AutoCloseable {
     enableTls(options, files.connectionKey);
     boolean verify = config.selfSigned() == null;
     return options
-        .setSslEngineOptions(new PooledHandshakes(handshakes))
+        .setSslEngineOptions(new PooledHandshakes(handshakeExecutor))
         .setVerifyHost(verify)
         .setTrustAll(!verify);
   }
@@ -135,7 +135,7 @@ public final class TlsSupport implements AutoCloseable {
     options
         .setSsl(true)
         .setUseAlpn(true)
-        .setSslHandshakeTimeout(HANDSHAKE_SECONDS)
+        .setSslHandshakeTimeout(HANDSHAKE_TIMEOUT_SECONDS)
         .setSslHandshakeTimeoutUnit(TimeUnit.SECONDS)
         .setEnabledSecureTransportProtocols(new LinkedHashSet<>(config.protocols().versions()));
     config.protocols().cipherSuites().forEach(options::addEnabledCipherSuite);
@@ -150,7 +150,7 @@ public final class TlsSupport implements AutoCloseable {
    * is enabled. Called on the connection's event loop.
    */
   public void onAccepted(HttpConnection connection) {
-    if (config.trust().userNames()) {
+    if (config.trust().identifiesUsers()) {
       CertificateUser.readAndCache(connection);
     }
   }
@@ -163,11 +163,11 @@ public final class TlsSupport implements AutoCloseable {
   }
 
   private void reloadListeners() {
-    if (listeners != null) {
-      String before = provider();
-      listeners.reload();
-      if (!provider().equals(before)) {
-        LOG.info("with the new files, TLS is provided by {}", provider());
+    if (listenerContext != null) {
+      String before = describeProvider();
+      listenerContext.reload();
+      if (!describeProvider().equals(before)) {
+        LOG.info("with the new files, TLS is provided by {}", describeProvider());
       }
     }
   }

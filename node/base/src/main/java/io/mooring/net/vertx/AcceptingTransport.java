@@ -40,26 +40,26 @@ public final class AcceptingTransport implements io.vertx.core.transport.Transpo
    *
    * @param acceptor a sharable handler that receives the accepted channels as messages
    */
-  public static io.vertx.core.transport.Transport over(
+  public static io.vertx.core.transport.Transport wrap(
       io.vertx.core.transport.Transport original, ChannelHandler acceptor) {
     return new AcceptingTransport(original, acceptor);
   }
 
   @Override
-  public void configure(TcpConfig config, boolean domain, ServerBootstrap bootstrap) {
-    implementation.configure(config, domain, bootstrap);
+  public void configure(TcpConfig config, boolean domainSocket, ServerBootstrap bootstrap) {
+    implementation.configure(config, domainSocket, bootstrap);
     bootstrap.handler(acceptor);
-    enableKeepalive(domain, bootstrap::childOption);
+    enableKeepalive(domainSocket, bootstrap::childOption);
   }
 
   @Override
-  public void configure(TcpConfig config, boolean domain, Bootstrap bootstrap) {
-    implementation.configure(config, domain, bootstrap);
-    enableKeepalive(domain, bootstrap::option);
+  public void configure(TcpConfig config, boolean domainSocket, Bootstrap bootstrap) {
+    implementation.configure(config, domainSocket, bootstrap);
+    enableKeepalive(domainSocket, bootstrap::option);
   }
 
-  private void enableKeepalive(boolean domain, TcpKeepalive.Options options) {
-    if (domain) {
+  private void enableKeepalive(boolean domainSocket, TcpKeepalive.Options options) {
+    if (domainSocket) {
       return;
     }
     if (original.equals(io.vertx.core.transport.Transport.EPOLL)) {
@@ -138,13 +138,13 @@ public final class AcceptingTransport implements io.vertx.core.transport.Transpo
   }
 
   @Override
-  public ChannelFactory<? extends Channel> channelFactory(boolean domain) {
-    return implementation.channelFactory(domain);
+  public ChannelFactory<? extends Channel> channelFactory(boolean domainSocket) {
+    return implementation.channelFactory(domainSocket);
   }
 
   @Override
-  public ChannelFactory<? extends ServerChannel> serverChannelFactory(boolean domain) {
-    return implementation.serverChannelFactory(domain);
+  public ChannelFactory<? extends ServerChannel> serverChannelFactory(boolean domainSocket) {
+    return implementation.serverChannelFactory(domainSocket);
   }
 
   @Override

@@ -68,7 +68,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
    */
   private final Set<Integer> headRequestIds = new HashSet<>();
 
-  private final List<ChannelPromise> writes = new ArrayList<>();
+  private final List<ChannelPromise> pendingWrites = new ArrayList<>();
 
   @SuppressWarnings("NullAway.Init") // set by handlerAdded, like the next two
   private ChannelHandlerContext context;
@@ -92,8 +92,8 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     connection = added.pipeline().get(ServerConnection.class);
     toBackend = new FrameWriter(added.alloc(), this::scheduleExchange);
     // The backend has already read the real client's initial settings. Override them.
-    toBackend.setting(SETTINGS_HEADER_TABLE_SIZE, 0);
-    toBackend.setting(SETTINGS_INITIAL_WINDOW_SIZE, RESPONSE_WINDOW_BYTES);
+    toBackend.writeSetting(SETTINGS_HEADER_TABLE_SIZE, 0);
+    toBackend.writeSetting(SETTINGS_INITIAL_WINDOW_SIZE, RESPONSE_WINDOW_BYTES);
     // The backend has already acknowledged the client's settings. Defer the flush so that the
     // acknowledgment can share a packet with the first responses.
     added.executor().schedule(added::flush, 0, TimeUnit.NANOSECONDS);
@@ -113,9 +113,9 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     if (HttpMethod.HEAD.asciiName().contentEquals(headers.method())) {
       headRequestIds.add(id);
     }
-    toBackend.headers(id, block, !hasBody);
+    toBackend.writeHeaders(id, block, !hasBody);
     stream.widenWindow(DEFAULT_WINDOW_SIZE);
-    stream.listen(
+    stream.setListener(
         new ServerStream.Listener() {
           @Override
           public void onData(ByteBuf data, boolean last) {
@@ -123,13 +123,13 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
             // guard already limits them.
             if (hasBody && (last || data.isReadable())) {
               stream.delegateFlowControl(data.readableBytes());
-              toBackend.data(id, data.readableBytes(), last).writeBytes(data);
+              toBackend.beginData(id, data.readableBytes(), last).writeBytes(data);
             }
           }
 
           @Override
           public void onReset() {
-            toBackend.reset(id, Http2Error.CANCEL.code());
+            toBackend.writeReset(id, Http2Error.CANCEL.code());
           }
 
           @Override
@@ -148,7 +148,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     }
     fromBackend.writeBytes(bytes);
     bytes.release();
-    writes.add(promise);
+    pendingWrites.add(promise);
     scheduleExchange();
   }
 
@@ -198,8 +198,8 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
       return;
     }
     fromBackend = null;
-    List<ChannelPromise> written = List.copyOf(writes);
-    writes.clear();
+    List<ChannelPromise> written = List.copyOf(pendingWrites);
+    pendingWrites.clear();
     try (DefaultHttp2FrameReader reader =
         new DefaultHttp2FrameReader(new DefaultHttp2HeadersDecoder(false, MAX_HEADER_LIST_SIZE))) {
       reader.readFrame(context, frames, new Responses());
@@ -240,7 +240,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
         ChannelHandlerContext unused, int id, ByteBuf data, int padding, boolean last) {
       int bytes = data.readableBytes() + padding;
       if (bytes > 0) {
-        toBackend.windowUpdate(0, bytes);
+        toBackend.writeWindowUpdate(0, bytes);
       }
       ServerStream stream = streams.get(id);
       if (stream != null) {
@@ -250,7 +250,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
             last,
             written -> {
               if (written && bytes > 0 && !last) {
-                toBackend.windowUpdate(id, bytes);
+                toBackend.writeWindowUpdate(id, bytes);
               }
             });
       }

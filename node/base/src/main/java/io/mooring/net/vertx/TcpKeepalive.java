@@ -24,13 +24,13 @@ public final class TcpKeepalive {
   private static final int IDLE_SECONDS = 30;
 
   /**
-   * Together with {@link #PROBES}, this tolerates an outage of over two minutes. If the member
+   * Together with {@link #PROBE_COUNT}, this tolerates an outage of over two minutes. If the member
    * closed a connection during an outage, a client that sends no probes of its own would never find
    * out.
    */
   private static final int INTERVAL_SECONDS = 15;
 
-  private static final int PROBES = 9;
+  private static final int PROBE_COUNT = 9;
 
   private TcpKeepalive() {}
 
@@ -44,7 +44,7 @@ public final class TcpKeepalive {
     options.set(ChannelOption.SO_KEEPALIVE, true);
     options.set(EpollChannelOption.TCP_KEEPIDLE, IDLE_SECONDS);
     options.set(EpollChannelOption.TCP_KEEPINTVL, INTERVAL_SECONDS);
-    options.set(EpollChannelOption.TCP_KEEPCNT, PROBES);
+    options.set(EpollChannelOption.TCP_KEEPCNT, PROBE_COUNT);
   }
 
   /**
@@ -55,7 +55,7 @@ public final class TcpKeepalive {
     options.set(ChannelOption.SO_KEEPALIVE, true);
     Nio.set(options, ExtendedSocketOptions.TCP_KEEPIDLE, IDLE_SECONDS);
     Nio.set(options, ExtendedSocketOptions.TCP_KEEPINTERVAL, INTERVAL_SECONDS);
-    Nio.set(options, ExtendedSocketOptions.TCP_KEEPCOUNT, PROBES);
+    Nio.set(options, ExtendedSocketOptions.TCP_KEEPCOUNT, PROBE_COUNT);
   }
 
   /** Skips unsupported options, for which Netty would log a warning on every connection. */

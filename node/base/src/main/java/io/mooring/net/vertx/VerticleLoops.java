@@ -22,7 +22,7 @@ public final class VerticleLoops extends MultiThreadIoEventLoopGroup {
   private static final ThreadLocal<Integer> DEPLOYING = new ThreadLocal<>();
 
   private final List<IoEventLoop> loops = new ArrayList<>();
-  private final AtomicInteger verticles = new AtomicInteger();
+  private final AtomicInteger verticleCount = new AtomicInteger();
 
   VerticleLoops(int threads, ThreadFactory factory, IoHandlerFactory io) {
     super(threads, factory, io);
@@ -37,7 +37,7 @@ public final class VerticleLoops extends MultiThreadIoEventLoopGroup {
   public static Future<String> deploy(Vertx vertx, Deployable verticle) {
     VerticleLoops group = (VerticleLoops) VertxContext.eventLoops(vertx);
     vertx.getOrCreateContext(); // so the caller's context is not created on that loop
-    DEPLOYING.set((1 + group.verticles.getAndIncrement()) % group.loops.size());
+    DEPLOYING.set((1 + group.verticleCount.getAndIncrement()) % group.loops.size());
     try {
       return vertx.deployVerticle(verticle);
     } finally {

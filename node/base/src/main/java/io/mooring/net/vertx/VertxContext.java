@@ -37,7 +37,7 @@ public final class VertxContext {
   }
 
   /** Returns a stage that completes when this context is undeployed, or its deployment fails. */
-  public CompletionStage<Void> closed() {
+  public CompletionStage<Void> whenClosed() {
     return context.closeFuture().future().toCompletionStage();
   }
 

@@ -173,7 +173,7 @@ class ServerConnectionTest {
     Request request = open(0);
     sendFrames(3);
     assertThat(received()).isEmpty();
-    request.stream.consumed(2 * FRAME);
+    request.stream.markConsumed(2 * FRAME);
     assertThat(only(WINDOW_UPDATE).payload()).isEqualTo(int32(2 * FRAME));
 
     sendFrames(3);
@@ -484,7 +484,7 @@ class ServerConnectionTest {
     Request(ServerStream stream, Http2Headers headers) {
       this.stream = stream;
       this.headers = headers;
-      stream.listen(this);
+      stream.setListener(this);
     }
 
     void respond(byte[] body) {
@@ -509,7 +509,7 @@ class ServerConnectionTest {
     public void count(Event event) {}
 
     @Override
-    public void ping(boolean hasStream, boolean responded) {}
+    public void onPing(boolean hasStream, boolean responded) {}
 
     @Override
     public boolean admitStream(CharSequence path, int openStreams) {
@@ -517,6 +517,6 @@ class ServerConnectionTest {
     }
 
     @Override
-    public void streamClosed(int openStreams) {}
+    public void onStreamClosed(int openStreams) {}
   }
 }

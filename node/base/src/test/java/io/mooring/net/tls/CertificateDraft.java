@@ -206,11 +206,11 @@ final class CertificateDraft {
     Files.writeString(directory.resolve(name + ".crt"), chain);
     Files.writeString(
         directory.resolve(name + ".key"),
-        CertifiedKey.pem("PRIVATE KEY", key.getPrivate().getEncoded()));
+        CertifiedKey.toPem("PRIVATE KEY", key.getPrivate().getEncoded()));
   }
 
   String pem() throws IOException {
-    return CertifiedKey.pem("CERTIFICATE", der());
+    return CertifiedKey.toPem("CERTIFICATE", der());
   }
 
   byte[] der() throws IOException {

@@ -79,7 +79,7 @@ class HandshakeLimitTest {
       silent.add(new Socket("127.0.0.1", port));
       silent.get(i).setSoTimeout(TIMEOUT_MS);
       int expected = Math.min(i + 1, LIMIT);
-      await().pollInterval(POLL).until(() -> handshakes.unfinished() == expected);
+      await().pollInterval(POLL).until(() -> handshakes.pendingCount() == expected);
     }
   }
 
@@ -105,7 +105,7 @@ class HandshakeLimitTest {
       client.setSoTimeout(TIMEOUT_MS);
       assertThat(client.getInputStream().read()).isEqualTo(-1);
     }
-    await().pollInterval(POLL).until(() -> handshakes.unfinished() == 0);
+    await().pollInterval(POLL).until(() -> handshakes.pendingCount() == 0);
   }
 
   @Test
@@ -117,6 +117,6 @@ class HandshakeLimitTest {
       further.setSoTimeout(TIMEOUT_MS);
       assertThat(further.getInputStream().read()).isEqualTo(-1);
     }
-    assertThat(handshakes.unfinished()).isEqualTo(LIMIT);
+    assertThat(handshakes.pendingCount()).isEqualTo(LIMIT);
   }
 }

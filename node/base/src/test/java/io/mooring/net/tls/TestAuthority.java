@@ -29,7 +29,7 @@ public final class TestAuthority {
 
   /** The certificate of the authority, as the text of a PEM file. */
   public String pem() {
-    return CertifiedKey.pem(authority.key().certificate());
+    return CertifiedKey.toPem(authority.key().certificate());
   }
 
   /** Writes the certificate of the authority, in place of an existing file. */

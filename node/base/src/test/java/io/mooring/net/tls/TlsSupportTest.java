@@ -184,15 +184,18 @@ class TlsSupportTest {
     authority.write("ca.crt");
     authority.write("a", authority.issue("server", Use.SERVER));
     Trust certified = clients(List.of(), List.of(), false);
-    assertThat(tls(certified).provider())
+    assertThat(tls(certified).describeProvider())
         .isEqualTo(
             provider == TlsProvider.JDK ? "the JDK, since tls-provider is jdk" : "BoringSSL");
-    assertThat(tls(ANYBODY, protocols(TlsProvider.AUTO)).provider()).isEqualTo("BoringSSL");
-    assertThat(tls(certified, protocols(TlsProvider.AUTO)).provider())
+    assertThat(tls(ANYBODY, protocols(TlsProvider.AUTO)).describeProvider()).isEqualTo("BoringSSL");
+    assertThat(tls(certified, protocols(TlsProvider.AUTO)).describeProvider())
         .startsWith("the JDK, since client certificates are required");
     List<String> weak =
-        Protocols.join(Protocols.CIPHER_SUITES, List.of("TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256"));
-    assertThat(tls(ANYBODY, new Protocols(Protocols.VERSIONS, weak, TlsProvider.AUTO)).provider())
+        Protocols.concat(
+            Protocols.CIPHER_SUITES, List.of("TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256"));
+    assertThat(
+            tls(ANYBODY, new Protocols(Protocols.VERSIONS, weak, TlsProvider.AUTO))
+                .describeProvider())
         .startsWith("the JDK, since cipher-suites");
   }
 
@@ -207,12 +210,12 @@ class TlsSupportTest {
             root.leaf().key("P-384"),
             root.leaf().key("P-521"))) {
       leaf.write(directory, "a");
-      assertThat(tls(ANYBODY, protocols(TlsProvider.BORINGSSL)).provider())
+      assertThat(tls(ANYBODY, protocols(TlsProvider.BORINGSSL)).describeProvider())
           .startsWith("the JDK, since BoringSSL is used only with");
     }
     rsa.initialize(2048);
     root.leaf().key(rsa.generateKeyPair()).write(directory, "a");
-    assertThat(tls(ANYBODY, protocols(TlsProvider.AUTO)).provider()).isEqualTo("BoringSSL");
+    assertThat(tls(ANYBODY, protocols(TlsProvider.AUTO)).describeProvider()).isEqualTo("BoringSSL");
   }
 
   @Test
@@ -302,7 +305,7 @@ class TlsSupportTest {
     try (TlsSupport clients = tls(ANYBODY);
         TlsSupport peers = tls(ANYBODY)) {
       int clientPort = listen(clients);
-      ThreadPoolExecutor pool = (ThreadPoolExecutor) clients.handshakes();
+      ThreadPoolExecutor pool = (ThreadPoolExecutor) clients.handshakeExecutor();
       for (int i = 0; i < TlsSupport.HANDSHAKE_THREADS; i++) {
         pool.execute(crowdIsServed::join);
       }
@@ -437,7 +440,7 @@ class TlsSupportTest {
       assertThat(subject(client, port)).isEqualTo("CN=old");
 
       CertifiedKey next = authority.issue("new", Use.SERVER);
-      TestAuthority.write(directory.resolve("a.crt"), CertifiedKey.pem(next.certificate()));
+      TestAuthority.write(directory.resolve("a.crt"), CertifiedKey.toPem(next.certificate()));
       tls.files.refresh();
       tls.files.refresh();
       assertThat(subject(client, port)).isEqualTo("CN=old");
@@ -537,8 +540,8 @@ class TlsSupportTest {
   void theFirstKeyCountsWhateverIsAroundItAndWhateverItsTypeSays() throws Exception {
     PrivateKey rsa = CertificateDraft.generate("RSA").getPrivate();
     String others =
-        CertifiedKey.pem("DH PARAMETERS", new byte[] {1})
-            + CertifiedKey.pem("CERTIFICATE", new byte[] {2})
+        CertifiedKey.toPem("DH PARAMETERS", new byte[] {1})
+            + CertifiedKey.toPem("CERTIFICATE", new byte[] {2})
             + "-----BEGIN NOTE-----\nnot * Base64\n-----END NOTE-----\n"
             + "-----BEGIN CUT-----\n";
     assertThat(key("RSA PRIVATE KEY", (others + pem(rsa)).replace("\n", " \r\n"))).isEqualTo(rsa);
@@ -546,7 +549,7 @@ class TlsSupportTest {
     for (String algorithm : List.of("RSA", "EC", "Ed25519")) {
       PrivateKey key = CertificateDraft.generate(algorithm).getPrivate();
       String type = algorithm.toUpperCase(Locale.ROOT) + " PRIVATE KEY";
-      assertThat(key(type, CertifiedKey.pem(type, key.getEncoded()))).isEqualTo(key);
+      assertThat(key(type, CertifiedKey.toPem(type, key.getEncoded()))).isEqualTo(key);
     }
   }
 
@@ -561,7 +564,7 @@ class TlsSupportTest {
     assertThat(text).contains("BEGIN " + type + "-");
     PemFile file =
         new PemFile("key-file", TestAuthority.write(directory.resolve("key"), "A key:\n" + text));
-    return file.privateKey(Map.of(file, file.read()));
+    return file.parsePrivateKey(Map.of(file, file.read()));
   }
 
   @Test

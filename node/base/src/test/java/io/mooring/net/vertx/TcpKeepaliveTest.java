@@ -39,7 +39,7 @@ class TcpKeepaliveTest {
   private static void assertKeepalive(Transport transport, ChannelOption<Integer> idleSeconds)
       throws Exception {
     Vertx vertx =
-        Vertx.builder().withTransport(AcceptingTransport.over(transport, new AcceptAll())).build();
+        Vertx.builder().withTransport(AcceptingTransport.wrap(transport, new AcceptAll())).build();
     try {
       Promise<HttpConnection> accepted = Promise.promise();
       int port =

@@ -23,7 +23,7 @@ class VerticleLoopsTest {
         Vertx.builder()
             .with(VertxLoop.options().setEventLoopPoolSize(VERTICLES + 1))
             .withTransport(
-                AcceptingTransport.over(Transport.NIO, new ChannelInboundHandlerAdapter()))
+                AcceptingTransport.wrap(Transport.NIO, new ChannelInboundHandlerAdapter()))
             .build();
     try {
       List<EventLoop> ofVerticles = new CopyOnWriteArrayList<>();

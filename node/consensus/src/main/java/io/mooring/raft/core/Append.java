@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A batch for the on-disk log. The driver writes and syncs it, and then calls {@link
- * Raft#persisted}. The core hands out the next batch only after that call, so everything that
+ * Raft#reportPersisted}. The core hands out the next batch only after that call, so everything that
  * arrives in the meantime shares one fsync.
  *
  * @param hardState the term and vote to store, or null if they are unchanged

@@ -116,7 +116,8 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
 
     /** Requests votes from all voters. */
     void begin(boolean inTransfer) {
-      Check.that(raft.hardState().vote() == raft.memberId(), "candidate has not voted for itself (R3)");
+      Check.that(
+          raft.hardState().vote() == raft.memberId(), "candidate has not voted for itself (R3)");
       Elections.requestVotes(raft, raft.term(), false, inTransfer);
     }
 
@@ -131,8 +132,8 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
     }
 
     @Override
-    public void persisted() {
-      if (isDurable()) {
+    public void onPersisted() {
+      if (isOwnVoteDurable()) {
         countVote(raft.memberId(), true);
       }
     }
@@ -143,12 +144,12 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
      */
     @Override
     void onWon() {
-      if (isDurable()) {
+      if (isOwnVoteDurable()) {
         raft.becomeLeader();
       }
     }
 
-    private boolean isDurable() {
+    private boolean isOwnVoteDurable() {
       return raft.durableHardState().equals(raft.hardState());
     }
   }

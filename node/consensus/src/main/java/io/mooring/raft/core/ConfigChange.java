@@ -32,7 +32,7 @@ public record ConfigChange(List<Step> steps, byte[] context) {
   private static final byte[] NO_CONTEXT = new byte[0];
 
   /** The change that leaves a joint configuration. The leader proposes it automatically. */
-  public static final ConfigChange LEAVE = new ConfigChange(List.of(), NO_CONTEXT);
+  public static final ConfigChange LEAVE_JOINT = new ConfigChange(List.of(), NO_CONTEXT);
 
   /**
    * A change to one member.
@@ -72,7 +72,7 @@ public record ConfigChange(List<Step> steps, byte[] context) {
   }
 
   /** Whether this is the change that leaves a joint configuration. */
-  public boolean isLeave() {
+  public boolean isLeaveJoint() {
     return steps.isEmpty();
   }
 

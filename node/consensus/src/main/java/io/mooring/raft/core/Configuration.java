@@ -72,10 +72,11 @@ public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> l
    * joint configuration, because the old and new majorities might not overlap (R19).
    *
    * @return null if the change is invalid. A joint configuration accepts only {@link
-   *     ConfigChange#LEAVE}, no other configuration accepts it, and at least one voter must remain
+   *     ConfigChange#LEAVE_JOINT}, no other configuration accepts it, and at least one voter must
+   *     remain
    */
   public @Nullable Configuration after(ConfigChange change) {
-    if (change.isLeave()) {
+    if (change.isLeaveJoint()) {
       return isJoint() ? new Configuration(voters, List.of(), learners) : null;
     }
     if (isJoint()) {
@@ -95,13 +96,13 @@ public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> l
     if (nextVoters.isEmpty()) {
       return null;
     }
-    boolean isSimpleChange = difference(nextVoters, voters) <= 1;
+    boolean isSimpleChange = countDifferences(nextVoters, voters) <= 1;
     return new Configuration(
         List.copyOf(nextVoters), isSimpleChange ? List.of() : voters, List.copyOf(nextLearners));
   }
 
   /** Returns the size of the symmetric difference of two sets of voters. */
-  private static int difference(Collection<Long> some, Collection<Long> others) {
+  private static int countDifferences(Collection<Long> some, Collection<Long> others) {
     int count = 0;
     for (long id : some) {
       count += others.contains(id) ? 0 : 1;

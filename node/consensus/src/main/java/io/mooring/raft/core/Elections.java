@@ -41,7 +41,7 @@ final class Elections {
     if (granted && !request.preVote()) {
       raft.vote(request.from());
       if (raft.role() instanceof Follower follower) {
-        follower.voted();
+        follower.onVoted();
       }
     }
     if (granted && request.preVote() && yieldsTo(raft, request)) {

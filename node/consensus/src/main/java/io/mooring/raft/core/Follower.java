@@ -71,12 +71,12 @@ final class Follower implements Role {
    * Records that the leader appears to be down, so that this member stops ignoring other members'
    * vote requests until the leader's next message.
    */
-  void leaderSeemsDown() {
+  void onLeaderSeemsDown() {
     leaderSeemsDown = true;
   }
 
   /** Restarts the election timeout after a vote, so that the candidate has time to win. */
-  void voted() {
+  void onVoted() {
     elapsedTicks = 0;
   }
 
@@ -233,16 +233,18 @@ final class Follower implements Role {
     if (leaderId == 0) {
       return;
     }
-    long durable = Math.min(matchIndex, log.persistedIndex());
-    raft.commit(Math.min(announcedIndex, durable));
+    long durableIndex = Math.min(matchIndex, log.persistedIndex());
+    raft.commit(Math.min(announcedIndex, durableIndex));
     // If there is no new progress to report, the acknowledgement waits for the entries that are
     // still being written.
-    if (durable > acknowledgedIndex || (ackDue && durable == matchIndex)) {
+    if (durableIndex > acknowledgedIndex || (ackDue && durableIndex == matchIndex)) {
       Check.that(
-          durable <= log.persistedIndex(), "acknowledged an index that is not durable (R11)", durable);
-      acknowledgedIndex = Math.max(acknowledgedIndex, durable);
+          durableIndex <= log.persistedIndex(),
+          "acknowledged an index that is not durable (R11)",
+          durableIndex);
+      acknowledgedIndex = Math.max(acknowledgedIndex, durableIndex);
       ackDue = false;
-      raft.send(new Message.Appended(raft.memberId(), leaderId, raft.term(), durable));
+      raft.send(new Message.Appended(raft.memberId(), leaderId, raft.term(), durableIndex));
     }
   }
 }

@@ -60,7 +60,7 @@ final class Leader implements Role {
    */
   void begin() {
     appendEntry(Entry.Kind.EMPTY, NO_DATA);
-    persisted();
+    onPersisted();
   }
 
   @Override
@@ -112,7 +112,7 @@ final class Leader implements Role {
     }
     if (++heartbeatTicks >= raft.config().heartbeatTicks()) {
       heartbeatTicks = 0;
-      heartbeat();
+      onHeartbeatInterval();
     }
   }
 
@@ -126,7 +126,8 @@ final class Leader implements Role {
    */
   private boolean isBlockedByDisk() {
     return raft.unfinishedWriteTicks() >= MAX_WRITE_TIMEOUTS * raft.config().electionTicks()
-        && raft.quorum().committed(member -> member == raft.memberId() ? 0 : matchIndex(member))
+        && raft.quorum()
+                .committedIndex(member -> member == raft.memberId() ? 0 : matchIndex(member))
             > log.persistedIndex();
   }
 
@@ -153,7 +154,7 @@ final class Leader implements Role {
    * period.
    */
   private boolean isQuorumActive() {
-    boolean active = raft.quorum().reached(this::isActive);
+    boolean active = raft.quorum().isReached(this::isActive);
     progress.values().forEach(Progress::getAndResetActive);
     return active;
   }
@@ -163,11 +164,11 @@ final class Leader implements Role {
     return member == raft.memberId() || each != null && each.isActive();
   }
 
-  private void heartbeat() {
+  private void onHeartbeatInterval() {
     sendHeartbeats(true);
     progress.forEach(
         (member, each) -> {
-          if (member != raft.memberId() && each.heartbeat()) {
+          if (member != raft.memberId() && each.onHeartbeatInterval()) {
             sendAppend(member, each, true);
           }
         });
@@ -203,12 +204,12 @@ final class Leader implements Role {
       }
       return;
     }
-    from.messageReceived();
+    from.onMessageReceived();
     switch (message.kind()) {
       case APPENDED -> handleAppended((Message.Appended) message, from);
       case APPEND_REFUSED -> handleAppendRejected((Message.AppendRejected) message, from);
       case HEARTBEAT_REPLY ->
-          reads.acknowledged(message.from(), ((Message.HeartbeatReply) message).round());
+          reads.onAcknowledged(message.from(), ((Message.HeartbeatReply) message).round());
       case PROPOSE -> handleForwardedProposals((Message.Propose) message);
       case READ_INDEX -> handleReadIndex((Message.ReadIndex) message, from);
       case VOTE_REPLY -> {} // the election is over
@@ -228,7 +229,7 @@ final class Leader implements Role {
       return; // malformed: no member can have an entry that was never sent (B90)
     }
     from.setAcceptsAnnouncements(message.acceptsAnnouncements());
-    if (from.acknowledged(message.matchIndex(), log.base().index())) {
+    if (from.onAcknowledged(message.matchIndex(), log.base().index())) {
       advanceCommit();
     }
     if (transferee == message.from() && from.matchIndex() == log.lastIndex()) {
@@ -240,7 +241,7 @@ final class Leader implements Role {
     EntryId hint = message.hint();
     long lastPossibleMatchIndex =
         hint.term() == 0 ? hint.index() : log.findConflictByTerm(hint.index(), hint.term()).index();
-    from.rejected(message.rejectedIndex(), lastPossibleMatchIndex, log.base().index());
+    from.onRejected(message.rejectedIndex(), lastPossibleMatchIndex, log.base().index());
   }
 
   // Proposals.
@@ -330,7 +331,7 @@ final class Leader implements Role {
 
   // Reads.
 
-  boolean read(long context) {
+  boolean addRead(long context) {
     return reads.add(new ReadIndexQueue.Read(raft.memberId(), context));
   }
 
@@ -349,7 +350,7 @@ final class Leader implements Role {
    */
   boolean completesQuorum(long member) {
     return hasCommittedInTerm()
-        && raft.quorum().reached(id -> id == raft.memberId() || id == member);
+        && raft.quorum().isReached(id -> id == raft.memberId() || id == member);
   }
 
   /**
@@ -383,7 +384,8 @@ final class Leader implements Role {
   }
 
   private void confirm(ReadIndexQueue.Read read, long index) {
-    Check.that(index >= termStartIndex, "read confirmed before this term's first commit (R12)", index);
+    Check.that(
+        index >= termStartIndex, "read confirmed before this term's first commit (R12)", index);
     long backlog = Math.max(0, index - log.appliedIndex());
     if (read.memberId() == raft.memberId()) {
       raft.confirmRead(new ReadState(read.context(), index, backlog));
@@ -435,10 +437,10 @@ final class Leader implements Role {
     return best;
   }
 
-  void unreachable(long memberId) {
+  void onUnreachable(long memberId) {
     Progress each = progress.get(memberId);
     if (each != null) {
-      each.unreachable();
+      each.onUnreachable();
     }
   }
 
@@ -446,10 +448,10 @@ final class Leader implements Role {
    * Sends a member the entries that were read from disk, or a snapshot if they are no longer in the
    * log.
    */
-  void logRead(LogRead read, EntryId previous, List<Entry> entries) {
+  void onLogRead(LogRead read, EntryId previous, List<Entry> entries) {
     long member = read.memberId();
     Progress to = progress.get(member);
-    if (to == null || !to.diskReadFinished(read.previousIndex())) {
+    if (to == null || !to.finishDiskRead(read.previousIndex())) {
       return; // the member was removed, or now needs different entries
     }
     if (entries.isEmpty()) {
@@ -476,10 +478,10 @@ final class Leader implements Role {
     return first;
   }
 
-  void snapshotSent(long memberId) {
+  void onSnapshotSent(long memberId) {
     Progress each = progress.get(memberId);
     if (each != null) {
-      each.snapshotSent(log.base().index());
+      each.onSnapshotSent(log.base().index());
     }
   }
 
@@ -508,16 +510,16 @@ final class Leader implements Role {
    * durable (R10).
    */
   @Override
-  public void persisted() {
+  public void onPersisted() {
     Progress own = progress.get(raft.memberId());
     if (own != null) {
-      own.persistedLocally(log.persistedIndex());
+      own.onPersistedLocally(log.persistedIndex());
       advanceCommit();
     }
   }
 
   private void advanceCommit() {
-    long index = raft.quorum().committed(this::matchIndex);
+    long index = raft.quorum().committedIndex(this::matchIndex);
     // Entries of earlier terms are committed only by committing one of this term (Raft paper,
     // section 5.4.2).
     if (index > log.committedIndex() && log.term(index) == raft.term()) {
@@ -539,13 +541,13 @@ final class Leader implements Role {
    * committed.
    */
   private long indexToAnnounce(long member) {
-    boolean announces =
+    boolean mayAnnounce =
         log.persistedIndex() > log.committedIndex()
             && !isConfigChangePending()
             && completesQuorum(member)
             && raft.configuration().voters().size() > 2
             && allAcceptAnnouncements();
-    return announces ? log.persistedIndex() : 0;
+    return mayAnnounce ? log.persistedIndex() : 0;
   }
 
   private boolean allAcceptAnnouncements() {
@@ -578,15 +580,15 @@ final class Leader implements Role {
    * Recomputes the commit index after a configuration change, which may have changed the quorum.
    */
   void recomputeCommitIndex() {
-    persisted();
+    onPersisted();
   }
 
   /** Proposes leaving a joint configuration as soon as that is allowed. */
-  private void leaveJoint() {
+  private void maybeLeaveJoint() {
     boolean mayLeave = !isConfigChangePending() && hasCommittedInTerm();
     if (raft.configuration().isJoint() && mayLeave && transferee == 0) {
       pendingConfigIndex = log.lastIndex() + 1;
-      appendEntry(Entry.Kind.CONFIG, ConfigChange.LEAVE.encode());
+      appendEntry(Entry.Kind.CONFIG, ConfigChange.LEAVE_JOINT.encode());
     }
   }
 
@@ -594,7 +596,7 @@ final class Leader implements Role {
 
   @Override
   public void endTurn() {
-    leaveJoint();
+    maybeLeaveJoint();
     confirmReads();
     progress.forEach(
         (member, each) -> {
@@ -611,7 +613,7 @@ final class Leader implements Role {
       sendAppend(member, to, to.state() == Progress.State.PROBE);
     }
     if (to.state() == Progress.State.REPLICATE && to.nextIndex() > log.lastIndex()) {
-      to.caughtUp();
+      to.onCaughtUp();
     }
   }
 
@@ -637,7 +639,7 @@ final class Leader implements Role {
       if (!raft.isOnDisk(previous)) {
         sendSnapshot(member, to);
       } else if (!to.isReadingFromDisk()) {
-        to.diskReadStarted();
+        to.startDiskRead();
         // A probe may be rejected, so it needs only one entry. Everything before the in-memory
         // window has been applied, so no other leader can replace what is read.
         long bytes = to.state() == Progress.State.PROBE ? 1 : raft.limits().maxMessageBytes();
@@ -670,7 +672,7 @@ final class Leader implements Role {
             log.committedIndex(),
             announced,
             entries.isEmpty() && !requiresAck);
-    to.sent(lastIndex, append.sizeBytes(), Math.max(append.commitIndex(), announced));
+    to.onAppendSent(lastIndex, append.sizeBytes(), Math.max(append.commitIndex(), announced));
     raft.send(append);
   }
 }

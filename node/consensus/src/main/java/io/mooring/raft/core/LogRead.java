@@ -2,7 +2,7 @@ package io.mooring.raft.core;
 
 /**
  * A request to read entries from disk for a member that needs entries which are no longer in
- * memory. The driver reports the result with {@link Raft#logRead}.
+ * memory. The driver reports the result with {@link Raft#reportLogRead}.
  *
  * @param memberId the lagging member
  * @param term the term in which this member is leader

@@ -10,11 +10,11 @@ public final class LostEntriesException extends CheckFailedException {
 
   private static final long serialVersionUID = 1L;
 
-  private final boolean own;
+  private final boolean ownLog;
 
-  private LostEntriesException(boolean own, String message) {
+  private LostEntriesException(boolean ownLog, String message) {
     super(message);
-    this.own = own;
+    this.ownLog = ownLog;
   }
 
   /** Asserts a condition that fails if this member's log has lost entries. */
@@ -33,6 +33,6 @@ public final class LostEntriesException extends CheckFailedException {
 
   /** True if this member lost the entries; false if it has them and its leader does not. */
   public boolean isOwnLog() {
-    return own;
+    return ownLog;
   }
 }

@@ -71,7 +71,7 @@ final class Output {
    * Sends a rejection without waiting for the disk, because it depends on nothing that a crash
    * could undo.
    */
-  void reject(Message.ProposalsRejected rejection) {
+  void sendRejection(Message.ProposalsRejected rejection) {
     outbox.ready.add(rejection);
   }
 
@@ -79,7 +79,7 @@ final class Output {
    * Records that the leader rejected some of this member's proposals. The record survives role
    * changes.
    */
-  void rejected(Message.ProposalsRejected rejection) {
+  void onProposalsRejected(Message.ProposalsRejected rejection) {
     rejected.add(rejection);
   }
 
@@ -97,25 +97,30 @@ final class Output {
 
   void beginInstall(SnapshotMetadata snapshot) {
     Check.that(installing == null, "a snapshot is already being installed (R24)");
-    Check.that(snapshot.last().index() > log.committedIndex(), "snapshot is not ahead of the commit index (R24)");
+    Check.that(
+        snapshot.last().index() > log.committedIndex(),
+        "snapshot is not ahead of the commit index (R24)");
     installing = snapshot;
   }
 
   void pauseAppends(SnapshotMetadata snapshot) {
-    Check.that(snapshot.equals(installing) && installHandedOut, "the loaded snapshot is not the one being installed (R24)");
+    Check.that(
+        snapshot.equals(installing) && installHandedOut,
+        "the loaded snapshot is not the one being installed (R24)");
     appendsPaused = true;
   }
 
   void endInstall(SnapshotMetadata snapshot) {
     Check.that(
-        snapshot.equals(installing) && installHandedOut, "the finished snapshot is not the one being installed (R24)");
+        snapshot.equals(installing) && installHandedOut,
+        "the finished snapshot is not the one being installed (R24)");
     installing = null;
     installHandedOut = false;
     appendsPaused = false;
   }
 
   /** Whether the log may be reset: no append is in flight, and none will be handed out. */
-  boolean canRestartLog() {
+  boolean canResetLog() {
     return appendsPaused && inFlight == null;
   }
 
@@ -131,20 +136,23 @@ final class Output {
   /**
    * Discards the previous role's output, so that no read is confirmed across a leader change (R13).
    */
-  void roleChanged() {
+  void onRoleChanged() {
     reads = new ArrayList<>();
     snapshotRecipients = new ArrayList<>();
     logReads = new ArrayList<>();
   }
 
-  void persisted(Persisted durable, HardState current) {
+  void onPersisted(Persisted durable, HardState current) {
     Check.that(inFlight != null, "persisted without an append in flight (R11)");
-    Check.that(durable.equals(inFlight), "the persisted append is not the one in flight (R11)", durable.last().index());
+    Check.that(
+        durable.equals(inFlight),
+        "the persisted append is not the one in flight (R11)",
+        durable.last().index());
     inFlight = null;
     inFlightTicks = 0;
-    log.persisted(durable.last());
-    log.commitStored(writtenCommitIndex);
-    outbox.persisted(durable.hardState(), current);
+    log.onPersisted(durable.last());
+    log.onCommitIndexStored(writtenCommitIndex);
+    outbox.onPersisted(durable.hardState(), current);
   }
 
   Ready take(HardState hardState, SoftState softState) {
@@ -183,7 +191,8 @@ final class Output {
     if (!hardStateChanged && !log.hasUnwritten()) {
       return null;
     }
-    Check.that(hardState.term() >= writtenHardState.term(), "term decreased (R2)", hardState.term());
+    Check.that(
+        hardState.term() >= writtenHardState.term(), "term decreased (R2)", hardState.term());
     writtenHardState = hardState;
     List<Entry> entries = log.takeUnwritten();
     inFlight = new Persisted(hardState, log.lastAppending());
@@ -228,7 +237,10 @@ final class Output {
         ready.add(message);
         return;
       }
-      Check.that(message.term() == current.term(), "message term is not the current term (R2)", message.term());
+      Check.that(
+          message.term() == current.term(),
+          "message term is not the current term (R2)",
+          message.term());
       if (durable.covers(current)) {
         ready.add(message);
         return;
@@ -243,8 +255,9 @@ final class Output {
      * Releases the messages that were waiting for this hard state, and drops those from older
      * terms.
      */
-    void persisted(HardState hardState, HardState current) {
-      Check.that(hardState.term() >= durable.term(), "durable term decreased (R2)", hardState.term());
+    void onPersisted(HardState hardState, HardState current) {
+      Check.that(
+          hardState.term() >= durable.term(), "durable term decreased (R2)", hardState.term());
       durable = hardState;
       waiting.removeIf(each -> each.message.term() != current.term());
       while (!waiting.isEmpty() && durable.covers(waiting.peek().hardState)) {

@@ -122,7 +122,7 @@ final class Progress {
   }
 
   /** For the leader's own progress: records that its log is durable up to {@code index}. */
-  void persistedLocally(long index) {
+  void onPersistedLocally(long index) {
     Check.that(index >= matchIndex, "match index decreased (R9)", index, matchIndex);
     matchIndex = index;
     nextIndex = index + 1;
@@ -144,8 +144,11 @@ final class Progress {
    *
    * @param commitIndex the higher of the append's commit index and its announced index
    */
-  void sent(long lastIndex, long sizeBytes, long commitIndex) {
-    Check.that(state != State.SNAPSHOT, "append sent to a member that is waiting for a snapshot", lastIndex);
+  void onAppendSent(long lastIndex, long sizeBytes, long commitIndex) {
+    Check.that(
+        state != State.SNAPSHOT,
+        "append sent to a member that is waiting for a snapshot",
+        lastIndex);
     commitSent = Math.max(commitSent, Math.min(commitIndex, lastIndex));
     if (state == State.PROBE) {
       probeInFlight = true;
@@ -156,7 +159,7 @@ final class Progress {
   }
 
   /** Records that the member's next entries are being read from disk. */
-  void diskReadStarted() {
+  void startDiskRead() {
     diskReadPreviousIndex = nextIndex - 1;
   }
 
@@ -165,7 +168,7 @@ final class Progress {
   }
 
   /** Completes a disk read, and returns whether its entries are still the ones to send next. */
-  boolean diskReadFinished(long previousIndex) {
+  boolean finishDiskRead(long previousIndex) {
     if (!isReadingFromDisk() || previousIndex != diskReadPreviousIndex) {
       return false;
     }
@@ -193,7 +196,7 @@ final class Progress {
   // Receiving.
 
   /** Records that a message of any type has arrived from the member. */
-  void messageReceived() {
+  void onMessageReceived() {
     active = true;
     activeSinceHeartbeat = true;
   }
@@ -204,7 +207,7 @@ final class Progress {
    * @param windowBase the last index that is no longer in memory
    * @return whether the match index advanced
    */
-  boolean acknowledged(long index, long windowBase) {
+  boolean onAcknowledged(long index, long windowBase) {
     boolean advanced = index > matchIndex;
     matchIndex = Math.max(matchIndex, index);
     inflight.freeUpTo(index);
@@ -224,14 +227,14 @@ final class Progress {
    * @param windowBase the last index that is no longer in memory
    * @return false if the rejection was for an outdated append, and was ignored
    */
-  boolean rejected(long rejectedIndex, long lastPossibleMatchIndex, long windowBase) {
-    boolean current =
+  boolean onRejected(long rejectedIndex, long lastPossibleMatchIndex, long windowBase) {
+    boolean isCurrent =
         switch (state) {
           case REPLICATE -> rejectedIndex > matchIndex && rejectedIndex < nextIndex;
           case PROBE -> rejectedIndex == nextIndex - 1;
           case SNAPSHOT -> false;
         };
-    if (!current) {
+    if (!isCurrent) {
       return false;
     }
     become(State.PROBE);
@@ -244,7 +247,7 @@ final class Progress {
   }
 
   /** Falls back to probing, because in-flight messages were probably lost. */
-  void unreachable() {
+  void onUnreachable() {
     if (state == State.REPLICATE) {
       become(State.PROBE);
     }
@@ -263,7 +266,7 @@ final class Progress {
    *
    * @param windowBase the last index that is no longer in memory
    */
-  void snapshotSent(long windowBase) {
+  void onSnapshotSent(long windowBase) {
     if (state == State.SNAPSHOT) {
       become(State.PROBE);
       nextIndex = Math.max(matchIndex, windowBase) + 1;
@@ -280,7 +283,7 @@ final class Progress {
    *
    * @return whether to send an append now, even an empty one, to find out what the member has
    */
-  boolean heartbeat() {
+  boolean onHeartbeatInterval() {
     boolean wasActive = activeSinceHeartbeat;
     boolean stuck = matchIndex == matchAtHeartbeat && matchIndex < nextIndex - 1;
     activeSinceHeartbeat = false;
@@ -315,7 +318,7 @@ final class Progress {
   }
 
   /** Records that the whole log has been sent. */
-  void caughtUp() {
+  void onCaughtUp() {
     retentionChecksLeft = 0;
     needsLogAfterSnapshot = false;
   }
@@ -325,15 +328,15 @@ final class Progress {
    * previous check.
    */
   boolean getAndResetActive() {
-    boolean was = active;
+    boolean wasActive = active;
     active = false;
     // A member that becomes responsive again may resume its snapshot.
-    needsLogAfterSnapshot = was && (needsLogAfterSnapshot || state == State.SNAPSHOT);
+    needsLogAfterSnapshot = wasActive && (needsLogAfterSnapshot || state == State.SNAPSHOT);
     if (isSnapshotRecipient()) {
       retentionChecksLeft =
-          was || state == State.SNAPSHOT ? RETENTION_CHECKS : retentionChecksLeft - 1;
+          wasActive || state == State.SNAPSHOT ? RETENTION_CHECKS : retentionChecksLeft - 1;
     }
-    return was;
+    return wasActive;
   }
 
   boolean isActive() {
@@ -383,9 +386,13 @@ final class Progress {
     }
 
     void add(long lastIndex, long sizeBytes) {
-      Check.that(!isFull(), "append sent while the in-flight window is full (R28)", sent.size(), bytes);
+      Check.that(
+          !isFull(), "append sent while the in-flight window is full (R28)", sent.size(), bytes);
       Sent newest = sent.peekLast();
-      Check.that(newest == null || newest.lastIndex < lastIndex, "entries are already in flight", lastIndex);
+      Check.that(
+          newest == null || newest.lastIndex < lastIndex,
+          "entries are already in flight",
+          lastIndex);
       sent.add(new Sent(lastIndex, sizeBytes));
       bytes += sizeBytes;
     }

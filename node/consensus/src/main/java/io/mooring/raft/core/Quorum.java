@@ -24,30 +24,30 @@ final class Quorum {
 
   Quorum(Configuration configuration) {
     Check.that(!configuration.voters().isEmpty(), "no voters (R10)");
-    this.voters = array(configuration.voters());
-    this.outgoing = array(configuration.outgoing());
+    this.voters = toArray(configuration.voters());
+    this.outgoing = toArray(configuration.outgoing());
   }
 
   /** Returns the highest index that a quorum has reached, given each voter's match index. */
-  long committed(LongUnaryOperator matchOf) {
-    long index = committed(voters, matchOf);
-    return outgoing.length == 0 ? index : Math.min(index, committed(outgoing, matchOf));
+  long committedIndex(LongUnaryOperator matchOf) {
+    long index = committedIndex(voters, matchOf);
+    return outgoing.length == 0 ? index : Math.min(index, committedIndex(outgoing, matchOf));
   }
 
   /** Whether a quorum agrees. */
-  boolean reached(LongPredicate agrees) {
-    return reached(voters, agrees) && (outgoing.length == 0 || reached(outgoing, agrees));
+  boolean isReached(LongPredicate agrees) {
+    return isReached(voters, agrees) && (outgoing.length == 0 || isReached(outgoing, agrees));
   }
 
   /** Returns the result of a vote, given the responses so far. */
   Tally tally(LongPredicate granted, LongPredicate rejected) {
-    if (reached(granted)) {
+    if (isReached(granted)) {
       return Tally.WON;
     }
-    return reached(voter -> !rejected.test(voter)) ? Tally.OPEN : Tally.LOST;
+    return isReached(voter -> !rejected.test(voter)) ? Tally.OPEN : Tally.LOST;
   }
 
-  private static long committed(long[] members, LongUnaryOperator matchOf) {
+  private static long committedIndex(long[] members, LongUnaryOperator matchOf) {
     long[] matches = new long[members.length];
     for (int i = 0; i < members.length; i++) {
       matches[i] = matchOf.applyAsLong(members[i]);
@@ -58,7 +58,7 @@ final class Quorum {
     return matches[members.length - majority(members)];
   }
 
-  private static boolean reached(long[] members, LongPredicate agrees) {
+  private static boolean isReached(long[] members, LongPredicate agrees) {
     int count = 0;
     for (long member : members) {
       count += agrees.test(member) ? 1 : 0;
@@ -70,7 +70,7 @@ final class Quorum {
     return members.length / 2 + 1;
   }
 
-  private static long[] array(List<Long> ids) {
+  private static long[] toArray(List<Long> ids) {
     return ids.stream().mapToLong(Long::longValue).toArray();
   }
 }

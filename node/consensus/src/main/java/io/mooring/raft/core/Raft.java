@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *   any            a message from a newer term           follower       newer  clears its vote
  * </pre>
  *
- * <p>A member's own vote and a leader's own match index count only after {@link #persisted}, so
- * that no election or commit depends on anything that a crash could undo. A configuration change
+ * <p>A member's own vote and a leader's own match index count only after {@link #reportPersisted},
+ * so that no election or commit depends on anything that a crash could undo. A configuration change
  * takes effect when it is applied.
  */
 public final class Raft {
@@ -96,7 +96,7 @@ public final class Raft {
       return; // R17, B90
     }
     if (message instanceof Message.ProposalsRejected rejected) {
-      output.rejected(rejected);
+      output.onProposalsRejected(rejected);
       return;
     }
     if (message.term() < hardState.term()) {
@@ -170,10 +170,11 @@ public final class Raft {
    * @return null if the request was accepted
    */
   public @Nullable Rejection readIndex(long context) {
-    Check.that(context > lastReadContext, "read context did not increase (R13)", context, lastReadContext);
+    Check.that(
+        context > lastReadContext, "read context did not increase (R13)", context, lastReadContext);
     lastReadContext = context;
     if (role instanceof Leader leader) {
-      return leader.read(context) ? null : Rejection.FULL;
+      return leader.addRead(context) ? null : Rejection.FULL;
     }
     if (role.leaderId() == 0) {
       return Rejection.NO_LEADER;
@@ -203,7 +204,7 @@ public final class Raft {
   /** Reports that messages to a member were probably lost. */
   public void reportUnreachable(long memberId) {
     if (role instanceof Leader leader) {
-      leader.unreachable(memberId);
+      leader.onUnreachable(memberId);
     }
   }
 
@@ -218,7 +219,7 @@ public final class Raft {
    */
   public void reportSeemsDown(long memberId) {
     if (role instanceof Follower follower && follower.leaderId() == memberId && memberId != 0) {
-      follower.leaderSeemsDown();
+      follower.onLeaderSeemsDown();
       if (config.preVote()) {
         campaign();
       }
@@ -231,7 +232,7 @@ public final class Raft {
    */
   public void reportSnapshot(long memberId) {
     if (role instanceof Leader leader) {
-      leader.snapshotSent(memberId);
+      leader.onSnapshotSent(memberId);
     }
   }
 
@@ -251,27 +252,27 @@ public final class Raft {
    * @param previous the entry before the first one read
    * @param entries the entries read, or an empty list if they are no longer in the log
    */
-  public void logRead(LogRead read, EntryId previous, List<Entry> entries) {
+  public void reportLogRead(LogRead read, EntryId previous, List<Entry> entries) {
     if (role instanceof Leader leader && read.term() == hardState.term()) {
-      leader.logRead(read, previous, entries);
+      leader.onLogRead(read, previous, entries);
     }
   }
 
   /** Reports that the in-flight append is durable. */
-  public void persisted(Persisted durable) {
-    output.persisted(durable, hardState);
-    role.persisted();
+  public void reportPersisted(Persisted durable) {
+    output.onPersisted(durable, hardState);
+    role.onPersisted();
   }
 
   /** Reports that the state machine has applied all entries up to {@code index}. */
-  public void applied(long index) {
-    log.applied(index, retainedBytes());
+  public void reportApplied(long index) {
+    log.onApplied(index, maxRetainedBytes());
     if (role instanceof Follower follower) {
       follower.campaignIfRequested();
     }
   }
 
-  private long retainedBytes() {
+  private long maxRetainedBytes() {
     if (configuration.members().size() == 1) {
       return 0;
     }
@@ -287,7 +288,7 @@ public final class Raft {
 
   /**
    * Reports that the state machine has applied or rejected a configuration change. Must be called
-   * before {@link #applied} for that index.
+   * before {@link #reportApplied} for that index.
    *
    * @param accepted whether the change takes effect; every member's state machine decides the same
    *     way
@@ -295,9 +296,13 @@ public final class Raft {
    */
   public Configuration applyConfigChange(long index, boolean accepted) {
     ConfigChange change =
-        Check.present(ConfigChange.decode(log.get(index).data()), "malformed configuration change (R18)");
-    Check.that(accepted || !change.isLeave(), "the change that leaves a joint configuration was rejected (R19)", index);
-    log.configApplied(index);
+        Check.present(
+            ConfigChange.decode(log.get(index).data()), "malformed configuration change (R18)");
+    Check.that(
+        accepted || !change.isLeaveJoint(),
+        "the change that leaves a joint configuration was rejected (R19)",
+        index);
+    log.onConfigApplied(index);
     Configuration next = accepted ? configuration.after(change) : configuration;
     // A change that is no longer valid for the current configuration is a no-op on every member.
     reconfigure(next == null ? configuration : next);
@@ -306,10 +311,10 @@ public final class Raft {
 
   /**
    * Reports that the snapshot is loaded and about to replace the live state. No append is handed
-   * out until {@link #snapshotInstalled}, so that the log can be reset once the in-flight append
-   * has completed.
+   * out until {@link #reportSnapshotInstalled}, so that the log can be reset once the in-flight
+   * append has completed.
    */
-  public void snapshotLoaded(SnapshotMetadata snapshot) {
+  public void reportSnapshotLoaded(SnapshotMetadata snapshot) {
     output.pauseAppends(snapshot);
   }
 
@@ -317,12 +322,15 @@ public final class Raft {
    * Reports that the snapshot is now the state machine's durable state, and that the log starts
    * after it.
    */
-  public void snapshotInstalled(SnapshotMetadata snapshot) {
+  public void reportSnapshotInstalled(SnapshotMetadata snapshot) {
     EntryId last = snapshot.last();
-    Check.that(output.canRestartLog(), "the log was reset during an append (R24)", last.index());
-    Check.that(last.term() <= hardState.term(), "snapshot term exceeds the current term (R6)", last.term());
+    Check.that(output.canResetLog(), "the log was reset during an append (R24)", last.index());
+    Check.that(
+        last.term() <= hardState.term(),
+        "snapshot term exceeds the current term (R6)",
+        last.term());
     output.endInstall(snapshot);
-    log.restart(last);
+    log.resetToSnapshot(last);
     if (readsFromDisk()) {
       logBaseIndex = last.index();
     }
@@ -333,7 +341,7 @@ public final class Raft {
   }
 
   /** Reports that the snapshot could not be loaded. This member's state is unchanged. */
-  public void installFailed(SnapshotMetadata snapshot) {
+  public void reportInstallFailed(SnapshotMetadata snapshot) {
     output.endInstall(snapshot);
   }
 
@@ -395,7 +403,7 @@ public final class Raft {
   void reject(Message.Propose propose, int first, int count, Rejection rejection) {
     long durableTerm = durableHardState().term(); // any term will do, as long as it is durable
     if (propose.firstNumber() > 0 && count > 0 && durableTerm > 0) {
-      output.reject(
+      output.sendRejection(
           new Message.ProposalsRejected(
               memberId(),
               propose.from(),
@@ -518,7 +526,7 @@ public final class Raft {
    * entries are waiting for space in the apply queue or for a configuration change to take effect,
    * or if a leader's next configuration change has to wait.
    */
-  public boolean waitsForApply() {
+  public boolean isWaitingForApply() {
     return log.isBlockedOnApply()
         || role instanceof Leader leader && leader.isConfigChangePending();
   }
@@ -588,9 +596,11 @@ public final class Raft {
 
   void becomeLeader() {
     Check.that(role.kind() == Role.Kind.CANDIDATE, "only a candidate may lead (R1)");
-    Check.that(hardState.vote() == config.memberId(), "became leader without voting for itself (R3)");
     Check.that(
-        output.durableHardState().equals(hardState), "became leader before its vote was durable (R3)");
+        hardState.vote() == config.memberId(), "became leader without voting for itself (R3)");
+    Check.that(
+        output.durableHardState().equals(hardState),
+        "became leader before its vote was durable (R3)");
     Leader next = new Leader(this);
     setRole(next);
     next.begin();
@@ -600,14 +610,17 @@ public final class Raft {
    * Becomes a follower of this term's leader on its first message, and then handles that message.
    */
   void follow(Message message) {
-    Check.that(message.term() == hardState.term(), "the leader's term is not the current term (R1)", message.term());
+    Check.that(
+        message.term() == hardState.term(),
+        "the leader's term is not the current term (R1)",
+        message.term());
     becomeFollower(hardState.term(), message.from());
     role.step(message);
   }
 
   private void setRole(Role next) {
     role = next;
-    output.roleChanged();
+    output.onRoleChanged();
   }
 
   private void reconfigure(Configuration next) {

@@ -138,8 +138,12 @@ final class RaftLog {
   // Entries.
 
   void append(Entry entry) {
-    long before = term(lastIndex());
-    Check.that(entry.term() >= before, "entry term is below the previous entry's (R6)", entry.term(), before);
+    long previousTerm = term(lastIndex());
+    Check.that(
+        entry.term() >= previousTerm,
+        "entry term is below the previous entry's (R6)",
+        entry.term(),
+        previousTerm);
     window.append(entry);
     unappliedBytes += entry.sizeBytes();
     if (entry.index() > committedIndex) {
@@ -233,7 +237,7 @@ final class RaftLog {
   }
 
   /** Records that an append with this commit index is durable. */
-  void commitStored(long index) {
+  void onCommitIndexStored(long index) {
     storedCommitIndex = index;
   }
 
@@ -253,7 +257,7 @@ final class RaftLog {
    * Records that the append ending at {@code last} is durable. Some of its entries may have been
    * replaced in the meantime.
    */
-  void persisted(EntryId last) {
+  void onPersisted(EntryId last) {
     Check.that(
         lastValidAppendingIndex <= last.index(),
         "the persisted append ends before the written entries (R11)",
@@ -321,7 +325,7 @@ final class RaftLog {
   }
 
   /** Records that a configuration change has taken effect or was rejected by the state machine. */
-  void configApplied(long index) {
+  void onConfigApplied(long index) {
     Check.that(
         index == pendingConfigIndex,
         "the applied configuration change is not the pending one (R18)",
@@ -335,10 +339,13 @@ final class RaftLog {
    *
    * @param maxRetainedBytes the size of the applied entries to keep in memory for lagging members
    */
-  void applied(long index, long maxRetainedBytes) {
+  void onApplied(long index, long maxRetainedBytes) {
     Check.that(index >= appliedIndex, "applied index decreased (R9)", index, appliedIndex);
     Check.that(
-        index <= applyingIndex, "applied an entry that was not handed out (R26)", index, applyingIndex);
+        index <= applyingIndex,
+        "applied an entry that was not handed out (R26)",
+        index,
+        applyingIndex);
     Check.that(
         pendingConfigIndex == 0 || index < pendingConfigIndex,
         "configuration change was applied without being reported (R21)",
@@ -371,8 +378,11 @@ final class RaftLog {
   }
 
   /** Resets the log to start after an installed snapshot, discarding all entries. */
-  void restart(EntryId installed) {
-    Check.that(installed.index() > committedIndex, "snapshot is not ahead of the commit index (R24)", installed.index());
+  void resetToSnapshot(EntryId installed) {
+    Check.that(
+        installed.index() > committedIndex,
+        "snapshot is not ahead of the commit index (R24)",
+        installed.index());
     window = new EntryWindow(installed);
     appliedIndex = installed.index();
     applyingIndex = appliedIndex;

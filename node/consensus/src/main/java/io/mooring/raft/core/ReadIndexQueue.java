@@ -21,14 +21,14 @@ import java.util.TreeMap;
 final class ReadIndexQueue {
 
   private final int maxWaiting;
-  private List<Read> arrived = new ArrayList<>();
+  private List<Read> awaitingRound = new ArrayList<>();
   private final ArrayDeque<Round> rounds = new ArrayDeque<>();
 
   /** The latest round that each member has acknowledged. */
-  private final TreeMap<Long, Long> acknowledged = new TreeMap<>();
+  private final TreeMap<Long, Long> lastAckedRoundByMember = new TreeMap<>();
 
   private long lastRound;
-  private int waiting;
+  private int waitingCount;
 
   /** A read request, identified by the requesting member and the context that it chose. */
   record Read(long memberId, long context) {}
@@ -45,17 +45,17 @@ final class ReadIndexQueue {
 
   /** Adds a read; returns false when the queue is full. */
   boolean add(Read read) {
-    if (waiting == maxWaiting) {
+    if (waitingCount == maxWaiting) {
       return false;
     }
-    waiting++;
-    arrived.add(read);
+    waitingCount++;
+    awaitingRound.add(read);
     return true;
   }
 
   /** Whether any read is waiting for a round to begin. */
   boolean hasReadsAwaitingRound() {
-    return !arrived.isEmpty();
+    return !awaitingRound.isEmpty();
   }
 
   /**
@@ -68,17 +68,17 @@ final class ReadIndexQueue {
    */
   long beginRound(long readIndex, boolean mayRead) {
     lastRound++;
-    if (mayRead && !arrived.isEmpty()) {
-      rounds.add(new Round(lastRound, readIndex, arrived));
-      arrived = new ArrayList<>();
+    if (mayRead && !awaitingRound.isEmpty()) {
+      rounds.add(new Round(lastRound, readIndex, awaitingRound));
+      awaitingRound = new ArrayList<>();
     }
     return lastRound;
   }
 
   /** Records a member's response to a round, which also acknowledges all earlier rounds. */
-  void acknowledged(long memberId, long round) {
+  void onAcknowledged(long memberId, long round) {
     if (round <= lastRound) {
-      acknowledged.merge(memberId, round, Math::max);
+      lastAckedRoundByMember.merge(memberId, round, Math::max);
     }
   }
 
@@ -91,17 +91,20 @@ final class ReadIndexQueue {
     List<Round> confirmed = List.of();
     for (Round first = rounds.peek(); first != null; first = rounds.peek()) {
       long number = first.number;
-      if (!quorum.reached(
-          voter -> voter == self || acknowledged.getOrDefault(voter, 0L) >= number)) {
+      if (!quorum.isReached(
+          voter -> voter == self || lastAckedRoundByMember.getOrDefault(voter, 0L) >= number)) {
         break;
       }
       if (confirmed.isEmpty()) {
         confirmed = new ArrayList<>();
       }
       confirmed.add(rounds.remove());
-      waiting -= first.reads.size();
+      waitingCount -= first.reads.size();
     }
-    Check.that(waiting >= arrived.size(), "the number of waiting reads is wrong (R13)", waiting);
+    Check.that(
+        waitingCount >= awaitingRound.size(),
+        "the number of waiting reads is wrong (R13)",
+        waitingCount);
     return confirmed;
   }
 }

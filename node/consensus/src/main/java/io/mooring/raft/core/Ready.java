@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The work that the core hands to its driver once per turn. The driver must do all of it, although
  * messages may be lost. The parts may run concurrently, because anything that depends on the disk
- * is handed out only after {@link Raft#persisted}.
+ * is handed out only after {@link Raft#reportPersisted}.
  *
  * @param append the batch to write to the log, or null if another is in flight or there is nothing
  *     to write
@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * @param snapshotRecipients members that need a snapshot, because their next entries are no longer
  *     in the log. Call {@link Raft#reportSnapshot} when each transfer finishes
  * @param install a received snapshot to install in two steps. First, load it alongside the live
- *     state and call {@link Raft#snapshotLoaded} or {@link Raft#installFailed}. Then, once
- *     everything committed so far has been applied, replace the live state and call {@link
- *     Raft#snapshotInstalled}
+ *     state and call {@link Raft#reportSnapshotLoaded} or {@link Raft#reportInstallFailed}. Then,
+ *     once everything committed so far has been applied, replace the live state and call {@link
+ *     Raft#reportSnapshotInstalled}
  * @param softState the soft state if it has changed since the last {@code Ready}, otherwise null
  */
 public record Ready(

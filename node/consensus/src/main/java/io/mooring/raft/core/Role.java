@@ -36,7 +36,7 @@ public sealed interface Role permits Follower, Campaign, Leader {
    * Called after an append has been persisted, and the durable hard state and log index have been
    * updated.
    */
-  default void persisted() {}
+  default void onPersisted() {}
 
   /**
    * Called at the end of a turn to send what has accumulated, so that one message covers the whole

@@ -39,8 +39,8 @@ class ConfigurationTest {
     assertThat(joint)
         .isEqualTo(new Configuration(List.of(2L, 3L, 4L), List.of(1L, 2L, 3L), List.of()));
     assertThat(joint.after(replace)).as("only leaving is allowed").isNull();
-    assertThat(joint.after(ConfigChange.LEAVE)).isEqualTo(Configuration.of(2, 3, 4));
-    assertThat(three.after(ConfigChange.LEAVE)).isNull();
+    assertThat(joint.after(ConfigChange.LEAVE_JOINT)).isEqualTo(Configuration.of(2, 3, 4));
+    assertThat(three.after(ConfigChange.LEAVE_JOINT)).isNull();
   }
 
   @Test
@@ -59,8 +59,8 @@ class ConfigurationTest {
         for (int some = 0; some < 1 << 7; some++) {
           int members = some;
           boolean apart =
-              one.reached(m -> (members >> (m - 1) & 1) == 1)
-                  && other.reached(m -> (members >> (m - 1) & 1) == 0);
+              one.isReached(m -> (members >> (m - 1) & 1) == 1)
+                  && other.isReached(m -> (members >> (m - 1) & 1) == 0);
           assertThat(apart).as("round %d: %s, then %s", round, before, after).isFalse();
         }
         before = after;
@@ -70,7 +70,7 @@ class ConfigurationTest {
 
   private static ConfigChange change(SplittableRandom random, Configuration now) {
     if (now.isJoint()) {
-      return ConfigChange.LEAVE;
+      return ConfigChange.LEAVE_JOINT;
     }
     List<ConfigChange.Step> steps = new ArrayList<>();
     for (int i = 1 + random.nextInt(4); i > 0; i--) {
@@ -100,7 +100,7 @@ class ConfigurationTest {
     Configuration joint = Objects.requireNonNull(three.after(demote));
     assertThat(joint.isVoter(1)).isTrue();
     assertThat(joint.isLearner(1)).isFalse();
-    Configuration left = Objects.requireNonNull(joint.after(ConfigChange.LEAVE));
+    Configuration left = Objects.requireNonNull(joint.after(ConfigChange.LEAVE_JOINT));
     assertThat(left.isLearner(1)).isTrue();
   }
 

@@ -368,7 +368,7 @@ class MembershipPaperTest {
 
     // Once the snapshot is loaded the log restarts, and no append is handed out until then.
     p.raft(3).step(new Message.VoteRequest(1, 3, 3, new EntryId(9, 1), false, true));
-    p.raft(3).snapshotLoaded(transfer);
+    p.raft(3).reportSnapshotLoaded(transfer);
     assertThat(p.turn(3).append()).isNull();
     p.member(3).installed();
     assertThat(Check.present(p.turn(3).append(), "nothing is written").hardState())
@@ -421,9 +421,9 @@ class MembershipPaperTest {
     c.member(1).persist();
     Ready ready = c.turn(1);
     assertThat(ready.committed()).extracting(Entry::index).containsExactly(2L);
-    assertThatThrownBy(() -> raft.applied(2)).hasMessageContaining("(R21)");
+    assertThatThrownBy(() -> raft.reportApplied(2)).hasMessageContaining("(R21)");
     raft.applyConfigChange(2, true);
-    raft.applied(2);
+    raft.reportApplied(2);
     assertThat(c.turn(1).committed()).extracting(Entry::index).containsExactly(3L);
   }
 }

@@ -26,10 +26,10 @@ class QuorumTest {
       }
       Quorum quorum = new Quorum(configuration);
       long asked = 1 + random.nextInt(9);
-      assertThat(quorum.committed(matches::get))
+      assertThat(quorum.committedIndex(matches::get))
           .as("round %d %s %s", round, configuration, matches)
           .isEqualTo(naiveCommitted(configuration, matches));
-      assertThat(quorum.reached(voter -> matches.getOrDefault(voter, 0L) >= asked))
+      assertThat(quorum.isReached(voter -> matches.getOrDefault(voter, 0L) >= asked))
           .as("round %d %s %s", round, configuration, matches)
           .isEqualTo(naiveReached(configuration, matches, asked));
     }

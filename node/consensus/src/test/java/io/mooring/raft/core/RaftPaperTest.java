@@ -43,7 +43,7 @@ class RaftPaperTest {
     raft.campaign();
     Append append = append(raft.ready());
     assertThat(raft.softState().leaderId()).isZero();
-    raft.persisted(append.persisted());
+    raft.reportPersisted(append.persisted());
     assertThat(raft.softState()).isEqualTo(new SoftState(Role.Kind.LEADER, 1, 7));
   }
 
@@ -56,7 +56,7 @@ class RaftPaperTest {
     Ready ready = raft.ready();
     assertThat(ready.committed()).isEmpty();
     assertThat(raft.commitIndex()).isEqualTo(1);
-    raft.persisted(append(ready).persisted());
+    raft.reportPersisted(append(ready).persisted());
     assertThat(raft.commitIndex()).isEqualTo(2);
     assertThat(raft.ready().committed()).extracting(Entry::index).containsExactly(2L);
   }
@@ -86,7 +86,7 @@ class RaftPaperTest {
       Ready ready = raft.ready();
       handed.addAll(ready.committed());
       if (ready.append() != null) {
-        raft.persisted(append(ready).persisted());
+        raft.reportPersisted(append(ready).persisted());
       }
     }
     for (int i = 0; i < handed.size(); i++) {
@@ -105,7 +105,7 @@ class RaftPaperTest {
     assertThat(raft.readIndex(1)).isNull();
     Ready ready = raft.ready();
     assertThat(ready.reads()).isEmpty();
-    raft.persisted(append(ready).persisted());
+    raft.reportPersisted(append(ready).persisted());
     // The leader has committed its first entry, but has not applied it yet.
     assertThat(raft.ready().reads()).containsExactly(new ReadState(1, 1, 1));
     assertThatThrownBy(() -> raft.readIndex(1)).hasMessageContaining("(R13)");
@@ -125,7 +125,7 @@ class RaftPaperTest {
     raft.propose(1, PaperCluster.commands(DATA));
     raft.ready();
     Persisted other = new Persisted(new HardState(1, 7), new EntryId(2, 9));
-    assertThatThrownBy(() -> raft.persisted(other)).isInstanceOf(CheckFailedException.class);
+    assertThatThrownBy(() -> raft.reportPersisted(other)).isInstanceOf(CheckFailedException.class);
   }
 
   @Test
@@ -133,7 +133,7 @@ class RaftPaperTest {
   void refusesAnAppliedIndexAboveTheEntriesHandedOut() {
     lead();
     raft.propose(1, PaperCluster.commands(DATA));
-    assertThatThrownBy(() -> raft.applied(2)).hasMessageContaining("(R26)");
+    assertThatThrownBy(() -> raft.reportApplied(2)).hasMessageContaining("(R26)");
   }
 
   @Test
@@ -155,7 +155,7 @@ class RaftPaperTest {
   }
 
   private static void persist(Raft member) {
-    member.persisted(append(member.ready()).persisted());
+    member.reportPersisted(append(member.ready()).persisted());
   }
 
   private static Append append(Ready ready) {

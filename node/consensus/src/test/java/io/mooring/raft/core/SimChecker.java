@@ -95,7 +95,7 @@ final class SimChecker {
                 ? member.raft.configuration()
                 : configurationAt.lastEntry().getValue());
     that(
-        quorum.reached(voter -> members.containsKey(voter) && members.get(voter).disk.holds(id)),
+        quorum.isReached(voter -> members.containsKey(voter) && members.get(voter).disk.holds(id)),
         "R10 no quorum holds " + id);
   }
 

@@ -252,7 +252,7 @@ final class SimCluster {
    */
   boolean accepts(Entry entry) {
     ConfigChange change = java.util.Objects.requireNonNull(ConfigChange.decode(entry.data()));
-    return change.isLeave() || change.context()[0] != 0;
+    return change.isLeaveJoint() || change.context()[0] != 0;
   }
 
   /**

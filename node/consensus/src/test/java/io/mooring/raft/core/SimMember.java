@@ -225,7 +225,7 @@ final class SimMember {
         () -> {
           inFlight = null;
           disk.write(append);
-          raft.persisted(append.persisted());
+          raft.reportPersisted(append.persisted());
         });
   }
 
@@ -241,7 +241,7 @@ final class SimMember {
           for (int left = 1 + random.nextInt(toApply.size()); left > 0; left--) {
             apply(toApply.remove());
           }
-          raft.applied(machine.last().index());
+          raft.reportApplied(machine.last().index());
           if (random.nextInt(10) == 0) {
             disk.machine = machine;
             disk.truncateBefore(
@@ -289,7 +289,7 @@ final class SimMember {
               read.committedIndex() <= machine.last().index(), "reads uncommitted ones");
           List<Entry> entries = disk.read(read.previousIndex(), read.committedIndex());
           EntryId previous = entries.isEmpty() ? EntryId.ZERO : disk.idAt(read.previousIndex());
-          raft.logRead(read, previous, entries);
+          raft.reportLogRead(read, previous, entries);
         });
   }
 
@@ -315,10 +315,10 @@ final class SimMember {
         50 + random.nextInt(random.nextInt(4) == 0 ? 5_000 : 100),
         () -> {
           if (random.nextInt(5) == 0) {
-            raft.installFailed(transfer);
+            raft.reportInstallFailed(transfer);
             return;
           }
-          raft.snapshotLoaded(transfer);
+          raft.reportSnapshotLoaded(transfer);
           replace(transfer);
         });
   }
@@ -335,7 +335,7 @@ final class SimMember {
           cluster.checker.state(state);
           disk.install(state);
           machine = state;
-          raft.snapshotInstalled(transfer);
+          raft.reportSnapshotInstalled(transfer);
           proposed.clear(); // the state may contain them
           seenCommit = raft.commitIndex();
           cluster.count("install");

@@ -44,7 +44,7 @@ final class TranscriptFormat {
 
   private static String change(byte[] data) {
     ConfigChange change = ConfigChange.decode(data);
-    if (change == null || change.isLeave()) {
+    if (change == null || change.isLeaveJoint()) {
       return change == null ? "?" : "leave-joint";
     }
     return change.steps().stream()

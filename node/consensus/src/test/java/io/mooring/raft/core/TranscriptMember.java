@@ -60,7 +60,7 @@ final class TranscriptMember {
       disk.addAll(append.entries());
     }
     diskCommit = append.commitIndex();
-    raft.persisted(append.persisted());
+    raft.reportPersisted(append.persisted());
   }
 
   /** Applies up to an index; configuration changes take effect on the way. */
@@ -72,7 +72,7 @@ final class TranscriptMember {
       }
       machine = EntryId.of(entry);
     }
-    raft.applied(index);
+    raft.reportApplied(index);
   }
 
   SnapshotMetadata snapshot() {
@@ -85,7 +85,7 @@ final class TranscriptMember {
       throw new IllegalStateException("nothing to install");
     }
     install = null;
-    raft.snapshotLoaded(transfer);
+    raft.reportSnapshotLoaded(transfer);
     if (isWriting()) {
       persist(); // the log restarts only after the append in flight
     }
@@ -94,7 +94,7 @@ final class TranscriptMember {
     machine = base;
     machineConfiguration = transfer.configuration();
     diskCommit = base.index();
-    raft.snapshotInstalled(transfer);
+    raft.reportSnapshotInstalled(transfer);
   }
 
   /** Takes the Ready and prints its contents. */

@@ -44,7 +44,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ConsulDialect implements Dialect {
 
-  private static final long DUTY_PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long LEADER_TASK_PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** State shared by all of a member's event loops. */
   private record Shared(
@@ -112,13 +112,14 @@ public final class ConsulDialect implements Dialect {
     new SessionRoutes(registry.store(), indexed, sessionFeeds, sessions, sessionChecks).addTo(api);
 
     if (loop.isFirst()) {
-      loop.scheduleLeaderTask(DUTY_PERIOD_NS, new NodeEffectsReconciler(loop, nodes));
-      loop.scheduleLeaderTask(DUTY_PERIOD_NS, new IdleNodeCollector(registry, loop, agents));
-      loop.scheduleLeaderTask(DUTY_PERIOD_NS, sessionChecks);
-      loop.scheduleLeaderTask(DUTY_PERIOD_NS, new SessionSweeper(loop, registry, sessions));
+      loop.scheduleLeaderTask(LEADER_TASK_PERIOD_NS, new NodeEffectsReconciler(loop, nodes));
+      loop.scheduleLeaderTask(LEADER_TASK_PERIOD_NS, new IdleNodeCollector(registry, loop, agents));
+      loop.scheduleLeaderTask(LEADER_TASK_PERIOD_NS, sessionChecks);
+      loop.scheduleLeaderTask(LEADER_TASK_PERIOD_NS, new SessionSweeper(loop, registry, sessions));
       OrphanCollector orphans = new OrphanCollector(loop, registry.store(), sessions);
-      loop.scheduleLeaderTask(DUTY_PERIOD_NS, orphans);
-      loop.scheduleLeaderTask(DUTY_PERIOD_NS, new DirectWriteMarker(loop, registry, orphans));
+      loop.scheduleLeaderTask(LEADER_TASK_PERIOD_NS, orphans);
+      loop.scheduleLeaderTask(
+          LEADER_TASK_PERIOD_NS, new DirectWriteMarker(loop, registry, orphans));
     }
     return api;
   }

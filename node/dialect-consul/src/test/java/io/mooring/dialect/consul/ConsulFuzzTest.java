@@ -112,7 +112,7 @@ class ConsulFuzzTest {
         SESSION,
         body -> {
           ConsulSession session = ConsulSession.parse(body, "id", "node", owner);
-          assertThat(session.leaseSeconds()).isBetween(0L, 2 * 86_400L);
+          assertThat(session.leaseTtlSeconds()).isBetween(0L, 2 * 86_400L);
           assertThat(session.lockDelayNs()).isBetween(0L, 60_000_000_000L);
         });
   }

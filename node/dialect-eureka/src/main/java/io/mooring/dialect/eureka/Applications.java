@@ -56,7 +56,7 @@ final class Applications {
     }
 
     /** Returns the document's VIPs in lowercase. */
-    private Stream<String> in(JsonObject document) {
+    private Stream<String> addressesIn(JsonObject document) {
       String addresses = FoldedNames.fold(document.getString(name, ""));
       return Stream.of(addresses.split(",")).map(String::strip);
     }
@@ -65,7 +65,7 @@ final class Applications {
   /** A lowercase virtual address. */
   private record Vip(VipField field, String address) {
     boolean isIn(JsonObject document) {
-      return field.in(document).anyMatch(address::equals);
+      return field.addressesIn(document).anyMatch(address::equals);
     }
   }
 
@@ -98,7 +98,7 @@ final class Applications {
   // Lists. All of a user's requests for the same catalog state share one response.
 
   /** Returns the full list. */
-  Future<HttpReply> all(DialectLoop loop, ListRequest request) {
+  Future<HttpReply> listAll(DialectLoop loop, ListRequest request) {
     CatalogReading reading = request.reading();
     ListKey key = new ListKey(request.format(), reading.userName(), null);
     return lists.get(loop, key, reading.versionOfAll(), () -> encodeAll(request));
@@ -115,14 +115,15 @@ final class Applications {
   }
 
   /** Returns the instances that have the VIP, ignoring case. The list may be empty. */
-  Future<HttpReply> withVip(DialectLoop loop, ListRequest request, VipField field, String address) {
+  Future<HttpReply> listByVip(
+      DialectLoop loop, ListRequest request, VipField field, String address) {
     CatalogReading reading = request.reading();
     Vip vip = new Vip(field, FoldedNames.fold(address));
     ListKey key = new ListKey(request.format(), reading.userName(), vip);
-    return lists.get(loop, key, reading.versionOfAll(), () -> encodeWithVip(request, vip));
+    return lists.get(loop, key, reading.versionOfAll(), () -> encodeByVip(request, vip));
   }
 
-  private HttpReply encodeWithVip(ListRequest request, Vip vip) {
+  private HttpReply encodeByVip(ListRequest request, Vip vip) {
     List<EncodedApplication> encoded = new ArrayList<>();
     for (List<Service> services : applicationsIn(request.reading())) {
       if (vipsOf(request.reading(), services, vip.field).contains(vip.address)) {
@@ -136,7 +137,7 @@ final class Applications {
     return vipsOfApplications.get(
         new VipsKey(field, services.get(0).name()),
         reading.versionOf(services),
-        () -> documents(reading, services).flatMap(field::in).collect(Collectors.toSet()));
+        () -> documents(reading, services).flatMap(field::addressesIn).collect(Collectors.toSet()));
   }
 
   private static HttpReply listReply(
@@ -158,16 +159,15 @@ final class Applications {
   }
 
   @Nullable HttpReply instanceOfApplication(ListRequest request, String app, String id) {
-    return instanceAmong(request, names.named(request.reading().view(), namespace, app), id);
+    return findInstance(request, names.named(request.reading().view(), namespace, app), id);
   }
 
   @Nullable HttpReply instance(ListRequest request, String id) {
     List<Service> all = applicationsIn(request.reading()).stream().flatMap(List::stream).toList();
-    return instanceAmong(request, all, id);
+    return findInstance(request, all, id);
   }
 
-  private @Nullable HttpReply instanceAmong(
-      ListRequest request, List<Service> services, String id) {
+  private @Nullable HttpReply findInstance(ListRequest request, List<Service> services, String id) {
     // A Eureka instance is stored under its escaped ID, whereas other instances are listed under
     // their stored ID.
     List<String> storedIds = List.of(RegistryAccess.escapeSegment(id), id);

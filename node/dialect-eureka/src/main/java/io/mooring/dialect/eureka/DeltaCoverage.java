@@ -46,7 +46,7 @@ final class DeltaCoverage {
    * How long deltas keep requesting a resync after an absence or outage. A full fetch may fail, and
    * other clients at the same address may return slightly later.
    */
-  private static final long RESYNC_MS = 3 * FETCH_INTERVAL_MS;
+  private static final long RESYNC_DURATION_MS = 3 * FETCH_INTERVAL_MS;
 
   private static final int FETCHES_PER_RESYNC = 20;
 
@@ -92,7 +92,7 @@ final class DeltaCoverage {
     Clients clients = byAddress.get(address);
     boolean historyCoversWindow = completeSinceMs(history, nowMs) <= nowMs - Deltas.WINDOW_MS;
     boolean keptUp = clients != null && !clients.areAbsent(nowMs) && nowMs >= clients.resyncUntilMs;
-    boolean afterOutage = TimeUnit.NANOSECONDS.toMillis(sinceOutageNs) < RESYNC_MS;
+    boolean afterOutage = TimeUnit.NANOSECONDS.toMillis(sinceOutageNs) < RESYNC_DURATION_MS;
     if (historyCoversWindow && keptUp && !afterOutage && !isPeriodicResyncDue(address, nowMs)) {
       return Advice.COMPARE;
     }
@@ -106,7 +106,7 @@ final class DeltaCoverage {
 
   /** Records that the address received a delta while this member had a leader. */
   void recordDeltaResponse(String address, long nowMs) {
-    recordResponse(address, new Clients(nowMs, nowMs + RESYNC_MS));
+    recordResponse(address, new Clients(nowMs, nowMs + RESYNC_DURATION_MS));
   }
 
   private void recordResponse(String address, Clients afterAbsence) {

@@ -41,10 +41,10 @@ final class Deltas {
   /** Eureka's {@code retentionTimeInMSInDeltaQueue}. */
   static final long WINDOW_MS = TimeUnit.MINUTES.toMillis(3);
 
-  private static final String RESYNC_CODE = "RESYNC";
+  private static final String RESYNC_HASH_CODE = "RESYNC";
 
   /** The window's start advances in steps of this length, so that cached encodings stay valid. */
-  private static final long STEP_MS = TimeUnit.SECONDS.toMillis(10);
+  private static final long WINDOW_STEP_MS = TimeUnit.SECONDS.toMillis(10);
 
   /** What a delta's hash code tells the client to do. */
   enum Advice {
@@ -66,12 +66,12 @@ final class Deltas {
    * Identifies an application's changes within the window. The newest change and the count are
    * sufficient, because the window only gains newer changes and drops older ones.
    *
-   * @param newestNumber the history position of the newest change
+   * @param newestPosition the history position of the newest change
    * @param permissions null if the caller may see all the changes and instances, so that all such
    *     callers share an encoding
    */
   private record ApplicationVersion(
-      long newestNumber, int changeCount, @Nullable Permissions permissions) {}
+      long newestPosition, int changeCount, @Nullable Permissions permissions) {}
 
   private final Namespace namespace;
   private final FoldedNames names = new FoldedNames();
@@ -89,7 +89,7 @@ final class Deltas {
    * and window share one response.
    */
   Future<HttpReply> delta(DialectLoop loop, ListRequest request, Advice advice, long nowMs) {
-    long windowStartMs = (nowMs - WINDOW_MS) / STEP_MS * STEP_MS;
+    long windowStartMs = (nowMs - WINDOW_MS) / WINDOW_STEP_MS * WINDOW_STEP_MS;
     CatalogReading reading = request.reading();
     return replies.get(
         loop,
@@ -111,7 +111,7 @@ final class Deltas {
     String hashCode =
         switch (advice) {
           case COMPARE -> StatusCounts.of(reading.count(namespace)).toHashCode();
-          case RESYNC -> RESYNC_CODE;
+          case RESYNC -> RESYNC_HASH_CODE;
         };
     // Use the revision as the version, because the Python client skips a delta whose version and
     // hash code match the previous one's.
@@ -121,15 +121,15 @@ final class Deltas {
   private Map<String, Changes> changesByApplication(CatalogReading reading, long windowStartMs) {
     ChangeHistory history = reading.view().history();
     Map<String, Changes> byApplication = new TreeMap<>();
-    for (long number = history.end() - 1; number >= history.start(); number--) {
-      Change change = history.get(number);
+    for (long position = history.end() - 1; position >= history.start(); position--) {
+      Change change = history.get(position);
       if (change.unixMs() < windowStartMs) {
         break;
       }
       if (change.service().namespace().equals(namespace)) {
         byApplication
             .computeIfAbsent(InstanceDocuments.appOf(change.service()), app -> new Changes())
-            .addOlder(number, change, reading.visible(change, namespace));
+            .addOlder(position, change, reading.visibleChange(change, namespace));
       }
     }
     return byApplication;
@@ -143,7 +143,7 @@ final class Deltas {
         changes.allVisible && reading.versionOf(services).permissions() == null;
     ApplicationVersion version =
         new ApplicationVersion(
-            changes.newestNumber,
+            changes.newestPosition,
             changes.all.size(),
             sameForAllCallers ? null : reading.permissions());
     return applications.get(
@@ -186,11 +186,11 @@ final class Deltas {
     /** All changes, including those hidden from the caller, newest first. */
     final List<Change> all = new ArrayList<>();
 
-    long newestNumber;
+    long newestPosition;
     boolean allVisible = true;
 
-    void addOlder(long number, Change change, @Nullable Change visible) {
-      newestNumber = Math.max(newestNumber, number);
+    void addOlder(long position, Change change, @Nullable Change visible) {
+      newestPosition = Math.max(newestPosition, position);
       all.add(change);
       allVisible &= change.equals(visible);
       if (visible != null) {

@@ -56,7 +56,7 @@ public final class EurekaDialect implements Dialect {
         sharedReadState.coverage().completeSinceMs(registry.view().history(), registry.unixMs());
       }
       if (loop.isFirst() && !peers.isEmpty()) {
-        peers.forEach(address -> replicate(registry, loop, namespace, address));
+        peers.forEach(address -> startReplicator(registry, loop, namespace, address));
         // The syncer gets its own HTTP clients, so that replication batches never wait for a
         // connection during a sync.
         List<PeerClient> servers =
@@ -70,12 +70,12 @@ public final class EurekaDialect implements Dialect {
     };
   }
 
-  private static void replicate(
+  private static void startReplicator(
       RegistryAccess registry, DialectLoop loop, Namespace namespace, PeerClient.Address address) {
     CatalogueCursor cursor = loop.cursor();
-    PeerReplicator peer =
+    PeerReplicator replicator =
         new PeerReplicator(namespace, cursor, new PeerClient(loop, address), registry::unixMs);
-    loop.onChange(cursor, COALESCE_NS, peer::catalogueChanged);
-    loop.scheduleLeaderTask(PeerReplicator.TICK_NS, peer);
+    loop.onChange(cursor, COALESCE_NS, replicator::onCatalogueChanged);
+    loop.scheduleLeaderTask(PeerReplicator.TICK_NS, replicator);
   }
 }

@@ -40,7 +40,7 @@ record EurekaRegistration(
 
   private static final int MAX_PORT = 65_535;
   private static final int MAX_NAME_CHARS = 255;
-  private static final int MAX_SECONDS = 10_000_000;
+  private static final int MAX_LEASE_SECONDS = 10_000_000;
 
   // The Java client loads any class that a document names, so only these two are ever written.
   private static final String DEFAULT_DATA_CENTER_CLASS =
@@ -281,7 +281,7 @@ record EurekaRegistration(
             ? isEnabled(defaults)
             : enabled.equals("1") || Boolean.parseBoolean(enabled);
     // Some clients send -1 for a port that they do not use.
-    int parsed = integer(name, number, defaults.getInteger("$"));
+    int parsed = parseInt(name, number, defaults.getInteger("$"));
     if (isEnabled && !isPort(parsed)) {
       throw Exchange.invalid(name + " must be an integer from 0 to " + MAX_PORT);
     }
@@ -289,7 +289,7 @@ record EurekaRegistration(
   }
 
   /** Parses a 32-bit integer, truncating any fraction as Eureka's decoder does. */
-  private static int integer(String name, @Nullable Object value, int defaultValue) {
+  private static int parseInt(String name, @Nullable Object value, int defaultValue) {
     Object truncated = value;
     if (value instanceof Double fraction) {
       truncated = fraction.longValue();
@@ -328,14 +328,14 @@ record EurekaRegistration(
     }
     Fields lease = input.object("leaseInfo");
     return lease(
-        seconds(lease, "renewalIntervalInSecs", DEFAULT_INTERVAL_SECONDS),
-        seconds(lease, "durationInSecs", DEFAULT_DURATION_SECONDS));
+        parseSeconds(lease, "renewalIntervalInSecs", DEFAULT_INTERVAL_SECONDS),
+        parseSeconds(lease, "durationInSecs", DEFAULT_DURATION_SECONDS));
   }
 
   /** Parses a number of seconds. As in Eureka, 0 or less selects the default. */
-  private static long seconds(Fields lease, String name, long defaultSeconds) {
-    int seconds = integer(name, lease.value(name), 0);
-    return seconds <= 0 ? defaultSeconds : Math.min(MAX_SECONDS, seconds);
+  private static long parseSeconds(Fields lease, String name, long defaultSeconds) {
+    int seconds = parseInt(name, lease.value(name), 0);
+    return seconds <= 0 ? defaultSeconds : Math.min(MAX_LEASE_SECONDS, seconds);
   }
 
   private static Map<String, String> metadataOf(Fields owner) {

@@ -45,7 +45,7 @@ final class HealthRoutes {
   }
 
   private int statusCode() {
-    boolean copying = initialSync.state() == InitialSync.State.UNDER_WAY;
-    return registry.leaderId() != 0 && registry.view().loaded() && !copying ? 200 : 503;
+    boolean syncing = initialSync.state() == InitialSync.State.UNDER_WAY;
+    return registry.leaderId() != 0 && registry.view().loaded() && !syncing ? 200 : 503;
   }
 }

@@ -188,6 +188,6 @@ record InstanceDetails(
     if (unconfirmed) {
       json.put("unconfirmed", true);
     }
-    return draft.status(status());
+    return draft.setStatus(status());
   }
 }

@@ -87,7 +87,7 @@ final class InstanceOperations {
     }
 
     /** Returns the ID of the lease to renew, or 0 if the sender must re-register. */
-    private long leaseOf(Instance instance) {
+    private long leaseToRenew(Instance instance) {
       InstanceDetails.Summary stored = InstanceDetails.Summary.of(instance);
       return stored == null || isNewerThan(stored) ? 0 : instance.leaseId();
     }
@@ -151,10 +151,10 @@ final class InstanceOperations {
     return access
         .resolve(requester, name)
         .compose(
-            stored ->
+            storedName ->
                 registry
                     .read(requester, Consistency.LOCAL)
-                    .map(reading -> document(reading, stored)));
+                    .map(reading -> document(reading, storedName)));
   }
 
   private static Optional<JsonObject> document(CatalogReading reading, InstanceName name) {
@@ -189,7 +189,7 @@ final class InstanceOperations {
                       InstanceDraft draft =
                           draftForRegistration(name, storedDraft, sent, sender, nowMs);
                       return draft.requestOwnLease(
-                          Math.max(draft.ownLeaseSeconds(), minTtlSeconds));
+                          Math.max(draft.ownLeaseTtlSeconds(), minTtlSeconds));
                     }))
         .map(Outcome.DONE);
   }
@@ -263,7 +263,7 @@ final class InstanceOperations {
    * unauthorized caller which instances exist (G9).
    */
   Future<Outcome> heartbeat(Requester requester, InstanceName name, Heartbeat sent) {
-    return withStoredName(requester, name, stored -> renew(requester, stored, sent))
+    return withStoredName(requester, name, storedName -> renew(requester, storedName, sent))
         .compose(
             outcome ->
                 outcome == Outcome.NOT_FOUND
@@ -273,7 +273,7 @@ final class InstanceOperations {
 
   private Future<Outcome> renew(Requester requester, InstanceName name, Heartbeat sent) {
     return access
-        .renew(requester, name, sent::leaseOf)
+        .renew(requester, name, sent::leaseToRenew)
         .compose(
             renewed -> {
               InstanceDetails.Summary stored = InstanceDetails.Summary.of(renewed.orElse(null));
@@ -340,7 +340,7 @@ final class InstanceOperations {
     Supplier<Future<Outcome>> write =
         () ->
             updateDetails(requester, name, change)
-                .compose(outcome -> renewAfter(outcome, requester, name));
+                .compose(outcome -> renewIfDone(outcome, requester, name));
     boolean returnsToService = status == InstanceStatus.UP || status == InstanceStatus.NO_OVERRIDE;
     return returnsToService ? undrainThen(requester, name, write) : write.get();
   }
@@ -357,14 +357,14 @@ final class InstanceOperations {
         .compose(allowed -> registry.read(requester, Consistency.LINEARIZABLE))
         .compose(caughtUp -> access.resolve(requester, name))
         .compose(
-            stored -> {
-              Instance instance = registry.view().instance(stored);
+            storedName -> {
+              Instance instance = registry.view().instance(storedName);
               if (instance == null || !isDrainedThroughOtherApi(instance)) {
                 return change.get();
               }
               boolean isEurekaInstance = InstanceDetails.Summary.of(instance) != null;
               return access
-                  .undrain(requester, stored)
+                  .undrain(requester, storedName)
                   .compose(result -> isEurekaInstance ? change.get() : outcomeOf(result));
             });
   }
@@ -396,25 +396,25 @@ final class InstanceOperations {
               entries.forEach(storedDraft.metadata()::put);
               return storedDraft;
             })
-        .compose(outcome -> renewAfter(outcome, requester, name));
+        .compose(outcome -> renewIfDone(outcome, requester, name));
   }
 
   /**
    * Renews the lease after a successful change, because Eureka counts a status or metadata update
    * as a heartbeat.
    */
-  private Future<Outcome> renewAfter(Outcome change, Requester requester, InstanceName name) {
-    if (change != Outcome.DONE) {
-      return Future.succeededFuture(change);
+  private Future<Outcome> renewIfDone(Outcome outcome, Requester requester, InstanceName name) {
+    if (outcome != Outcome.DONE) {
+      return Future.succeededFuture(outcome);
     }
     return access
         .resolve(requester, name)
         .compose(
-            stored -> {
-              Instance instance = registry.view().instance(stored);
+            storedName -> {
+              Instance instance = registry.view().instance(storedName);
               return instance == null
-                  ? Future.succeededFuture(change)
-                  : access.renewLease(requester, instance.leaseId()).map(change);
+                  ? Future.succeededFuture(outcome)
+                  : access.renewLease(requester, instance.leaseId()).map(outcome);
             });
   }
 
@@ -429,7 +429,9 @@ final class InstanceOperations {
   private Future<Outcome> update(
       Requester requester, InstanceName name, InstanceRegistrar.Update update) {
     return withStoredName(
-        requester, name, stored -> access.update(requester, stored, update).map(Outcome::doneIf));
+        requester,
+        name,
+        storedName -> access.update(requester, storedName, update).map(Outcome::doneIf));
   }
 
   /**

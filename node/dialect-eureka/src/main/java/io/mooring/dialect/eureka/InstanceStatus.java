@@ -48,7 +48,7 @@ enum InstanceStatus {
   }
 
   /** Parses a status from a request, or throws an error that names the field. */
-  static InstanceStatus required(String field, @Nullable String text) {
+  static InstanceStatus parseRequired(String field, @Nullable String text) {
     InstanceStatus status = named(text);
     if (status == null) {
       throw Exchange.invalid(field + " must be one of " + List.of(values()));
@@ -56,9 +56,9 @@ enum InstanceStatus {
     return status;
   }
 
-  /** Like {@link #required}, but returns {@link #UNKNOWN} if the status is absent. */
-  static InstanceStatus optional(String field, @Nullable String text) {
-    return text == null || text.isEmpty() ? UNKNOWN : required(field, text);
+  /** Like {@link #parseRequired}, but returns {@link #UNKNOWN} if the status is absent. */
+  static InstanceStatus parseOptional(String field, @Nullable String text) {
+    return text == null || text.isEmpty() ? UNKNOWN : parseRequired(field, text);
   }
 
   Status catalogStatus() {

@@ -20,7 +20,7 @@ record ListRequest(Exchange exchange, CatalogReading reading, ResponseFormat for
    * @param documents must not be empty
    */
   EncodedApplication encode(String app, Stream<JsonObject> documents) {
-    return format.application(app, documents.iterator(), this::retain);
+    return format.encodeApplication(app, documents.iterator(), this::retain);
   }
 
   private void retain(BodySegment segment) {

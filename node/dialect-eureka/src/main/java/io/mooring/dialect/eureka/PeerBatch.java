@@ -91,7 +91,7 @@ final class PeerBatch {
       Heartbeat heartbeat = Heartbeat.parse(sent, Sender.PEER);
       boolean isStatusCall = action == Action.SET_OVERRIDE || action == Action.DELETE_OVERRIDE;
       InstanceStatus status =
-          InstanceStatus.optional("status", isStatusCall ? sent.text("status") : null);
+          InstanceStatus.parseOptional("status", isStatusCall ? sent.text("status") : null);
       return new Item(
           action, sent.text("appName"), sent.text("id"), heartbeat, status, registration);
     }
@@ -118,16 +118,16 @@ final class PeerBatch {
 
   /** Applies a batch, and returns the response body. */
   Future<JsonObject> run(Requester requester, JsonObject batch) {
-    Map<String, Future<?>> lastOfInstance = new HashMap<>();
+    Map<String, Future<?>> lastResultByInstance = new HashMap<>();
     List<Future<JsonObject>> results = new ArrayList<>();
     for (Fields item : itemsOf(batch)) {
       String instance = item.value("appName") + "/" + item.value("id");
       Future<JsonObject> result =
-          lastOfInstance
+          lastResultByInstance
               .getOrDefault(instance, Future.succeededFuture())
               .compose(previous -> apply(requester, Item.parse(item)))
               .recover(cause -> resultOfFailure(instance, cause));
-      lastOfInstance.put(instance, result);
+      lastResultByInstance.put(instance, result);
       results.add(result);
     }
     return Future.all(results).map(all -> JsonObject.of("responseList", new JsonArray(all.list())));

@@ -59,8 +59,8 @@ final class PeerClient implements PeerReplicator.Server {
       if (parts.group("login") == null) {
         return new Address(url, "");
       }
-      byte[] login = Exchange.decode(parts.group("login")).getBytes(UTF_8);
-      return new Address(url, "Basic " + Base64.getEncoder().encodeToString(login));
+      byte[] credentials = Exchange.decode(parts.group("login")).getBytes(UTF_8);
+      return new Address(url, "Basic " + Base64.getEncoder().encodeToString(credentials));
     }
 
     /** Omits the credentials. */
@@ -98,7 +98,7 @@ final class PeerClient implements PeerReplicator.Server {
   }
 
   /** Fetches the full list or the delta. */
-  Future<List<PeerList.Entry>> list(String path, PeerRejectionLog rejections) {
+  Future<List<PeerList.Entry>> fetchList(String path, PeerRejectionLog rejections) {
     return request(HttpMethod.GET, path)
         .compose(
             request ->
@@ -115,7 +115,7 @@ final class PeerClient implements PeerReplicator.Server {
    * Fetches an instance's document. The application name and ID must not need any escaping, except
    * for spaces.
    */
-  Future<Optional<JsonObject>> instance(String app, String id) {
+  Future<Optional<JsonObject>> fetchInstance(String app, String id) {
     String path = "apps/" + app + "/" + id;
     return request(HttpMethod.GET, path.replace(" ", "%20"))
         .compose(
@@ -158,15 +158,15 @@ final class PeerClient implements PeerReplicator.Server {
     Endpoint server = Objects.requireNonNull(Endpoint.parse(address.url), "a URL without a host");
     return loop.resolve(server.host())
         .compose(
-            found ->
+            addresses ->
                 http.request(
-                    options(found, server.port())
+                    options(addresses, server.port())
                         .setMethod(method)
                         .setAbsoluteURI(address.url + path)));
   }
 
-  private RequestOptions options(List<InetAddress> found, int port) {
-    InetAddress host = found.get(Math.floorMod(failures, found.size()));
+  private RequestOptions options(List<InetAddress> addresses, int port) {
+    InetAddress host = addresses.get(Math.floorMod(failures, addresses.size()));
     RequestOptions options =
         new RequestOptions()
             .setServer(SocketAddress.inetSocketAddress(new InetSocketAddress(host, port)))

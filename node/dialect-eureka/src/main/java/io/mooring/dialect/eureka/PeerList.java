@@ -78,7 +78,7 @@ final class PeerList {
     parser
         .exceptionHandler(ended::tryFail)
         .endHandler(end -> ended.tryComplete())
-        .handler(this::next);
+        .handler(this::onEvent);
     return ended
         .future()
         .compose(
@@ -88,7 +88,7 @@ final class PeerList {
                     : Future.failedFuture("the response is not a list of applications"));
   }
 
-  private void next(JsonEvent event) {
+  private void onEvent(JsonEvent event) {
     switch (event.type()) {
       case START_OBJECT -> hasRoot |= "applications".equals(event.fieldName());
       case START_ARRAY -> {
@@ -113,7 +113,7 @@ final class PeerList {
     try {
       EurekaRegistration listed = EurekaRegistration.parse(document);
       boolean deleted = ActionType.DELETED.name().equals(document.getValue("actionType"));
-      boolean hasPath =
+      boolean isPathSafe =
           PATH_SAFE_NAME.matcher(listed.app()).matches()
               && PATH_SAFE_NAME.matcher(listed.id()).matches();
       entries.add(
@@ -123,7 +123,7 @@ final class PeerList {
               listed.dirtyMs(),
               State.of(listed),
               deleted,
-              hasPath ? null : listed));
+              isPathSafe ? null : listed));
     } catch (EtcdException malformed) {
       Object id = document.getValue("instanceId", document.getValue("hostName"));
       rejections.add(document.getValue("app") + "/" + id, malformed.error());

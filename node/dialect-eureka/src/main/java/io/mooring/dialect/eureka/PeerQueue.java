@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerQueue implements CatalogueCursor.ChangeConsumer {
 
   /** Matches the batch size of Eureka servers. */
-  static final int BATCH_ITEMS = 250;
+  static final int MAX_BATCH_ITEMS = 250;
 
   /**
    * Maximum number of changes queued for an unreachable server. Beyond that, changes are dropped
@@ -135,16 +135,16 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
   }
 
   @Override
-  public void changed(Change change) {
+  public void applyChange(Change change) {
     if (!change.service().namespace().equals(namespace)) {
       return;
     }
     NamedInstance named = new NamedInstance(change.service(), change.instance());
     InstanceDetails.Summary peerDetails = detailsIfFromPeer(named.instance());
     if (peerDetails == null) {
-      queue(new Item(actionFor(change), named));
+      enqueue(new Item(actionFor(change), named));
     } else if (peerDetails.unconfirmed() && change.after() != null) {
-      queue(overrideItem(named, peerDetails));
+      enqueue(overrideItem(named, peerDetails));
     } else {
       // Keep a queued override: one server's confirmation does not mean that this server has it.
       changes.computeIfPresent(
@@ -152,7 +152,7 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
     }
   }
 
-  private void queue(Item item) {
+  private void enqueue(Item item) {
     if (changes.size() < MAX_CHANGES || changes.containsKey(item.named.name())) {
       changes.merge(item.named.name(), item, PeerQueue::merge);
     } else {
@@ -205,7 +205,7 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
         InstanceDetails.Summary peerDetails = detailsIfFromPeer(instance);
         if (peerDetails != null) {
           if (peerDetails.unconfirmed() && roundAction != Action.HEARTBEAT) {
-            queue(overrideItem(new NamedInstance(service.fullName(), instance), peerDetails));
+            enqueue(overrideItem(new NamedInstance(service.fullName(), instance), peerDetails));
           }
           continue;
         }
@@ -236,14 +236,14 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
   List<Item> takeBatch(CatalogueView view) {
     List<Item> batch = new ArrayList<>();
     Iterator<Item> changed = changes.values().iterator();
-    while (changed.hasNext() && batch.size() < BATCH_ITEMS) {
+    while (changed.hasNext() && batch.size() < MAX_BATCH_ITEMS) {
       Item item = changed.next();
       changed.remove();
       if (!isObsoleteOverride(item, view)) {
         batch.add(item);
       }
     }
-    while (!round.isEmpty() && batch.size() < BATCH_ITEMS) {
+    while (!round.isEmpty() && batch.size() < MAX_BATCH_ITEMS) {
       NamedInstance named = current(view, round.remove());
       if (named != null) {
         batch.add(new Item(roundAction, named));

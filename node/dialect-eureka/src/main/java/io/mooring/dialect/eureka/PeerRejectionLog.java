@@ -23,7 +23,7 @@ final class PeerRejectionLog {
    */
   private static final long PERIOD_NS = TimeUnit.MINUTES.toNanos(10);
 
-  private static final int MAX_LINES_IN_PERIOD = 200;
+  private static final int MAX_LINES_PER_PERIOD = 200;
   private static final int MAX_NAME_CHARS = 200;
 
   private final DialectLoop loop;
@@ -43,7 +43,7 @@ final class PeerRejectionLog {
       logged.clear();
     }
     String name = instance.substring(0, Math.min(instance.length(), MAX_NAME_CHARS));
-    if (logged.size() < MAX_LINES_IN_PERIOD && logged.add(name)) {
+    if (logged.size() < MAX_LINES_PER_PERIOD && logged.add(name)) {
       LOG.warn(
           "eureka: rejected a replicated write for {}: {}",
           name.replaceAll("\\p{Cc}", " "),

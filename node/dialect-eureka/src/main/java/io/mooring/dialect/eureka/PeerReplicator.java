@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to its event loop.
  */
-final class PeerReplicator implements LeaderTask.Duty {
+final class PeerReplicator implements LeaderTask.Job {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerReplicator.class);
 
@@ -78,8 +78,8 @@ final class PeerReplicator implements LeaderTask.Duty {
   private CatalogueView view = CatalogueView.NOT_LOADED;
 
   /**
-   * Creates a replicator in standby. The owner must call {@link #catalogueChanged} when the cursor
-   * has new changes.
+   * Creates a replicator in standby. The owner must call {@link #onCatalogueChanged} when the
+   * cursor has new changes.
    */
   PeerReplicator(Namespace namespace, CatalogueCursor cursor, Server server, LongSupplier unixMs) {
     this.namespace = namespace;
@@ -129,7 +129,7 @@ final class PeerReplicator implements LeaderTask.Duty {
     return Future.succeededFuture();
   }
 
-  void catalogueChanged() {
+  void onCatalogueChanged() {
     if (state == State.STANDING_BY) {
       return;
     }

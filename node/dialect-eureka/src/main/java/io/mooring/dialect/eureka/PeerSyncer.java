@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * different members may overlap safely, because they write the same data. Confined to its event
  * loop.
  */
-final class PeerSyncer implements LeaderTask.Duty {
+final class PeerSyncer implements LeaderTask.Job {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerSyncer.class);
 
@@ -81,7 +81,7 @@ final class PeerSyncer implements LeaderTask.Duty {
           .onComplete(
               ended -> {
                 if (initialSync.state() != State.DONE) {
-                  loop.timer(retryPauseNs(), this::syncUntilDone);
+                  loop.timer(retryDelayNs(), this::syncUntilDone);
                 }
               });
     }
@@ -92,7 +92,7 @@ final class PeerSyncer implements LeaderTask.Duty {
    * polling it is cheap. Repeated write failures cause a backoff, because each retry fetches the
    * full lists again.
    */
-  private long retryPauseNs() {
+  private long retryDelayNs() {
     return failedRounds < MAX_FAILED_ROUNDS
         ? TICK_NS
         : TimeUnit.MILLISECONDS.toNanos(ROUND_INTERVAL_MS);
@@ -127,11 +127,11 @@ final class PeerSyncer implements LeaderTask.Duty {
 
   private Future<ServerLists> fetch(PeerClient server) {
     return server
-        .list("apps/", rejections)
+        .fetchList("apps/", rejections)
         .compose(
             list ->
                 server
-                    .list("apps/delta", rejections)
+                    .fetchList("apps/delta", rejections)
                     .otherwise(List.<Entry>of()) // deltas may be disabled on the server
                     .map(delta -> new ServerLists(server, list, delta)))
         .andThen(

@@ -49,22 +49,22 @@ final class ReadRoutes {
   }
 
   void addTo(RouteTable routes) {
-    routes.add("GET", "/eureka/apps", this::all);
+    routes.add("GET", "/eureka/apps", this::listAll);
     routes.add("GET", "/eureka/apps/delta", this::delta);
     routes.add("GET", "/eureka/apps/{app}", this::application);
     routes.add("GET", "/eureka/apps/{app}/{id}", this::instanceOfApplication);
     routes.add("GET", "/eureka/instances/{id}", this::instance);
-    routes.add("GET", "/eureka/vips/{vip}", exchange -> withVip(exchange, VipField.PLAIN));
-    routes.add("GET", "/eureka/svips/{vip}", exchange -> withVip(exchange, VipField.SECURE));
+    routes.add("GET", "/eureka/vips/{vip}", exchange -> listByVip(exchange, VipField.PLAIN));
+    routes.add("GET", "/eureka/svips/{vip}", exchange -> listByVip(exchange, VipField.SECURE));
   }
 
-  private Future<HttpReply> all(Exchange exchange) {
+  private Future<HttpReply> listAll(Exchange exchange) {
     String address = exchange.callerAddress();
     return readList(exchange, ResponseFormat.ofList(exchange))
         .compose(
             request -> {
               long nowMs = registry.unixMs();
-              Future<HttpReply> list = applications.all(loop, request);
+              Future<HttpReply> list = applications.listAll(loop, request);
               return isCurrent()
                   ? list.onSuccess(sent -> coverage.recordListResponse(address, nowMs))
                   : list;
@@ -102,10 +102,10 @@ final class ReadRoutes {
     return registry.leaderId() != 0;
   }
 
-  private Future<HttpReply> withVip(Exchange exchange, VipField field) {
+  private Future<HttpReply> listByVip(Exchange exchange, VipField field) {
     String vip = exchange.path("vip");
     return readList(exchange, ResponseFormat.of(exchange))
-        .compose(request -> applications.withVip(loop, request, field, vip));
+        .compose(request -> applications.listByVip(loop, request, field, vip));
   }
 
   /**

@@ -73,10 +73,10 @@ record ResponseFormat(Syntax syntax, Coding coding) {
    * document and one segment's text at a time, regardless of the application's size.
    *
    * @param instances must not be empty
-   * @param encoded called with each completed segment; may throw to abort the encoding
+   * @param onSegment called with each completed segment; may throw to abort the encoding
    */
-  EncodedApplication application(
-      String name, Iterator<JsonObject> instances, Consumer<BodySegment> encoded) {
+  EncodedApplication encodeApplication(
+      String name, Iterator<JsonObject> instances, Consumer<BodySegment> onSegment) {
     List<BodySegment> segments = new ArrayList<>(1);
     StatusCounts counts = new StatusCounts();
     StringBuilder text = new StringBuilder();
@@ -88,13 +88,13 @@ record ResponseFormat(Syntax syntax, Coding coding) {
       switch (syntax) {
         case JSON -> text.append(instance.encode()).append(isLast ? "]}" : ",");
         case XML -> {
-          XmlWriter.element(text, "instance", instance);
+          XmlWriter.writeElement(text, "instance", instance);
           text.append(isLast ? "</application>" : "");
         }
       }
       if (isLast || text.length() >= SEGMENT_CHARS) {
         BodySegment segment = segment(text.toString());
-        encoded.accept(segment);
+        onSegment.accept(segment);
         segments.add(segment);
         text.setLength(0);
       }
@@ -105,7 +105,7 @@ record ResponseFormat(Syntax syntax, Coding coding) {
   private void beginApplication(StringBuilder text, String name) {
     switch (syntax) {
       case JSON -> text.append("{\"name\":").append(Json.encode(name)).append(",\"instance\":[");
-      case XML -> XmlWriter.element(text.append("<application>"), "name", name);
+      case XML -> XmlWriter.writeElement(text.append("<application>"), "name", name);
     }
   }
 
@@ -143,8 +143,8 @@ record ResponseFormat(Syntax syntax, Coding coding) {
   private List<BodySegment> xmlList(
       long version, String hash, List<EncodedApplication> applications) {
     StringBuilder header = new StringBuilder("<applications>");
-    XmlWriter.element(header, "versions__delta", version);
-    XmlWriter.element(header, "apps__hashcode", hash);
+    XmlWriter.writeElement(header, "versions__delta", version);
+    XmlWriter.writeElement(header, "apps__hashcode", hash);
     List<BodySegment> segments = new ArrayList<>();
     segments.add(segment(header.toString()));
     applications.forEach(application -> segments.addAll(application.segments()));
@@ -166,7 +166,7 @@ record ResponseFormat(Syntax syntax, Coding coding) {
       return reply(status, List.of(segment(JsonObject.of("instance", document).encode())));
     }
     StringBuilder out = new StringBuilder();
-    XmlWriter.element(out, "instance", document);
+    XmlWriter.writeElement(out, "instance", document);
     return reply(status, List.of(segment(out.toString())));
   }
 

@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
 final class StaleEntries {
 
   /** A server that missed a Cancel evicts the instance within four minutes. */
-  private static final long EVICTION_MS = TimeUnit.MINUTES.toMillis(5);
+  private static final long MAX_EVICTION_DELAY_MS = TimeUnit.MINUTES.toMillis(5);
 
   /**
    * The maximum age of a list: a server caches its list for 30 s, and the transfer may take another
    * 30 s.
    */
-  private static final long LIST_AGE_MS = TimeUnit.MINUTES.toMillis(1);
+  private static final long MAX_LIST_AGE_MS = TimeUnit.MINUTES.toMillis(1);
 
   /** The uppercase application name, and the ID escaped as in the key of a Eureka instance. */
   private record Name(String app, String escapedId) {
@@ -87,7 +87,7 @@ final class StaleEntries {
    * recently removed.
    */
   boolean wasRemovedLocally(Entry entry) {
-    Change change = changeSince(entry, EVICTION_MS);
+    Change change = recentChange(entry, MAX_EVICTION_DELAY_MS);
     if (change == null || change.after() != null) {
       return false;
     }
@@ -100,14 +100,14 @@ final class StaleEntries {
    * list.
    */
   boolean mayBeOutdated(Entry entry) {
-    return changeSince(entry, LIST_AGE_MS) != null;
+    return recentChange(entry, MAX_LIST_AGE_MS) != null;
   }
 
   /**
    * Returns the instance's latest change, or null if there is none within {@code maxAgeMs} or the
    * entry is newer.
    */
-  private @Nullable Change changeSince(Entry entry, long maxAgeMs) {
+  private @Nullable Change recentChange(Entry entry, long maxAgeMs) {
     readHistory();
     Change change = latestChanges.get(Name.of(entry));
     // Use the absolute value, because the clock may have been set back.

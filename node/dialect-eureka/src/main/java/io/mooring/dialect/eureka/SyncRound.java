@@ -48,7 +48,7 @@ final class SyncRound {
   private static final long MIN_TTL_SECONDS = TimeUnit.MINUTES.toSeconds(5);
 
   private static final long WRITE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
-  private static final int CONCURRENT_INSTANCES = 32;
+  private static final int MAX_CONCURRENT_INSTANCES = 32;
 
   /** The full list and delta that one server returned. */
   record ServerLists(PeerClient server, List<Entry> list, List<Entry> delta) {}
@@ -92,7 +92,7 @@ final class SyncRound {
   Future<?> run(List<ServerLists> responses) {
     Iterator<Candidate> remaining = candidatesOf(responses).iterator();
     List<Future<Void>> workers = new ArrayList<>();
-    for (int i = 0; i < CONCURRENT_INSTANCES; i++) {
+    for (int i = 0; i < MAX_CONCURRENT_INSTANCES; i++) {
       Promise<Void> done = Promise.promise();
       processNext(remaining, done);
       workers.add(done.future());
@@ -217,7 +217,7 @@ final class SyncRound {
       return Future.succeededFuture(
           entry.deleted() ? Optional.empty() : Optional.of(entry.document()));
     }
-    Future<Optional<JsonObject>> fetched = candidate.server.instance(entry.app(), entry.id());
+    Future<Optional<JsonObject>> fetched = candidate.server.fetchInstance(entry.app(), entry.id());
     return fetched.map(
         found ->
             found

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 enum WeightMode {
   /** The metadata is returned as it was registered. */
   AS_REGISTERED,
-  STATED;
+  EXPLICIT;
 
   private static final String METADATA_KEY = "weight";
 
@@ -84,7 +84,7 @@ enum WeightMode {
     }
 
     WeightMode mode() {
-      return counts.size() > 1 && foreignCount > 0 ? STATED : AS_REGISTERED;
+      return counts.size() > 1 && foreignCount > 0 ? EXPLICIT : AS_REGISTERED;
     }
 
     private static boolean isForeign(Instance instance) {
@@ -108,7 +108,7 @@ enum WeightMode {
 
   /** Adds the weight to the document's metadata if required, and returns the document. */
   JsonObject applyTo(JsonObject document, Instance instance) {
-    if (this == STATED) {
+    if (this == EXPLICIT) {
       document.getJsonObject("metadata").put(METADATA_KEY, Integer.toString(instance.weight()));
     }
     return document;

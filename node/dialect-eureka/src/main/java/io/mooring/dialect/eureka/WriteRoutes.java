@@ -30,7 +30,7 @@ final class WriteRoutes {
    */
   static final int HEAP_PER_XML_BYTE = 32;
 
-  private static final String INSTANCE = "/eureka/apps/{app}/{id}";
+  private static final String INSTANCE_PATH = "/eureka/apps/{app}/{id}";
 
   private final InstanceOperations instances;
   private final PeerBatch batches;
@@ -42,11 +42,11 @@ final class WriteRoutes {
 
   void addTo(RouteTable routes) {
     routes.add("POST", "/eureka/apps/{app}", this::register).body(MAX_REGISTRATION_BYTES);
-    routes.add("PUT", INSTANCE, this::heartbeat).countsAs(RENEWAL);
-    routes.add("DELETE", INSTANCE, this::cancel);
-    routes.add("PUT", INSTANCE + "/status", this::setOverride);
-    routes.add("DELETE", INSTANCE + "/status", this::deleteOverride);
-    routes.add("PUT", INSTANCE + "/metadata", this::mergeMetadata);
+    routes.add("PUT", INSTANCE_PATH, this::heartbeat).countsAs(RENEWAL);
+    routes.add("DELETE", INSTANCE_PATH, this::cancel);
+    routes.add("PUT", INSTANCE_PATH + "/status", this::setOverride);
+    routes.add("DELETE", INSTANCE_PATH + "/status", this::deleteOverride);
+    routes.add("PUT", INSTANCE_PATH + "/metadata", this::mergeMetadata);
     routes.add("POST", "/eureka/peerreplication/batch", this::batch).body(MAX_BATCH_BYTES);
   }
 
@@ -92,11 +92,11 @@ final class WriteRoutes {
               }
               return instances
                   .document(exchange.requester(), name)
-                  .map(newer -> outdated(exchange, newer));
+                  .map(newer -> outdatedReply(exchange, newer));
             });
   }
 
-  private static HttpReply outdated(Exchange exchange, Optional<JsonObject> newer) {
+  private static HttpReply outdatedReply(Exchange exchange, Optional<JsonObject> newer) {
     int status = Outcome.OUTDATED.statusCode();
     return newer
         .map(document -> ResponseFormat.of(exchange).instanceReply(status, document))
@@ -110,14 +110,14 @@ final class WriteRoutes {
   }
 
   private Future<HttpReply> setOverride(Exchange exchange) {
-    InstanceStatus status = InstanceStatus.required("value", exchange.parameter("value"));
+    InstanceStatus status = InstanceStatus.parseRequired("value", exchange.parameter("value"));
     return instances
         .setOverride(exchange.requester(), nameOf(exchange), status, senderOf(exchange))
         .map(WriteRoutes::withoutBody);
   }
 
   private Future<HttpReply> deleteOverride(Exchange exchange) {
-    InstanceStatus status = InstanceStatus.optional("value", exchange.parameter("value"));
+    InstanceStatus status = InstanceStatus.parseOptional("value", exchange.parameter("value"));
     return instances
         .deleteOverride(exchange.requester(), nameOf(exchange), status, senderOf(exchange))
         .map(WriteRoutes::withoutBody);

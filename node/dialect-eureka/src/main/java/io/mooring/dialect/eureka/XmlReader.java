@@ -43,7 +43,7 @@ final class XmlReader {
     try {
       XMLStreamReader reader = factory.createXMLStreamReader(new StringReader(text));
       reader.nextTag();
-      return JsonObject.of(reader.getLocalName(), element(reader, 0));
+      return JsonObject.of(reader.getLocalName(), readElement(reader, 0));
     } catch (XMLStreamException e) {
       throw Exchange.invalid("the body is not well-formed XML");
     }
@@ -59,7 +59,7 @@ final class XmlReader {
   }
 
   /** Reads the element that has just started, as a string or an object. */
-  private static Object element(XMLStreamReader reader, int depth) throws XMLStreamException {
+  private static Object readElement(XMLStreamReader reader, int depth) throws XMLStreamException {
     if (depth > MAX_DEPTH) {
       throw Exchange.invalid("the XML is nested too deeply");
     }
@@ -71,7 +71,7 @@ final class XmlReader {
     StringBuilder content = new StringBuilder();
     while (reader.next() != XMLStreamConstants.END_ELEMENT) {
       if (reader.isStartElement()) {
-        fields.put(XmlNames.unescape(reader.getLocalName()), element(reader, depth + 1));
+        fields.put(XmlNames.unescape(reader.getLocalName()), readElement(reader, depth + 1));
       } else if (reader.isCharacters() || reader.getEventType() == XMLStreamConstants.CDATA) {
         content.append(reader.getText());
       }

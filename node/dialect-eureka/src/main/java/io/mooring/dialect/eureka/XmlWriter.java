@@ -17,46 +17,46 @@ final class XmlWriter {
 
   private XmlWriter() {}
 
-  static void element(StringBuilder out, String name, Object value) {
+  static void writeElement(StringBuilder out, String name, Object value) {
     out.append('<').append(name);
     if (!(value instanceof JsonObject object)) {
-      text(out.append('>'), value.toString());
+      writeText(out.append('>'), value.toString());
     } else if (name.equals("metadata")) {
-      metadata(out.append('>'), object);
+      writeMetadata(out.append('>'), object);
     } else {
-      attributes(out, object);
-      children(out.append('>'), object);
+      writeAttributes(out, object);
+      writeChildren(out.append('>'), object);
     }
     out.append("</").append(name).append('>');
   }
 
-  private static void attributes(StringBuilder out, JsonObject object) {
+  private static void writeAttributes(StringBuilder out, JsonObject object) {
     for (Map.Entry<String, Object> field : object) {
       if (field.getKey().startsWith("@")) {
         out.append(' ').append(field.getKey().substring(1)).append("=\"");
-        text(out, field.getValue().toString());
+        writeText(out, field.getValue().toString());
         out.append('"');
       }
     }
   }
 
-  private static void children(StringBuilder out, JsonObject object) {
+  private static void writeChildren(StringBuilder out, JsonObject object) {
     for (Map.Entry<String, Object> field : object) {
       String name = field.getKey();
       if (name.equals("$")) {
-        text(out, field.getValue().toString());
+        writeText(out, field.getValue().toString());
       } else if (name.equals("overriddenStatus")) {
-        element(out, "overriddenstatus", field.getValue());
+        writeElement(out, "overriddenstatus", field.getValue());
       } else if (!name.startsWith("@")) {
-        element(out, name, field.getValue());
+        writeElement(out, name, field.getValue());
       }
     }
   }
 
-  private static void metadata(StringBuilder out, JsonObject entries) {
+  private static void writeMetadata(StringBuilder out, JsonObject entries) {
     for (Map.Entry<String, Object> entry : entries) {
       if (!entry.getKey().isEmpty()) {
-        element(out, XmlNames.escape(entry.getKey()), entry.getValue().toString());
+        writeElement(out, XmlNames.escape(entry.getKey()), entry.getValue().toString());
       }
     }
   }
@@ -65,7 +65,7 @@ final class XmlWriter {
    * Escapes text, and drops the characters that XML 1.0 forbids, because a single one would make
    * the whole list unparsable.
    */
-  private static void text(StringBuilder out, String text) {
+  private static void writeText(StringBuilder out, String text) {
     for (int i = 0; i < text.length(); ) {
       int c = text.codePointAt(i);
       i += Character.charCount(c);

@@ -127,7 +127,7 @@ class EurekaFuzzTest {
 
   private static byte[] xmlOf(JsonObject document) {
     StringBuilder out = new StringBuilder();
-    XmlWriter.element(out, "instance", document);
+    XmlWriter.writeElement(out, "instance", document);
     return out.toString().getBytes(UTF_8);
   }
 

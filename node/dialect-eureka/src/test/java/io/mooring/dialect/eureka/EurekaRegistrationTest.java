@@ -29,7 +29,7 @@ class EurekaRegistrationTest {
 
   private static String xml(EurekaRegistration sent) {
     StringBuilder out = new StringBuilder();
-    XmlWriter.element(
+    XmlWriter.writeElement(
         out,
         "instance",
         sent.fields().copy().put("metadata", EurekaRegistration.toJson(sent.metadata())));

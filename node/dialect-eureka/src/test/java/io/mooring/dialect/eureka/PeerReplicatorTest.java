@@ -42,7 +42,7 @@ class PeerReplicatorTest implements PeerReplicator.Server {
 
   @BeforeEach
   void start() {
-    catalogue.addListener(peer::catalogueChanged);
+    catalogue.addListener(peer::onCatalogueChanged);
     peer.start();
     tick(0);
   }
@@ -254,7 +254,7 @@ class PeerReplicatorTest implements PeerReplicator.Server {
     String leftOut = Integer.toString(PeerQueue.MAX_CHANGES);
     List<String> sent = new ArrayList<>();
     while (!underWay.isEmpty()) {
-      assertThat(underWay.element().items.size()).isLessThanOrEqualTo(PeerQueue.BATCH_ITEMS);
+      assertThat(underWay.element().items.size()).isLessThanOrEqualTo(PeerQueue.MAX_BATCH_ITEMS);
       sent.addAll(answer(200));
     }
     assertThat(sent).hasSize(1 + PeerQueue.MAX_CHANGES).doesNotContain("Register " + leftOut);

@@ -35,9 +35,9 @@ public final class CatalogueService {
   /**
    * How long a list request waits for the leader before it responds without remaining lease times.
    */
-  private static final long LEADER_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long LEADER_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final long LOGIN_WAIT_NS = TimeUnit.SECONDS.toNanos(15);
+  private static final long AUTHENTICATION_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(15);
 
   /**
    * The maximum number of concurrent queries to the leader per list request. They compete with
@@ -120,7 +120,8 @@ public final class CatalogueService {
   public Future<AuthorizedCaller> refresh(CallContext context, AuthorizedCaller reader) {
     if (context.credentials().password() != null) {
       return authenticateReader(
-          context.derive(context.loop().nowNs() + LOGIN_WAIT_NS, context.credentials()));
+          context.derive(
+              context.loop().nowNs() + AUTHENTICATION_TIMEOUT_NS, context.credentials()));
     }
     View view = consensus.view();
     AuthTable auth = view.auth();
@@ -146,7 +147,7 @@ public final class CatalogueService {
       return Future.succeededFuture(true);
     }
     return consensus
-        .linearizable(context.loop(), context.loop().nowNs() + LEADER_WAIT_NS)
+        .linearizable(context.loop(), context.loop().nowNs() + LEADER_TIMEOUT_NS)
         .map(view -> revision <= view.revision())
         .otherwise(false);
   }
@@ -170,7 +171,7 @@ public final class CatalogueService {
    *     longer exist or for which no response arrived in time
    */
   public Future<Map<Long, Long>> remainingNs(CallContext context, Set<Long> leaseIds) {
-    long deadlineNs = context.loop().nowNs() + LEADER_WAIT_NS;
+    long deadlineNs = context.loop().nowNs() + LEADER_TIMEOUT_NS;
     Map<Long, Long> times = new HashMap<>();
     Iterator<Long> ids = leaseIds.iterator();
     List<Future<Void>> queryChains =
@@ -179,7 +180,8 @@ public final class CatalogueService {
             .toList();
     // A leader that has lost its quorum can delay its responses past the deadline.
     Promise<Map<Long, Long>> result = context.loop().promise();
-    var timer = context.loop().timer(LEADER_WAIT_NS, () -> result.tryComplete(Map.copyOf(times)));
+    var timer =
+        context.loop().timer(LEADER_TIMEOUT_NS, () -> result.tryComplete(Map.copyOf(times)));
     Future.join(queryChains)
         .onComplete(
             done -> {

@@ -109,16 +109,16 @@ final class InstanceKeys {
    * Returns a transaction that stores the draft if the keys are unchanged, or null if there is
    * nothing to write. A null draft removes the instance.
    */
-  @Nullable TxnBuilder write(@Nullable InstanceDraft desired) {
+  @Nullable TxnBuilder buildWrite(@Nullable InstanceDraft desired) {
     if (desired == null) {
-      return before == null ? null : removal();
+      return before == null ? null : buildRemoval();
     }
     if (!desired.isEditable()) {
       return null;
     }
     recordFailures(desired);
     InstanceRecord value = desired.toStored(override());
-    return isStored(value, desired.leaseId()) ? null : replacement(desired, value);
+    return isStored(value, desired.leaseId()) ? null : buildReplacement(desired, value);
   }
 
   /**
@@ -137,9 +137,9 @@ final class InstanceKeys {
       HealthCheck earlier = earlierChecks.get(check.id());
       if (earlier != null) {
         boolean recovers = earlier.isFailing() && !check.isFailing();
-        long revision = recovers ? modRevision : earlier.lastFailure(modRevision);
+        long revision = recovers ? modRevision : earlier.lastFailureRevision(modRevision);
         if (revision != check.failedAtRevision()) {
-          desired.put(check.withFailedAtRevision(revision));
+          desired.putCheck(check.withFailedAtRevision(revision));
         }
       }
     }
@@ -152,7 +152,7 @@ final class InstanceKeys {
         && value.hasSameContent(InstanceRecord.of(storedJson, serving.exists()));
   }
 
-  private TxnBuilder removal() {
+  private TxnBuilder buildRemoval() {
     TxnBuilder write = ifUnchanged();
     deleteIfPresent(serving, write);
     deleteIfPresent(standby, write);
@@ -160,7 +160,7 @@ final class InstanceKeys {
     return write;
   }
 
-  private TxnBuilder replacement(InstanceDraft desired, InstanceRecord value) {
+  private TxnBuilder buildReplacement(InstanceDraft desired, InstanceRecord value) {
     StoredKey target = value.isServing() ? serving : standby;
     StoredKey other = value.isServing() ? standby : serving;
     TxnBuilder write = ifUnchanged().put(target.key(), value.encode(), desired.leaseId());
@@ -179,16 +179,16 @@ final class InstanceKeys {
    */
   private Claim claimOf(InstanceDraft desired, InstanceRecord value) {
     if (before == null) {
-      boolean isFailingNode = name.service().ofNodes() && !value.isServing();
+      boolean isFailingNode = name.service().containsNodes() && !value.isServing();
       return isFailingNode ? Claim.RECOVERY : Claim.NONE;
     }
     if (serving.exists() && !value.isServing()) {
       return Claim.REMOVAL;
     }
-    return !serving.exists() || resultsChange(before, desired) ? Claim.RECOVERY : Claim.NONE;
+    return !serving.exists() || haveChecksChanged(before, desired) ? Claim.RECOVERY : Claim.NONE;
   }
 
-  private static boolean resultsChange(InstanceDraft before, InstanceDraft desired) {
+  private static boolean haveChecksChanged(InstanceDraft before, InstanceDraft desired) {
     return before.checks().stream().anyMatch(check -> !check.equals(desired.check(check.id())));
   }
 

@@ -79,7 +79,7 @@ public final class InstanceRegistrar {
    * How much an existing instance may grow without an admission check, so that a full catalog
    * cannot reject a status change.
    */
-  private static final int FREE_GROWTH_BYTES = 2_048;
+  private static final int MAX_UNCHECKED_GROWTH_BYTES = 2_048;
 
   private static final WireError TOO_LARGE =
       new TransportError(
@@ -220,10 +220,10 @@ public final class InstanceRegistrar {
   }
 
   private Future<Boolean> edit(
-      Requester requester, InstanceName name, Edit edit, boolean seemsNew) {
+      Requester requester, InstanceName name, Edit edit, boolean probablyNew) {
     // Check permissions up front, because a no-op edit writes nothing but may still renew leases.
     return requireWrite(requester, name)
-        .compose(allowed -> new Editor(requester, name, edit).run(seemsNew));
+        .compose(allowed -> new Editor(requester, name, edit).run(probablyNew));
   }
 
   /** Fails unless the requester may write both the serving key and the standby key. */
@@ -275,10 +275,10 @@ public final class InstanceRegistrar {
      * Runs the edit. The final revocation is skipped on failure, because a write that timed out may
      * still need its leases.
      *
-     * @param seemsNew whether to assume that the keys are absent instead of reading them locally
+     * @param probablyNew whether to assume that the keys are absent instead of reading them locally
      */
-    Future<Boolean> run(boolean seemsNew) {
-      return (mayBeOptimistic(seemsNew) ? editOptimistically(seemsNew) : editSequentially())
+    Future<Boolean> run(boolean probablyNew) {
+      return (mayBeOptimistic(probablyNew) ? editOptimistically(probablyNew) : editSequentially())
           .andThen(done -> releaseGrantWhenIndexed())
           .onSuccess(existed -> requester.markCaughtUp())
           .compose(existed -> revokeUnused(requester, leasesToRevoke).map(existed));
@@ -291,15 +291,15 @@ public final class InstanceRegistrar {
      * lagging member. A lagging member could commit a removal and then time out before revoking the
      * leases.
      */
-    private boolean mayBeOptimistic(boolean seemsNew) {
-      return (seemsNew || !requester.isMember())
+    private boolean mayBeOptimistic(boolean probablyNew) {
+      return (probablyNew || !requester.isMember())
           && Availability.leaderIdForReads(consensus) != 0
           && !transactions.isContended(reads.all());
     }
 
-    private Future<Boolean> editOptimistically(boolean seemsNew) {
+    private Future<Boolean> editOptimistically(boolean probablyNew) {
       Future<InstanceKeys> assumed =
-          seemsNew
+          probablyNew
               ? Future.succeededFuture(InstanceKeys.absent(reads.name()))
               : read(Consistency.LOCAL);
       List<Long> toRenew = new ArrayList<>();
@@ -412,38 +412,38 @@ public final class InstanceRegistrar {
       InstanceDraft before = keys.before();
       InstanceDraft desired = apply(edit, keys.draft());
       if (desired == null) {
-        return Future.succeededFuture(decision(keys, null));
+        return Future.succeededFuture(toDecision(keys, null));
       }
       int growthBytes = desired.sizeBytes() - (before == null ? 0 : before.sizeBytes());
-      if (memoryGrant == null && (before == null || growthBytes > FREE_GROWTH_BYTES)) {
+      if (memoryGrant == null && (before == null || growthBytes > MAX_UNCHECKED_GROWTH_BYTES)) {
         memoryGrant = admission.apply(desired.name().service(), growthBytes);
       }
       if (before != null) {
         restartRemovalTimers(desired, before);
       }
-      return attachLeases(desired, before, source).map(ready -> decision(keys, desired));
+      return attachLeases(desired, before, source).map(ready -> toDecision(keys, desired));
     }
 
-    private Decision<Boolean> decision(InstanceKeys keys, @Nullable InstanceDraft desired) {
+    private Decision<Boolean> toDecision(InstanceKeys keys, @Nullable InstanceDraft desired) {
       leasesToRevoke.clear();
       leasesToRevoke.addAll(grantedLeases);
       leasesToRevoke.addAll(leasesOf(keys.before()));
       leasesToRevoke.removeAll(leasesOf(desired));
-      return new Decision<>(keys.write(desired), keys.before() != null);
+      return new Decision<>(keys.buildWrite(desired), keys.before() != null);
     }
 
     /** Renews or grants the leases that the draft requests, and attaches them to it. */
     private Future<?> attachLeases(
         InstanceDraft desired, @Nullable InstanceDraft before, LeaseSource source) {
       List<Future<?>> attached = new ArrayList<>();
-      if (desired.ownLeaseSeconds() > 0) {
+      if (desired.ownLeaseTtlSeconds() > 0) {
         long leaseId =
             before != null && InstanceOwnership.belongsTo(desired.via(), before)
                 ? before.leaseId()
                 : 0;
         attached.add(
-            obtainLease(source, leaseId, desired.ownLeaseSeconds(), Claim.NONE)
-                .map(desired::lease));
+            obtainLease(source, leaseId, desired.ownLeaseTtlSeconds(), Claim.NONE)
+                .map(desired::setLease));
       }
       for (HealthCheck check : desired.renewingChecks()) {
         HealthCheck earlier = before == null ? null : before.check(check.id());
@@ -452,7 +452,7 @@ public final class InstanceRegistrar {
         Claim claim = earlier == null ? Claim.NONE : Claim.RECOVERY;
         attached.add(
             obtainLease(source, leaseId, check.ttlSeconds(), claim)
-                .map(lease -> desired.put(check.withLease(lease))));
+                .map(lease -> desired.putCheck(check.withLease(lease))));
       }
       return Future.all(attached);
     }
@@ -461,8 +461,8 @@ public final class InstanceRegistrar {
     private Future<Long> obtainLease(
         LeaseSource source, long leaseId, long ttlSeconds, Claim claim) {
       Lease lease = consensus.view().leases().get(leaseId);
-      boolean fits = lease != null && lease.ttlSeconds() == Math.max(minTtlSeconds, ttlSeconds);
-      return source.renewOrGrant(fits ? leaseId : 0, ttlSeconds, claim);
+      boolean reusable = lease != null && lease.ttlSeconds() == Math.max(minTtlSeconds, ttlSeconds);
+      return source.renewOrGrant(reusable ? leaseId : 0, ttlSeconds, claim);
     }
 
     /** Renews the lease if it is still alive, and otherwise grants a new one. Returns its ID. */
@@ -482,7 +482,7 @@ public final class InstanceRegistrar {
     for (HealthCheck check : desired.registeredChecks()) {
       HealthCheck earlier = before.check(check.id());
       if (earlier != null) {
-        desired.put(check.replacing(earlier));
+        desired.putCheck(check.replacing(earlier));
       }
     }
   }
@@ -662,7 +662,7 @@ public final class InstanceRegistrar {
             return stored;
           }
           found.set(true);
-          return stored.renew(
+          return stored.renewCheck(
               isLiveWithState(state, check) ? check : check.withResult(state, reason));
         };
     return edit(requester, name, report)
@@ -692,7 +692,7 @@ public final class InstanceRegistrar {
               if (draft != null) {
                 failExpiredChecks(draft, found.all(alive));
               }
-              return new Decision<>(keys.write(draft), keys.isOverrideOrphaned());
+              return new Decision<>(keys.buildWrite(draft), keys.isOverrideOrphaned());
             })
         .compose(orphaned -> orphaned ? clearOrphanMark(name) : Future.succeededFuture());
   }
@@ -708,7 +708,7 @@ public final class InstanceRegistrar {
     for (HealthCheck check : draft.checks()) {
       if (check.leaseId() != 0 && !alive.contains(draft.name().aliveKey(check))) {
         String reason = "not renewed within " + check.ttlSeconds() + " s";
-        draft.put(check.withLease(0).withResult(HealthCheck.State.CRITICAL, reason));
+        draft.putCheck(check.withLease(0).withResult(HealthCheck.State.CRITICAL, reason));
       }
     }
   }

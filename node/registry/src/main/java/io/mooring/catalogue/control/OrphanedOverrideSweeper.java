@@ -58,7 +58,7 @@ public final class OrphanedOverrideSweeper {
   /** The maximum delay before a failed sweep is retried. */
   private static final long MAX_RETRY_DELAY_MS = TimeUnit.MINUTES.toMillis(1);
 
-  private static final int PAGE_KEYS = 256;
+  private static final int KEYS_PER_PAGE = 256;
 
   private final Loop loop;
   private final Clock clock;
@@ -146,10 +146,10 @@ public final class OrphanedOverrideSweeper {
       swept.complete();
       return;
     }
-    Read read = Read.of(page.keys).limit(PAGE_KEYS);
+    Read read = Read.of(page.keys).limit(KEYS_PER_PAGE);
     registrar
         .transactions()
-        .read(member(), Consistency.LINEARIZABLE, read)
+        .read(memberRequester(), Consistency.LINEARIZABLE, read)
         .compose(
             found -> {
               List<StoredKey> keys = found.all(read);
@@ -170,7 +170,7 @@ public final class OrphanedOverrideSweeper {
       TxnBuilder write = writeFor(view, namespace, key, cutoff);
       if (write != null) {
         // A full store rejects a mark, which must not prevent deletions on later pages.
-        writes.add(registrar.transactions().commit(member(), write).otherwiseEmpty());
+        writes.add(registrar.transactions().commit(memberRequester(), write).otherwiseEmpty());
       }
     }
     return Future.all(writes);
@@ -193,7 +193,7 @@ public final class OrphanedOverrideSweeper {
     Instant now = Instant.ofEpochMilli(clock.unixMs());
     Instant since = OverrideValue.orphanedSince(key.text());
     if (since == null) {
-      return write.put(key.key(), OverrideValue.orphaned(key.text(), now));
+      return write.put(key.key(), OverrideValue.withOrphanMark(key.text(), now));
     }
     return cutoff.hasExpired(key.modRevision(), since) ? write.delete(key.key()) : null;
   }
@@ -215,7 +215,7 @@ public final class OrphanedOverrideSweeper {
         || (service != null && !service.withId(name.id()).isEmpty());
   }
 
-  private Requester member() {
+  private Requester memberRequester() {
     return registrar.memberRequester().withTimeout(TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS);
   }
 }

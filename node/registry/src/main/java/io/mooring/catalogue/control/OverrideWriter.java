@@ -58,14 +58,15 @@ public final class OverrideWriter {
    * The outcome of an undrain.
    *
    * @param clearedAny whether any drain was cleared
-   * @param byApplication whether the application itself keeps the instance drained
-   * @param byNode see {@link Undrainer#nodeDrainMessage}
+   * @param drainedByApplication whether the application itself keeps the instance drained
+   * @param nodeDrainMessage see {@link Undrainer#nodeDrainMessage}
    */
-  public record UndrainResult(boolean clearedAny, boolean byApplication, String byNode) {
+  public record UndrainResult(
+      boolean clearedAny, boolean drainedByApplication, String nodeDrainMessage) {
 
     /** Returns why the instance remains drained, or an empty string if it does not. */
     public String remainingDrainReason() {
-      return byApplication ? DRAINED_BY_APPLICATION : byNode;
+      return drainedByApplication ? DRAINED_BY_APPLICATION : nodeDrainMessage;
     }
   }
 
@@ -102,10 +103,10 @@ public final class OverrideWriter {
     return transactions.update(
         requester,
         List.of(override),
-        found -> new Decision<>(write(found.one(override), edit), true));
+        found -> new Decision<>(buildWrite(found.one(override), edit), true));
   }
 
-  private static @Nullable TxnBuilder write(StoredKey stored, UnaryOperator<String> edit) {
+  private static @Nullable TxnBuilder buildWrite(StoredKey stored, UnaryOperator<String> edit) {
     String newValue = edit.apply(stored.text());
     if (newValue.equals(stored.text())) {
       return null;
@@ -157,14 +158,15 @@ public final class OverrideWriter {
     boolean byApi = trial != null && clearApiDrain(trial);
     boolean byApplication = trial != null && trial.isDrainedByOwner();
     Undrainer undrainer = trial == null ? null : undrainers.get(trial.via());
-    String byNode = trial == null || undrainer == null ? "" : undrainer.nodeDrainMessage(trial);
+    String nodeDrainMessage =
+        trial == null || undrainer == null ? "" : undrainer.nodeDrainMessage(trial);
 
     Future<?> steps = Future.succeededFuture();
     if (byApi) {
       steps = registrar.requireWrite(requester, name);
     }
     if (byOperator) {
-      steps = steps.compose(allowed -> edit(requester, name, OverrideValue::undrained));
+      steps = steps.compose(allowed -> edit(requester, name, OverrideValue::withoutDrain));
     }
     if (byApi) {
       steps = steps.compose(done -> registrar.edit(requester, name, this::withoutApiDrain));
@@ -173,7 +175,7 @@ public final class OverrideWriter {
       // instance up.
       steps = steps.compose(done -> registrar.reconcile(name).otherwiseEmpty());
     }
-    return steps.map(new UndrainResult(byOperator || byApi, byApplication, byNode));
+    return steps.map(new UndrainResult(byOperator || byApi, byApplication, nodeDrainMessage));
   }
 
   private @Nullable InstanceDraft withoutApiDrain(@Nullable InstanceDraft stored) {

@@ -34,7 +34,7 @@ public final class Reconciler {
   /** Limits concurrency, so that draining a whole fleet does not crowd out client requests. */
   private static final int MAX_ACTIVE = 32;
 
-  private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final Loop loop;
   private final InstanceRegistrar registrar;
@@ -74,7 +74,7 @@ public final class Reconciler {
       active++;
       registrar
           .reconcile(instance)
-          .onComplete(done -> succeeded(), cause -> failed(instance, cause));
+          .onComplete(done -> onSuccess(), cause -> onFailure(instance, cause));
     }
     if (active == 0) {
       List<Promise<Void>> idle = List.copyOf(awaitingIdle);
@@ -83,14 +83,14 @@ public final class Reconciler {
     }
   }
 
-  private void succeeded() {
+  private void onSuccess() {
     warned = false;
-    loop.execute(this::release);
+    loop.execute(this::releaseSlot);
   }
 
-  private void failed(InstanceName instance, Throwable cause) {
+  private void onFailure(InstanceName instance, Throwable cause) {
     if (EtcdException.is(cause, EtcdError.STOPPED)) {
-      loop.execute(this::release); // the instance is queued again after a restart
+      loop.execute(this::releaseSlot); // the instance is queued again after a restart
       return;
     }
     if (!warned) {
@@ -98,15 +98,15 @@ public final class Reconciler {
       LOG.warn(
           "cannot apply an override or a health check result; retrying: {}", cause.getMessage());
     }
-    var unused = loop.timer(RETRY_NS, () -> retry(instance));
+    var unused = loop.timer(RETRY_DELAY_NS, () -> retry(instance));
   }
 
   private void retry(InstanceName instance) {
     queue.add(instance);
-    release();
+    releaseSlot();
   }
 
-  private void release() {
+  private void releaseSlot() {
     active--;
     processQueue();
   }

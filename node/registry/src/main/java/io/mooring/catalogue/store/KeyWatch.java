@@ -60,7 +60,7 @@ public final class KeyWatch {
 
   /** Resumes delivery after the listener was {@linkplain Listener#isFull full}. */
   public void resume() {
-    watch.drained();
+    watch.onDrained();
   }
 
   /** Cancels the watch. Idempotent. */
@@ -71,7 +71,7 @@ public final class KeyWatch {
   private record Adapter(Listener listener) implements LocalClient.WatchListener {
 
     @Override
-    public boolean full() {
+    public boolean isFull() {
       return listener.isFull();
     }
 

@@ -68,8 +68,8 @@ final class PerKeyQueue {
             });
   }
 
-  private void pause(Loop loop, long tookNs, Runnable then) {
-    var unused = loop.timer(random.nextLong(1 + Math.min(tookNs, MAX_PAUSE_NS)), then);
+  private void pause(Loop loop, long elapsedNs, Runnable then) {
+    var unused = loop.timer(random.nextLong(1 + Math.min(elapsedNs, MAX_PAUSE_NS)), then);
   }
 
   private static List<ByteString> keysOf(List<Read> reads) {

@@ -51,7 +51,7 @@ public record StoredKey(
    */
   public JsonObject json() {
     try {
-      return value.isEmpty() ? new JsonObject() : JsonText.object(text());
+      return value.isEmpty() ? new JsonObject() : JsonText.parseObject(text());
     } catch (DecodeException malformed) {
       return new JsonObject();
     }

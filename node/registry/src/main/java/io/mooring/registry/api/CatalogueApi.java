@@ -42,7 +42,7 @@ public final class CatalogueApi {
    *
    * @param heldLeases asks the leader for the IDs of the leases whose expiry the expiry guard is
    *     deferring
-   * @param streams the number of open change streams
+   * @param openStreams the number of open change streams
    */
   public record Shared(
       Catalogue catalogue,
@@ -50,7 +50,7 @@ public final class CatalogueApi {
       HttpMemory budget,
       Function<CallContext, Future<long[]>> heldLeases,
       DepartureSync departures,
-      AtomicInteger streams) {}
+      AtomicInteger openStreams) {}
 
   private final Loop loop;
   private final Shared shared;
@@ -136,7 +136,7 @@ public final class CatalogueApi {
   }
 
   Future<Buffer> instances(CallContext context, Arguments arguments) {
-    boolean ttl = arguments.isTrue("ttl");
+    boolean withTtl = arguments.isTrue("ttl");
     boolean held = arguments.isTrue("held");
     return listBuilder(context, arguments)
         .compose(
@@ -145,42 +145,46 @@ public final class CatalogueApi {
                     ? shared
                         .heldLeases()
                         .apply(context)
-                        .compose(ids -> instances(context, lists, new LongOpenHashSet(ids), ttl))
-                    : instances(context, lists, null, ttl));
+                        .compose(
+                            ids -> instances(context, lists, new LongOpenHashSet(ids), withTtl))
+                    : instances(context, lists, null, withTtl));
   }
 
   private Future<Buffer> instances(
-      CallContext context, ListBuilder lists, @Nullable LongSet held, boolean ttl) {
+      CallContext context, ListBuilder lists, @Nullable LongSet held, boolean withTtl) {
     return onReaderThread(() -> lists.instances(held))
         .compose(
             page ->
-                remainingNs(context, page, held != null, ttl)
+                remainingNs(context, page, held != null, withTtl)
                     .compose(
                         remainingNsByLease ->
                             onReaderThread(() -> encode(lists.toJson(page, remainingNsByLease)))));
   }
 
   private Future<Map<Long, Long>> remainingNs(
-      CallContext context, Page<ListBuilder.InstanceEntry> page, boolean held, boolean ttl) {
+      CallContext context,
+      Page<ListBuilder.InstanceEntry> page,
+      boolean onlyHeld,
+      boolean withTtl) {
     Set<Long> leases =
         page.items().stream()
             .map(found -> found.instance().leaseId())
-            .filter(id -> id != 0 && (held || ttl))
+            .filter(id -> id != 0 && (onlyHeld || withTtl))
             .collect(Collectors.toSet());
-    return held || leases.isEmpty()
+    return onlyHeld || leases.isEmpty()
         ? Future.succeededFuture(leases.stream().collect(Collectors.toMap(id -> id, id -> 0L)))
         : service.remainingNs(context, leases);
   }
 
   Future<Buffer> prefixes(CallContext context) {
-    List<String> added =
+    List<String> customPrefixes =
         catalogue.sources().stream()
             .filter(source -> !Source.DEFAULTS.contains(source))
             .map(source -> source.layout().text() + "=" + source.prefix())
             .toList();
     return service
         .authenticateReader(context)
-        .map(user -> JsonObject.of("prefixes", added).toBuffer());
+        .map(user -> JsonObject.of("prefixes", customPrefixes).toBuffer());
   }
 
   // Streams.
@@ -220,14 +224,14 @@ public final class CatalogueApi {
     if (!client.tryAcquire(Resource.CATALOGUE_STREAMS)) {
       throw BackPressure.Reason.CATALOGUE_STREAMS.exception();
     }
-    shared.streams().incrementAndGet();
+    shared.openStreams().incrementAndGet();
     streams.add(stream);
     routing.addEndHandler(
         ended -> {
           if (streams.remove(stream)) {
             stream.close();
             client.release(Resource.CATALOGUE_STREAMS);
-            shared.streams().decrementAndGet();
+            shared.openStreams().decrementAndGet();
           }
         });
   }

@@ -124,7 +124,7 @@ public final class CatalogueJson {
     OptionalLong since =
         departure != null
             ? OptionalLong.of(departure.unixMs())
-            : times.unixMs(problem.service(), problem.example());
+            : times.sinceUnixMs(problem.service(), problem.example());
     return service(problem.service().name(), problem.counts())
         .put("problem", problem.kind().text())
         .put("reason", reason(problem))

@@ -97,7 +97,7 @@ public final class CatalogueRoutes extends JsonApi {
    * @param newHandlers called on the first request, so that startup does not load the handlers
    */
   public CatalogueRoutes(
-      HttpPipeline.Parts pipeline, boolean enabled, Supplier<Handlers> newHandlers) {
+      HttpPipeline.Components pipeline, boolean enabled, Supplier<Handlers> newHandlers) {
     super("catalogue", pipeline);
     this.enabled = enabled;
     this.newHandlers = newHandlers;
@@ -163,7 +163,7 @@ public final class CatalogueRoutes extends JsonApi {
       case CHANGES -> ok(api.changes(context, arguments));
       case WATCH ->
           api.watch(context, arguments, exchange.routing())
-              .map(open -> countStream(exchange, arguments));
+              .map(open -> startWatchStream(exchange, arguments));
       case CONTROLS -> ok(api.list(context, arguments, ListBuilder::overrides));
       case SKIPPED -> ok(api.list(context, arguments, ListBuilder::skipped));
       case PREFIXES -> ok(api.prefixes(context));
@@ -180,7 +180,7 @@ public final class CatalogueRoutes extends JsonApi {
     };
   }
 
-  private static HttpReply countStream(Exchange exchange, Arguments arguments) {
+  private static HttpReply startWatchStream(Exchange exchange, Arguments arguments) {
     Namespace namespace = arguments.namespace();
     String name = arguments.optional("service");
     if (name != null) {
@@ -228,7 +228,7 @@ public final class CatalogueRoutes extends JsonApi {
   }
 
   @Override
-  public WireError tooLarge(int maxBytes) {
+  public WireError bodyTooLargeError(int maxBytes) {
     return TOO_LARGE;
   }
 

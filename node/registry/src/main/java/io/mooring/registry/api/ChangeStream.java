@@ -35,11 +35,11 @@ final class ChangeStream {
    * The interval between progress events, which keep proxies from closing an idle stream and let
    * clients detect a dead member.
    */
-  private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(10);
+  private static final long PROGRESS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
   // The limits of one batch. Other calls on the event loop run between batches.
-  private static final int BATCH_CHANGES = 1_000;
-  private static final int BATCH_BYTES = 32 << 10;
+  private static final int MAX_BATCH_CHANGES = 1_000;
+  private static final int MAX_BATCH_BYTES = 32 << 10;
 
   private final Loop loop;
   private final CallContext context;
@@ -65,7 +65,7 @@ final class ChangeStream {
   private boolean progressDue;
   private boolean checkingCredentials;
   private boolean closed;
-  private Loop.@Nullable Timer progress;
+  private Loop.@Nullable Timer progressTimer;
 
   /** Validates the arguments. Nothing is written until {@link #start}. */
   ChangeStream(
@@ -93,7 +93,7 @@ final class ChangeStream {
   /** Returns the subjects that streams can subscribe to: the change's service and its namespace. */
   static List<Object> subjectsOf(Change change) {
     ServiceName service = change.service();
-    return service.ofNodes() ? List.of() : List.of(service, service.namespace());
+    return service.containsNodes() ? List.of() : List.of(service, service.namespace());
   }
 
   /**
@@ -132,9 +132,9 @@ final class ChangeStream {
   }
 
   private void scheduleProgress() {
-    progress =
+    progressTimer =
         loop.timer(
-            PROGRESS_NS,
+            PROGRESS_INTERVAL_NS,
             () -> {
               progressDue = true;
               scheduleProgress();
@@ -168,7 +168,8 @@ final class ChangeStream {
       return;
     }
     Buffer lines = Buffer.buffer();
-    CatalogueCursor cursor = Check.present(subscription, "the stream has not been started").cursor();
+    CatalogueCursor cursor =
+        Check.present(subscription, "the stream has not been started").cursor();
     CatalogueView view = cursor.deliver(new BatchEncoder(lines));
     if (!cursor.isCaughtUp(view)) {
       schedule();
@@ -206,7 +207,7 @@ final class ChangeStream {
     }
 
     @Override
-    public void changed(Change change) {
+    public void applyChange(Change change) {
       changeCount++;
       Change visible = filter.filterChange(change, namespace, service);
       if (visible != null && visible.revision() > skipUpToRevision) {
@@ -216,7 +217,7 @@ final class ChangeStream {
 
     @Override
     public boolean isFull() {
-      return changeCount >= BATCH_CHANGES || lines.length() >= BATCH_BYTES;
+      return changeCount >= MAX_BATCH_CHANGES || lines.length() >= MAX_BATCH_BYTES;
     }
   }
 
@@ -243,8 +244,8 @@ final class ChangeStream {
     if (subscription != null) {
       subscription.close();
     }
-    if (progress != null) {
-      progress.cancel();
+    if (progressTimer != null) {
+      progressTimer.cancel();
     }
   }
 

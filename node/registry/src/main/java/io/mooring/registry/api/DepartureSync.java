@@ -37,7 +37,7 @@ public final class DepartureSync {
   private static final String TOPIC = "departures";
 
   /** Keeps the encoding of a page from delaying other work on the peer event loop. */
-  private static final long PAGE_BYTES = 128 << 10;
+  private static final long MAX_PAGE_BYTES = 128 << 10;
 
   private final Loop loop;
   private final MemberSurvey.Cluster cluster;
@@ -62,11 +62,11 @@ public final class DepartureSync {
 
   private JsonObject page(JsonObject query) {
     DepartureLog log = catalogue.departureLog();
-    List<Change> page = log.from(query.getBinary("from"), PAGE_BYTES);
+    List<Change> page = log.pageFrom(query.getBinary("from"), MAX_PAGE_BYTES);
     JsonArray departures = new JsonArray();
     page.forEach(departure -> departures.add(DepartureCodec.encode(departure)));
-    boolean more = !page.isEmpty() && !log.from(positionAfter(page), 1).isEmpty();
-    return JsonObject.of("departures", departures, "more", more);
+    boolean hasMore = !page.isEmpty() && !log.pageFrom(positionAfter(page), 1).isEmpty();
+    return JsonObject.of("departures", departures, "more", hasMore);
   }
 
   private static byte[] positionAfter(List<Change> page) {
@@ -124,7 +124,7 @@ public final class DepartureSync {
     private Future<Void> currentPull = Future.succeededFuture();
 
     /** The catalog's reload count when the last successful pull started. */
-    private long pulledAtReloads = -1;
+    private long reloadCountAtLastPull = -1;
 
     Peer(long memberId) {
       this.memberId = memberId;
@@ -137,8 +137,8 @@ public final class DepartureSync {
       if (currentPull.isComplete()) {
         long reloads = catalogue.reloads();
         currentPull =
-            nextPage()
-                .onSuccess(done -> pulledAtReloads = reloads)
+            fetchRemainingPages()
+                .onSuccess(done -> reloadCountAtLastPull = reloads)
                 .onFailure(cause -> LOG.debug("failed to copy a member's departures", cause));
       }
       return currentPull;
@@ -146,19 +146,19 @@ public final class DepartureSync {
 
     Future<Void> pullMissed() {
       Future<Void> pulled = pull();
-      return pulledAtReloads == catalogue.reloads() ? Future.succeededFuture() : pulled;
+      return reloadCountAtLastPull == catalogue.reloads() ? Future.succeededFuture() : pulled;
     }
 
-    private Future<Void> nextPage() {
+    private Future<Void> fetchRemainingPages() {
       JsonObject query = new JsonObject().put("from", nextPosition);
       return cluster
           .peerQueries()
           .get()
           .query(Requester.member(loop).context(), memberId, TOPIC, query)
-          .compose(this::add);
+          .compose(this::onPage);
     }
 
-    private Future<Void> add(JsonObject page) {
+    private Future<Void> onPage(JsonObject page) {
       List<Change> departures =
           page.getJsonArray("departures").stream()
               .map(json -> DepartureCodec.decode((JsonObject) json))
@@ -167,7 +167,7 @@ public final class DepartureSync {
         catalogue.addDepartures(departures);
         nextPosition = positionAfter(departures);
       }
-      return page.getBoolean("more") ? nextPage() : Future.succeededFuture();
+      return page.getBoolean("more") ? fetchRemainingPages() : Future.succeededFuture();
     }
   }
 }

@@ -97,15 +97,15 @@ final class ListBuilder {
    *     restriction
    */
   Page<InstanceEntry> instances(@Nullable LongSet leases) {
-    InstanceFilter ofAnyStatus = filterOfAnyStatus(leases);
-    Status status = status();
-    InstanceFilter selection = withStatus(ofAnyStatus, status);
+    InstanceFilter ignoringStatus = filterIgnoringStatus(leases);
+    Status status = requestedStatus();
+    InstanceFilter selection = withStatus(ignoringStatus, status);
     String id = arguments.optional("id");
     Page<InstanceEntry> page = new Page<>(arguments);
     if (leases != null && leases.isEmpty()) {
       return page;
     }
-    for (TreeCursor<Service> all = namedServices(); all.next(); ) {
+    for (TreeCursor<Service> all = requestedServices(); all.next(); ) {
       Service service = all.value();
       byte[] group = all.key();
       Consumer<Instance> offer =
@@ -117,7 +117,7 @@ final class ListBuilder {
                   candidate.sizeBytes());
       if (id != null) {
         service.withId(id).stream().filter(selection::matches).forEach(offer);
-      } else if (ofAnyStatus.isUnrestricted(service)) {
+      } else if (ignoringStatus.isUnrestricted(service)) {
         addToPage(page, group, service, status);
       } else {
         selection.forEach(service, offer);
@@ -133,7 +133,7 @@ final class ListBuilder {
   private static void addToPage(
       Page<InstanceEntry> page, byte[] group, Service service, @Nullable Status status) {
     int count = status == null ? service.counts().total() : service.counts().count(status);
-    page.count(count);
+    page.addToTotal(count);
     byte[] from = page.firstKeyIn(group);
     if (count == 0 || from == null) {
       return;
@@ -152,7 +152,7 @@ final class ListBuilder {
   }
 
   /** Returns the requested service, or all services in the namespace if none was specified. */
-  private TreeCursor<Service> namedServices() {
+  private TreeCursor<Service> requestedServices() {
     if (arguments.optional("service") == null) {
       return view.serviceCursor(namespace);
     }
@@ -203,22 +203,23 @@ final class ListBuilder {
 
   /** Not paginated, because Prometheus does not support pagination. */
   List<byte[]> prometheusTargets(HttpMemory budget) {
-    InstanceFilter selection = withStatus(filterOfAnyStatus(null), status());
+    InstanceFilter selection = withStatus(filterIgnoringStatus(null), requestedStatus());
     try (EncodingBuffer groups = new EncodingBuffer(budget)) {
-      for (TreeCursor<Service> all = namedServices(); all.next(); ) {
+      for (TreeCursor<Service> all = requestedServices(); all.next(); ) {
         ServiceName service = all.value().fullName();
         selection.forEach(
             all.value(),
             instance ->
                 groups
                     .append((groups.isEmpty() ? "[" : ",").getBytes(UTF_8))
-                    .append(PrometheusTargets.groupOf(service, instance).toBuffer().getBytes()));
+                    .append(
+                        PrometheusTargets.targetGroupOf(service, instance).toBuffer().getBytes()));
       }
       return groups.append((groups.isEmpty() ? "[]\n" : "]\n").getBytes(UTF_8)).toParts();
     }
   }
 
-  private InstanceFilter filterOfAnyStatus(@Nullable LongSet leases) {
+  private InstanceFilter filterIgnoringStatus(@Nullable LongSet leases) {
     InstanceFilter selection = filter(reader, arguments);
     if (leases != null) {
       selection = selection.and(instance -> leases.contains(instance.leaseId()));
@@ -232,7 +233,7 @@ final class ListBuilder {
   }
 
   /** Returns the requested status, or null for any. */
-  private @Nullable Status status() {
+  private @Nullable Status requestedStatus() {
     String text = arguments.optional("status");
     if (text == null) {
       return null;

@@ -60,13 +60,13 @@ public final class OverrideHandlers {
         context,
         arguments,
         (caller, old) ->
-            OverrideValue.drained(
+            OverrideValue.withDrain(
                 old, caller.user().isEmpty() ? claimedUser : caller.user(), reason, time));
   }
 
   Future<Buffer> weight(CallContext context, Arguments arguments) {
     int weight = (int) arguments.number("weight", 1, Integer.MAX_VALUE, 0);
-    return edit(context, arguments, (caller, old) -> OverrideValue.weighted(old, weight));
+    return edit(context, arguments, (caller, old) -> OverrideValue.withWeight(old, weight));
   }
 
   /** Modifies the override of an existing instance. */
@@ -120,11 +120,11 @@ public final class OverrideHandlers {
             caller ->
                 overrideWriter
                     .undrain(Requester.of(context), name)
-                    .compose(outcome -> undrained(caller, name, outcome)))
+                    .compose(outcome -> undrainResponse(caller, name, outcome)))
         .map(JsonObject::toBuffer);
   }
 
-  private Future<JsonObject> undrained(
+  private Future<JsonObject> undrainResponse(
       AuthorizedCaller caller, InstanceName name, OverrideWriter.UndrainResult outcome) {
     String remainingReason = outcome.remainingDrainReason();
     if (remainingReason.isEmpty()) {

@@ -38,7 +38,7 @@ final class Page<T> {
 
   private long total;
   private long bytes;
-  private boolean more;
+  private boolean hasMore;
 
   /** Reads the {@code limit} and {@code page} arguments. */
   Page(Arguments arguments) {
@@ -64,19 +64,19 @@ final class Page<T> {
    * and then by key.
    */
   void offer(byte[] itemGroup, byte[] itemKey, T item, int itemBytes) {
-    count(1);
+    addToTotal(1);
     add(itemGroup, itemKey, item, itemBytes);
   }
 
   /** Adds to the total, for a caller that knows the number of items without visiting them. */
-  void count(long itemCount) {
+  void addToTotal(long itemCount) {
     total += itemCount;
   }
 
   /** Returns the lowest key of a group that can still be on the page, or null if none can. */
   byte @Nullable [] firstKeyIn(byte[] itemGroup) {
     int order = Arrays.compareUnsigned(itemGroup, group);
-    if (more || order < 0) {
+    if (hasMore || order < 0) {
       return null;
     }
     return order == 0 ? key : NO_BYTES;
@@ -90,7 +90,7 @@ final class Page<T> {
       return true;
     }
     if (items.size() == limit || bytes >= MAX_BYTES) {
-      more = true;
+      hasMore = true;
       return false;
     }
     items.add(item);
@@ -114,7 +114,7 @@ final class Page<T> {
       CatalogueView view, Namespace namespace, String name, Function<T, JsonObject> json) {
     return CatalogueJson.header(view, namespace)
         .put("total", total)
-        .put("nextPage", more ? HEX.formatHex(group) + "." + HEX.formatHex(key) : null)
+        .put("nextPage", hasMore ? HEX.formatHex(group) + "." + HEX.formatHex(key) : null)
         .put(name, new JsonArray(items.stream().map(json).toList()));
   }
 }

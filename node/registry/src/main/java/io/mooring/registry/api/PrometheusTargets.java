@@ -17,11 +17,11 @@ final class PrometheusTargets {
    */
   private static final String META = "__meta_mooring_";
 
-  private static final Pattern NOT_IN_LABELS = Pattern.compile("[^A-Za-z0-9_]");
+  private static final Pattern INVALID_LABEL_CHARACTER = Pattern.compile("[^A-Za-z0-9_]");
 
   private PrometheusTargets() {}
 
-  static JsonObject groupOf(ServiceName service, Instance instance) {
+  static JsonObject targetGroupOf(ServiceName service, Instance instance) {
     Map<String, String> metadata = instance.metadata();
     JsonObject labels =
         new JsonObject()
@@ -33,7 +33,8 @@ final class PrometheusTargets {
             .put(META + "scheme", instance.webEndpoint().scheme());
     metadata.forEach(
         (key, value) ->
-            labels.put(META + "metadata_" + NOT_IN_LABELS.matcher(key).replaceAll("_"), value));
+            labels.put(
+                META + "metadata_" + INVALID_LABEL_CHARACTER.matcher(key).replaceAll("_"), value));
     Endpoint web = instance.webEndpoint();
     if (web.scheme().equals("https")) {
       labels.put("__scheme__", "https");

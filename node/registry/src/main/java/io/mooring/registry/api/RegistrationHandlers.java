@@ -53,7 +53,7 @@ public final class RegistrationHandlers {
           "redirects",
           "verify",
           "serverName");
-  private static final Set<String> TYPED_CHECK_FIELDS =
+  private static final Set<String> NON_STRING_CHECK_FIELDS =
       Set.of("passes", "failures", "headers", "redirects", "verify");
 
   private final VertxLoop loop;
@@ -76,7 +76,7 @@ public final class RegistrationHandlers {
   }
 
   Future<Buffer> register(CallContext context, Arguments arguments) {
-    InstanceDraft requested = draft(arguments);
+    InstanceDraft requested = parseDraft(arguments);
     InstanceName name = requested.name();
     Requester requester = Requester.of(context);
     return registrar
@@ -85,7 +85,10 @@ public final class RegistrationHandlers {
         .compose(
             admitted ->
                 registrar.register(
-                    requester, name, VIA, existing -> keepProbeResults(existing, draft(arguments))))
+                    requester,
+                    name,
+                    VIA,
+                    existing -> keepProbeResults(existing, parseDraft(arguments))))
         .compose(stored -> describe(context, name));
   }
 
@@ -94,19 +97,19 @@ public final class RegistrationHandlers {
    * address.
    */
   Future<Buffer> create(CallContext context, Arguments arguments) {
-    InstanceDraft requested = draft(arguments);
+    InstanceDraft requested = parseDraft(arguments);
     InstanceName name = requested.name();
     String address =
-        InstanceDraft.endpoint(arguments.array("endpoints", String.class).get(0)).address();
-    EtcdException exists =
+        InstanceDraft.parseEndpoint(arguments.array("endpoints", String.class).get(0)).address();
+    EtcdException alreadyExists =
         HttpErrors.of(Code.ALREADY_EXISTS, "the service already has an instance at " + address)
             .exception();
     InstanceRegistrar.Edit ifAbsent =
         stored -> {
           if (stored != null) {
-            throw exists;
+            throw alreadyExists;
           }
-          return draft(arguments);
+          return parseDraft(arguments);
         };
     Requester requester = Requester.of(context);
     return registrar
@@ -115,7 +118,9 @@ public final class RegistrationHandlers {
         .compose(admitted -> isListed(context, name.service(), address))
         .compose(
             listed ->
-                listed ? Future.failedFuture(exists) : registrar.edit(requester, name, ifAbsent))
+                listed
+                    ? Future.failedFuture(alreadyExists)
+                    : registrar.edit(requester, name, ifAbsent))
         .compose(stored -> describe(context, name));
   }
 
@@ -145,13 +150,13 @@ public final class RegistrationHandlers {
     for (HealthCheck check : requested.checks()) {
       HealthCheck earlier = stored == null ? null : stored.check(check.id());
       if (check.probe() != null && earlier != null && earlier.hasSameTarget(check)) {
-        requested.put(check.withResult(earlier.state(), earlier.reason()));
+        requested.putCheck(check.withResult(earlier.state(), earlier.reason()));
       }
     }
     return requested;
   }
 
-  private static InstanceDraft draft(Arguments arguments) {
+  private static InstanceDraft parseDraft(Arguments arguments) {
     Map<String, String> metadata = arguments.strings("metadata");
     long weight = arguments.number("weight", 1, Integer.MAX_VALUE, 0);
     if (weight > 0 || !metadata.containsKey("weight")) {
@@ -160,7 +165,7 @@ public final class RegistrationHandlers {
     }
     List<String> endpoints = arguments.array("endpoints", String.class);
     try {
-      List<Endpoint> parsed = endpoints.stream().map(InstanceDraft::endpoint).toList();
+      List<Endpoint> parsed = endpoints.stream().map(InstanceDraft::parseEndpoint).toList();
       if (parsed.isEmpty() || parsed.stream().anyMatch(endpoint -> endpoint.port() == 0)) {
         throw Arguments.invalid(
             "an instance needs endpoints with ports, as in tcp://10.0.0.7:5432");
@@ -168,14 +173,15 @@ public final class RegistrationHandlers {
       String id = Objects.requireNonNullElse(arguments.optional("id"), parsed.get(0).address());
       InstanceDraft draft =
           InstanceDraft.of(new InstanceName(arguments.service(), id), VIA, endpoints, metadata)
-              .version(Objects.requireNonNullElse(arguments.optional("version"), ""))
-              .lease(arguments.hexadecimal("lease", 0));
+              .setVersion(Objects.requireNonNullElse(arguments.optional("version"), ""))
+              .setLease(arguments.hexadecimal("lease", 0));
       for (JsonObject json : arguments.array("checks", JsonObject.class)) {
-        HealthCheck check = check(Arguments.ofJson(json, CHECK_FIELDS, TYPED_CHECK_FIELDS));
+        HealthCheck check =
+            parseCheck(Arguments.ofJson(json, CHECK_FIELDS, NON_STRING_CHECK_FIELDS));
         if (draft.check(check.id()) != null) {
           throw Arguments.invalid("checks of the same type must each have a unique \"id\"");
         }
-        draft.register(check);
+        draft.registerCheck(check);
       }
       return draft;
     } catch (IllegalArgumentException e) {
@@ -183,13 +189,13 @@ public final class RegistrationHandlers {
     }
   }
 
-  private static HealthCheck check(Arguments check) {
+  private static HealthCheck parseCheck(Arguments check) {
     String url = check.optional("url");
     long ttlSeconds = (check.millis("ttl", 0) + 999) / 1_000;
     if (url == null && ttlSeconds == 0) {
       throw Arguments.invalid("a check needs a \"url\" or a \"ttl\"");
     }
-    Probe probe = url == null ? null : probe(url, check);
+    Probe probe = url == null ? null : parseProbe(url, check);
     return new HealthCheck(
         Objects.requireNonNullElse(
             check.optional("id"), probe == null ? "ttl" : probe.target().scheme()),
@@ -201,7 +207,7 @@ public final class RegistrationHandlers {
         "");
   }
 
-  private static Probe probe(String url, Arguments check) {
+  private static Probe parseProbe(String url, Arguments check) {
     return new Probe(
         url,
         check.millis("interval", Probe.DEFAULT_INTERVAL_MS),

@@ -95,10 +95,10 @@ final class AddressSockets {
    * If an interface has exactly one IPv6 link-local address, omits that address. It is already the
    * source address for link-local clients, and a container host has one for every container.
    */
-  private static List<InetAddress> withoutSoleLinkLocal(List<InetAddress> ofInterface) {
-    List<InetAddress> others = new ArrayList<>(ofInterface);
+  private static List<InetAddress> withoutSoleLinkLocal(List<InetAddress> interfaceAddresses) {
+    List<InetAddress> others = new ArrayList<>(interfaceAddresses);
     others.removeIf(address -> address instanceof Inet6Address && address.isLinkLocalAddress());
-    return others.size() == ofInterface.size() - 1 ? others : ofInterface;
+    return others.size() == interfaceAddresses.size() - 1 ? others : interfaceAddresses;
   }
 
   /** Binds the current addresses, and then follows their changes until the loop shuts down. */

@@ -22,7 +22,7 @@ public final class DnsMeter {
   DnsMeter() {}
 
   @SuppressWarnings("EnumOrdinal")
-  void responded(Rcode rcode) {
+  void recordResponse(Rcode rcode) {
     responses.incrementAndGet(rcode.ordinal());
   }
 

@@ -66,10 +66,10 @@ public final class DnsServer implements AutoCloseable {
    * Finding an ephemeral port can take several attempts, because a port that is free for TCP may be
    * in use for UDP.
    */
-  private static final int ANY_PORT_ATTEMPTS = 20;
+  private static final int MAX_EPHEMERAL_PORT_ATTEMPTS = 20;
 
   /** Maximum delay before a new service claims its labels if no queries arrive. */
-  private static final long UPDATE_MS = 500;
+  private static final long UPDATE_INTERVAL_MS = 500;
 
   private final DnsMeter meter = new DnsMeter();
   private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
@@ -127,7 +127,7 @@ public final class DnsServer implements AutoCloseable {
     }
     var unused =
         server.loop.scheduleWithFixedDelay(
-            server.index::update, UPDATE_MS, UPDATE_MS, TimeUnit.MILLISECONDS);
+            server.index::update, UPDATE_INTERVAL_MS, UPDATE_INTERVAL_MS, TimeUnit.MILLISECONDS);
     LOG.info(
         "serving DNS for {} on {}",
         String.join(".", settings.domain()),
@@ -141,20 +141,22 @@ public final class DnsServer implements AutoCloseable {
     ResponseRateLimiter rateLimiter =
         new ResponseRateLimiter(settings.rateLimit(), random.nextLong(), System.nanoTime());
     for (int attempt = 1; ; attempt++) {
-      Channel tcp = awaitBound(tcp(responder, connections).bind(address));
+      Channel tcp = awaitBound(tcpBootstrap(responder, connections).bind(address));
       int port = ((InetSocketAddress) tcp.localAddress()).getPort();
       ChannelFuture udp =
-          udp(responder, rateLimiter)
+          udpBootstrap(responder, rateLimiter)
               .channel(NioDatagramChannel.class)
               .bind(address.getAddress(), port);
       if (udp.awaitUninterruptibly().isSuccess()
           || address.getPort() != 0
-          || attempt == ANY_PORT_ATTEMPTS) {
+          || attempt == MAX_EPHEMERAL_PORT_ATTEMPTS) {
         Channel socket = awaitBound(udp);
         if (address.getAddress().isAnyLocalAddress()) {
           AddressSockets sockets =
               new AddressSockets(
-                  socket, () -> udp(responder, rateLimiter), AddressSockets::hostAddresses);
+                  socket,
+                  () -> udpBootstrap(responder, rateLimiter),
+                  AddressSockets::hostAddresses);
           loop.submit(sockets::start).syncUninterruptibly();
         }
         address = new InetSocketAddress(address.getAddress(), port);
@@ -173,7 +175,7 @@ public final class DnsServer implements AutoCloseable {
     return binding.channel();
   }
 
-  private ServerBootstrap tcp(Responder responder, TcpConnections connections) {
+  private ServerBootstrap tcpBootstrap(Responder responder, TcpConnections connections) {
     ServerBootstrap bootstrap = new ServerBootstrap();
     TcpKeepalive.enableForNio(bootstrap::childOption);
     return bootstrap
@@ -192,7 +194,7 @@ public final class DnsServer implements AutoCloseable {
             });
   }
 
-  private Bootstrap udp(Responder responder, ResponseRateLimiter rateLimiter) {
+  private Bootstrap udpBootstrap(Responder responder, ResponseRateLimiter rateLimiter) {
     return new Bootstrap()
         .group(loop)
         .option(ChannelOption.SO_RCVBUF, UDP_BUFFER_BYTES)

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class EndpointRecords {
 
   /** The parent label of the hex-encoded address names, as in {@code <address in hex>.addr}. */
-  static final String ADDRESSES = "addr";
+  static final String ADDRESS_LABEL = "addr";
 
   /** Priority, weight and port precede the target in an SRV record. */
   private static final int SRV_TARGET_OFFSET = 6;
@@ -53,7 +53,7 @@ final class EndpointRecords {
    * For each SRV record, the index of its target's address, counting the IPv4 records first and
    * then the IPv6 records.
    */
-  private final int[] targets;
+  private final int[] targetAddressIndexes;
 
   /**
    * Encodes the records. Duplicates are merged, and their weights summed.
@@ -74,7 +74,7 @@ final class EndpointRecords {
       if (key != null) {
         (key.remaining() == 4 ? v4 : v6).merge(key, weight, Long::sum);
       }
-      byte[] name = address == null ? hostName(endpoint.host()) : nameOf(address, domain);
+      byte[] name = address == null ? encodeHostName(endpoint.host()) : nameOf(address, domain);
       if (name != null && endpoint.port() > 0) {
         Target target =
             new Target(ByteBuffer.wrap(name), endpoint.port(), endpoint.priority(), key);
@@ -87,7 +87,7 @@ final class EndpointRecords {
     this.ipv4 = new RecordSet(Wire.A, v4);
     this.ipv6 = new RecordSet(Wire.AAAA, v6);
     this.srvRecords = new RecordSet(Wire.SRV, encode(weights));
-    this.targets =
+    this.targetAddressIndexes =
         weights.keySet().stream()
             .mapToInt(target -> addressIndexes.getOrDefault(target.address(), NO_ADDRESS))
             .toArray();
@@ -98,7 +98,7 @@ final class EndpointRecords {
     return ipv4.sizeBytes()
         + ipv6.sizeBytes()
         + srvRecords.sizeBytes()
-        + (long) Integer.BYTES * targets.length;
+        + (long) Integer.BYTES * targetAddressIndexes.length;
   }
 
   /** What an SRV record points to. */
@@ -135,19 +135,20 @@ final class EndpointRecords {
   }
 
   private static byte[] nameOf(byte[] address, List<String> domain) {
-    List<String> labels = new ArrayList<>(List.of(HexFormat.of().formatHex(address), ADDRESSES));
+    List<String> labels =
+        new ArrayList<>(List.of(HexFormat.of().formatHex(address), ADDRESS_LABEL));
     labels.addAll(domain);
-    return Wire.name(labels);
+    return Wire.encodeName(labels);
   }
 
   /** Encodes a host name in wire format, or returns null if it is invalid. */
-  private static byte @Nullable [] hostName(String host) {
+  private static byte @Nullable [] encodeHostName(String host) {
     String relative = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
     List<String> labels = List.of(relative.toLowerCase(Locale.ROOT).split("\\.", -1));
     boolean valid =
         relative.length() + 2 <= Wire.MAX_NAME_BYTES
             && labels.stream().allMatch(label -> HOST_LABEL.matcher(label).matches());
-    return valid ? Wire.name(labels) : null;
+    return valid ? Wire.encodeName(labels) : null;
   }
 
   /**
@@ -169,7 +170,7 @@ final class EndpointRecords {
     int[] nameOffsets = new int[count];
     for (int position = 0; position < count; position++) {
       int record = srvRecords.draw(position, random);
-      addresses[position] = targets[record];
+      addresses[position] = targetAddressIndexes[record];
       nameOffsets[position] = out.nextDataOffset() + SRV_TARGET_OFFSET;
       if (!srvRecords.write(record, Section.ANSWER, Wire.HEADER_BYTES, out)) {
         return;

@@ -38,7 +38,7 @@ public final class LabelFile implements AutoCloseable {
           "(\\S+) (\\p{XDigit}{8}(?:-\\p{XDigit}{4}){4}\\p{XDigit}{8}) (firm|provisional)");
 
   /** Changes within this interval are saved in one write. */
-  private static final long DELAY_MS = 100;
+  private static final long SAVE_DELAY_MS = 100;
 
   private static final long RETRY_MS = 10_000;
   private static final long IDLE_SECONDS = 10;
@@ -51,7 +51,7 @@ public final class LabelFile implements AutoCloseable {
   private final AtomicBoolean unsaved = new AtomicBoolean();
   private final Path file;
   private final FileReplacer replacer;
-  private final ScheduledThreadPoolExecutor thread;
+  private final ScheduledThreadPoolExecutor executor;
 
   /**
    * Loads the claims from the file, if it exists. Blocks.
@@ -62,12 +62,12 @@ public final class LabelFile implements AutoCloseable {
     this.file = file;
     this.replacer = replacer;
     read();
-    this.thread =
+    this.executor =
         new ScheduledThreadPoolExecutor(
             1, task -> Threads.daemon(threadName, task), new ThreadPoolExecutor.DiscardPolicy());
-    thread.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
-    thread.allowCoreThreadTimeOut(true);
-    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    executor.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+    executor.allowCoreThreadTimeOut(true);
+    executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   private void read() {
@@ -101,17 +101,17 @@ public final class LabelFile implements AutoCloseable {
 
   void put(String label, Claim claim) {
     claims.put(label, claim);
-    saveAfter(DELAY_MS);
+    saveAfter(SAVE_DELAY_MS);
   }
 
   void removeAllOf(Set<UUID> owners) {
     claims.values().removeIf(claim -> owners.contains(claim.owner()));
-    saveAfter(DELAY_MS);
+    saveAfter(SAVE_DELAY_MS);
   }
 
   private void saveAfter(long delayMs) {
     if (unsaved.compareAndSet(false, true)) {
-      var unused = thread.schedule(this::save, delayMs, TimeUnit.MILLISECONDS);
+      var unused = executor.schedule(this::save, delayMs, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -135,9 +135,9 @@ public final class LabelFile implements AutoCloseable {
   /** Saves any pending changes. Blocks. */
   @Override
   public void close() {
-    thread.shutdown();
+    executor.shutdown();
     try {
-      if (thread.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+      if (executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         save();
       }
     } catch (InterruptedException e) {

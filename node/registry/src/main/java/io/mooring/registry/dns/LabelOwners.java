@@ -46,7 +46,7 @@ final class LabelOwners {
   private final Set<UUID> absent = new LinkedHashSet<>();
 
   /** For each label, the number of present services that map to it. */
-  private final Map<String, Integer> candidates = new HashMap<>();
+  private final Map<String, Integer> candidateCounts = new HashMap<>();
 
   private int collisions;
 
@@ -62,7 +62,7 @@ final class LabelOwners {
     this.meter = meter;
     Set<String> labels = new HashSet<>();
     for (String text : owners) {
-      ServiceName name = configured(text);
+      ServiceName name = parseOwner(text);
       String label = DnsLabels.allOf(name).get(0);
       if (configured.add(idOf(name)) && !labels.add(label)) {
         throw new StartupException("dns-label-owners: two services map to the same label " + label);
@@ -75,7 +75,7 @@ final class LabelOwners {
     absent.addAll(claims.owners());
   }
 
-  private static ServiceName configured(String text) {
+  private static ServiceName parseOwner(String text) {
     Namespace namespace = Namespace.ofKey(text);
     return new ServiceName(
         namespace, namespace.isDefault() ? text : text.substring(namespace.root().length() + 1));
@@ -103,7 +103,7 @@ final class LabelOwners {
       if (earlier == null || (firm && !earlier.firm())) {
         claims.put(label, new Claim(id, firm));
       }
-      count(label, 1);
+      adjustCandidateCount(label, 1);
       if (earlier != null && !earlier.owner().equals(id)) {
         // Log labels rather than names, which could be used to forge log lines.
         LOG.warn(
@@ -120,13 +120,13 @@ final class LabelOwners {
     UUID id = idOf(name);
     present.remove(id);
     absent.add(id);
-    DnsLabels.allOf(name).forEach(label -> count(label, -1));
+    DnsLabels.allOf(name).forEach(label -> adjustCandidateCount(label, -1));
   }
 
-  private void count(String label, int change) {
-    int before = candidates.getOrDefault(label, 0);
+  private void adjustCandidateCount(String label, int change) {
+    int before = candidateCounts.getOrDefault(label, 0);
     int after = before + change;
-    candidates.compute(label, (same, old) -> after == 0 ? null : after);
+    candidateCounts.compute(label, (same, old) -> after == 0 ? null : after);
     collisions += (after > 1 ? 1 : 0) - (before > 1 ? 1 : 0);
     meter.collisions = collisions;
   }
@@ -139,7 +139,7 @@ final class LabelOwners {
     Claim claim = claims.get(label);
     ServiceName name = claim == null ? null : present.get(claim.owner());
     if (claim != null && name != null && !claim.firm()) {
-      if (candidates.getOrDefault(label, 0) > 1) {
+      if (candidateCounts.getOrDefault(label, 0) > 1) {
         return null;
       }
       claims.put(label, new Claim(claim.owner(), true));

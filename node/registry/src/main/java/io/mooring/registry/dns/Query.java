@@ -37,7 +37,7 @@ final class Query {
   int ednsFlags;
 
   /** The largest datagram that the client accepts. */
-  int udpBytes = Wire.MIN_UDP_BYTES;
+  int maxUdpBytes = Wire.MIN_UDP_BYTES;
 
   private Query() {}
 
@@ -140,7 +140,7 @@ final class Query {
     ByteBuf data = in.readSlice(length);
     if (recordType == Wire.OPT) {
       wellFormed &= additional && root && !hasEdns() && skipOptions(data);
-      udpBytes = Math.max(Wire.MIN_UDP_BYTES, size);
+      maxUdpBytes = Math.max(Wire.MIN_UDP_BYTES, size);
       ednsVersion = (ttl >>> 16) & 0xFF;
       ednsFlags = ttl & 0xFFFF;
     }

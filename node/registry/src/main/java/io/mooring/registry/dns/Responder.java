@@ -32,11 +32,11 @@ final class Responder {
     this.meter = meter;
   }
 
-  ByteBuffer overUdp(Query query) {
-    return respond(query, Math.min(query.udpBytes, maxUdpBytes));
+  ByteBuffer respondOverUdp(Query query) {
+    return respond(query, Math.min(query.maxUdpBytes, maxUdpBytes));
   }
 
-  ByteBuffer overTcp(Query query) {
+  ByteBuffer respondOverTcp(Query query) {
     return respond(query, Wire.MAX_TCP_BYTES);
   }
 
@@ -61,7 +61,7 @@ final class Responder {
       out.begin(query, maxBytes);
       rcode = Rcode.SERVFAIL;
     }
-    meter.responded(rcode);
+    meter.recordResponse(rcode);
     if (out.isTruncated()) {
       meter.truncated.increment();
     }

@@ -26,7 +26,7 @@ final class ResponseWriter {
   }
 
   /** The size of a record without its data: name pointer, type, class, TTL and data length. */
-  private static final int RECORD_BYTES = 12;
+  private static final int RECORD_HEADER_BYTES = 12;
 
   private static final int OPT_BYTES = 11;
   private static final int FLAGS_OFFSET = 2;
@@ -61,10 +61,10 @@ final class ResponseWriter {
     capacity = maxBytes - (query.hasEdns() ? OPT_BYTES : 0);
     overTcp = maxBytes == Wire.MAX_TCP_BYTES;
     truncated = false;
-    boolean question = query.name.length > 0;
+    boolean hasQuestion = query.name.length > 0;
     out.clear().putShort((short) query.id).putShort((short) 0);
-    out.putShort((short) (question ? 1 : 0)).putShort((short) 0).putInt(0);
-    if (question) {
+    out.putShort((short) (hasQuestion ? 1 : 0)).putShort((short) 0).putInt(0);
+    if (hasQuestion) {
       out.put(query.name).putShort((short) query.type).putShort((short) query.recordClass);
     }
   }
@@ -79,7 +79,7 @@ final class ResponseWriter {
 
   /** Returns the offset at which the next record's data will start. */
   int nextDataOffset() {
-    return out.position() + RECORD_BYTES;
+    return out.position() + RECORD_HEADER_BYTES;
   }
 
   /**
@@ -96,7 +96,7 @@ final class ResponseWriter {
     }
     out.putInt((Wire.POINTER | nameOffset) << 16 | type).putShort((short) Wire.CLASS_IN);
     out.putInt(ttlSeconds).putShort((short) length).put(data, from, length);
-    count(section, 1);
+    addToRecordCount(section, 1);
     return true;
   }
 
@@ -107,7 +107,7 @@ final class ResponseWriter {
 
   /** Returns how many more records with {@code length} bytes of data will fit. */
   int capacityFor(int length) {
-    return (capacity - out.position()) / (RECORD_BYTES + length);
+    return (capacity - out.position()) / (RECORD_HEADER_BYTES + length);
   }
 
   /**
@@ -125,20 +125,20 @@ final class ResponseWriter {
     int tail = ttlSeconds << 16 | length;
     byte[] bytes = out.array();
     int at = out.position();
-    for (int i = 0; i < count; i++, at += RECORD_BYTES + length) {
+    for (int i = 0; i < count; i++, at += RECORD_HEADER_BYTES + length) {
       LONG.set(bytes, at, head);
       INT.set(bytes, at + Long.BYTES, tail);
       if (length == Integer.BYTES) {
-        INT.set(bytes, at + RECORD_BYTES, (int) INT.get(addresses, order[i] * length));
+        INT.set(bytes, at + RECORD_HEADER_BYTES, (int) INT.get(addresses, order[i] * length));
       } else {
-        System.arraycopy(addresses, order[i] * length, bytes, at + RECORD_BYTES, length);
+        System.arraycopy(addresses, order[i] * length, bytes, at + RECORD_HEADER_BYTES, length);
       }
     }
     out.position(at);
-    count(Section.ANSWER, count);
+    addToRecordCount(Section.ANSWER, count);
   }
 
-  private void count(Section section, int records) {
+  private void addToRecordCount(Section section, int records) {
     out.putShort(section.countOffset, (short) (out.getShort(section.countOffset) + records));
   }
 
@@ -170,7 +170,7 @@ final class ResponseWriter {
       out.put((byte) 0).putShort((short) Wire.OPT).putShort((short) maxUdpBytes);
       out.putInt((rcode.number >> 4) << 24 | (query.ednsFlags & Wire.DNSSEC_OK));
       out.putShort((short) 0);
-      count(Section.ADDITIONAL, 1);
+      addToRecordCount(Section.ADDITIONAL, 1);
     }
     return out.flip();
   }

@@ -154,7 +154,7 @@ final class ServiceIndex {
           }
 
           @Override
-          public void changed(Change change) {
+          public void applyChange(Change change) {
             if (served.includes(change.before()) || served.includes(change.after())) {
               changed.add(change.service());
             }
@@ -177,18 +177,19 @@ final class ServiceIndex {
    * and therefore yields the label.
    */
   private List<ServiceName> servedNames(CatalogueView view) {
-    Map<ServiceName, Long> oldestKeys = new HashMap<>();
+    Map<ServiceName, Long> oldestRevisions = new HashMap<>();
     for (var services = view.services().cursor(); services.next(); ) {
       for (var instances = services.value().instances().cursor(); instances.next(); ) {
         if (served.includes(instances.value())) {
-          oldestKeys.merge(services.value().fullName(), instances.value().modRevision(), Math::min);
+          oldestRevisions.merge(
+              services.value().fullName(), instances.value().modRevision(), Math::min);
         }
       }
     }
-    List<ServiceName> all = new ArrayList<>(oldestKeys.keySet());
+    List<ServiceName> all = new ArrayList<>(oldestRevisions.keySet());
     all.sort(
         Comparator.comparing((ServiceName it) -> DnsLabels.isAlreadyLabel(it.name()))
-            .thenComparing(oldestKeys::get));
+            .thenComparing(oldestRevisions::get));
     return all;
   }
 }

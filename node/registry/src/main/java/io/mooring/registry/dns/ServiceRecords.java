@@ -92,7 +92,8 @@ final class ServiceRecords {
     if (main == null) {
       main =
           new EndpointRecords(
-              instances(current).stream().map(ServiceRecords::mainOf).toList(), domain);
+              sampleUpInstances(current).stream().map(ServiceRecords::mainDestinationOf).toList(),
+              domain);
     }
     return main;
   }
@@ -132,7 +133,7 @@ final class ServiceRecords {
 
   private @Nullable EndpointRecords findWithScheme(Service current, String scheme) {
     List<Destination> found = new ArrayList<>();
-    for (Instance instance : instances(current)) {
+    for (Instance instance : sampleUpInstances(current)) {
       for (Endpoint endpoint : instance.endpoints()) {
         if (!scheme.isEmpty() && endpoint.scheme().equals(scheme)) {
           found.add(destination(instance, endpoint.ip(), endpoint.host(), endpoint.port()));
@@ -145,9 +146,9 @@ final class ServiceRecords {
 
   private @Nullable EndpointRecords findWithTag(Service current, String tag) {
     List<Destination> found = new ArrayList<>();
-    for (Instance instance : instances(current)) {
+    for (Instance instance : sampleUpInstances(current)) {
       if (tags(instance).anyMatch(tag::equals)) {
-        found.add(mainOf(instance));
+        found.add(mainDestinationOf(instance));
       }
     }
     return found.isEmpty() ? null : new EndpointRecords(found, domain);
@@ -159,7 +160,7 @@ final class ServiceRecords {
    */
   private @Nullable EndpointRecords findTagEndingIn(Service current, String suffix) {
     boolean found =
-        instances(current).stream()
+        sampleUpInstances(current).stream()
             .anyMatch(instance -> tags(instance).anyMatch(tag -> tag.endsWith(suffix)));
     return found || sampled ? new EndpointRecords(List.of(), domain) : null;
   }
@@ -203,7 +204,7 @@ final class ServiceRecords {
     return schemes;
   }
 
-  private static Destination mainOf(Instance instance) {
+  private static Destination mainDestinationOf(Instance instance) {
     String host = instance.ip() == null ? instance.endpoint().host() : "";
     return destination(instance, instance.ip(), host, instance.port());
   }
@@ -217,7 +218,7 @@ final class ServiceRecords {
    * Returns the instances that are up. If there are more than any response can hold, returns a
    * sample, which bounds how long a change to a very large service can delay other queries.
    */
-  private List<Instance> instances(Service current) {
+  private List<Instance> sampleUpInstances(Service current) {
     List<List<Instance>> instancesByRange = served.upInstances(current);
     int step =
         (instancesByRange.stream().mapToInt(List::size).sum() - 1) / Limits.DNS_INSTANCES + 1;

@@ -36,7 +36,7 @@ final class TcpConnections {
           byLastUse.size() < Limits.DNS_CONNECTIONS && memory.requestCapacity(CONNECTION_BYTES);
       if (!fits && !byLastUse.isEmpty()) {
         Channel idlest = byLastUse.iterator().next();
-        closed(idlest);
+        onClosed(idlest);
         idlest.close();
       }
       memory.acquire(CONNECTION_BYTES);
@@ -45,7 +45,7 @@ final class TcpConnections {
     meter.connections = byLastUse.size();
   }
 
-  void closed(Channel channel) {
+  void onClosed(Channel channel) {
     if (byLastUse.remove(channel)) {
       memory.release(CONNECTION_BYTES);
     }

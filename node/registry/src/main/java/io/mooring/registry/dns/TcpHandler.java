@@ -86,7 +86,7 @@ final class TcpHandler extends ChannelInboundHandlerAdapter {
         context.flush().close();
         return;
       }
-      ByteBuffer response = responder.overTcp(query);
+      ByteBuffer response = responder.respondOverTcp(query);
       ByteBuf frame = context.alloc().ioBuffer(LENGTH_BYTES + response.remaining());
       context.write(frame.writeShort(response.remaining()).writeBytes(response));
       markActive(channel);
@@ -120,7 +120,7 @@ final class TcpHandler extends ChannelInboundHandlerAdapter {
   @Override
   public void channelInactive(ChannelHandlerContext context) {
     cancelTimeout();
-    connections.closed(context.channel());
+    connections.onClosed(context.channel());
   }
 
   @Override

@@ -41,7 +41,7 @@ final class UdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
     } else if (!context.channel().isWritable()) {
       meter.overloaded.increment();
     } else if (rateLimiter.tryAcquire(client.getAddress(), System.nanoTime())) {
-      send(context, responder.overUdp(query), client);
+      send(context, responder.respondOverUdp(query), client);
     } else {
       meter.rateLimited.increment();
       // Redirect half of the excess queries to TCP, so that the real owner of a spoofed address can

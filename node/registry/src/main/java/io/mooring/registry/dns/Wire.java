@@ -50,7 +50,7 @@ final class Wire {
   private Wire() {}
 
   /** Encodes a name without compression. The labels must be ASCII and of valid length. */
-  static byte[] name(List<String> labels) {
+  static byte[] encodeName(List<String> labels) {
     ByteArrayOutputStream name = new ByteArrayOutputStream();
     for (String label : labels) {
       name.write(label.length());

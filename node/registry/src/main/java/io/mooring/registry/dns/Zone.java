@@ -34,8 +34,8 @@ import java.util.random.RandomGenerator;
  */
 final class Zone {
 
-  private static final String SERVICES = "service";
-  private static final String TCP = "_tcp";
+  private static final String SERVICE_LABEL = "service";
+  private static final String TCP_LABEL = "_tcp";
   private static final String NS_LABEL = "ns";
 
   /** These SOA timers matter only to secondary servers, and there are none. */
@@ -75,7 +75,9 @@ final class Zone {
     String namespaceLabels = namespace.isDefault() ? "" : "." + namespace.name() + "." + NS_LABEL;
     return index
         .labelOf(service)
-        .map(label -> label + "." + SERVICES + namespaceLabels + "." + String.join(".", domain));
+        .map(
+            label ->
+                label + "." + SERVICE_LABEL + namespaceLabels + "." + String.join(".", domain));
   }
 
   boolean contains(Query query) {
@@ -91,7 +93,7 @@ final class Zone {
     if (rcode != Rcode.SERVFAIL && !out.hasAnswers() && !out.isTruncated()) {
       // The SOA record tells resolvers how long to cache the negative response (RFC 2308).
       int apex = query.offsetOfLabel(name.size());
-      out.add(Section.AUTHORITY, apex, Wire.SOA, soa(apex));
+      out.add(Section.AUTHORITY, apex, Wire.SOA, encodeSoa(apex));
     }
     return rcode;
   }
@@ -99,14 +101,14 @@ final class Zone {
   private Rcode resolveApex(int type, ResponseWriter out) {
     int apex = Wire.HEADER_BYTES;
     if (type == Wire.SOA || type == Wire.ANY) {
-      out.add(Section.ANSWER, apex, Wire.SOA, soa(apex));
+      out.add(Section.ANSWER, apex, Wire.SOA, encodeSoa(apex));
     } else if (type == Wire.NS) {
       out.add(Section.ANSWER, apex, Wire.NS, encodeChildName(NS_LABEL, apex));
     }
     return Rcode.NOERROR;
   }
 
-  private byte[] soa(int apex) {
+  private byte[] encodeSoa(int apex) {
     byte[] primary = encodeChildName(NS_LABEL, apex);
     byte[] mailbox = encodeChildName("hostmaster", apex);
     return ByteBuffer.allocate(primary.length + mailbox.length + 5 * Integer.BYTES)
@@ -122,7 +124,7 @@ final class Zone {
 
   /** Encodes a name that consists of one label followed by a pointer to its parent. */
   private static byte[] encodeChildName(String label, int parentOffset) {
-    byte[] encodedLabel = Wire.name(List.of(label));
+    byte[] encodedLabel = Wire.encodeName(List.of(label));
     return ByteBuffer.allocate(encodedLabel.length + 1)
         .put(encodedLabel, 0, encodedLabel.length - 1)
         .putShort((short) (Wire.POINTER | parentOffset))
@@ -135,13 +137,13 @@ final class Zone {
     if (top.equals(datacenter) && rest.isEmpty()) {
       return Rcode.NOERROR;
     }
-    if (top.equals(datacenter) && rest.get(rest.size() - 1).equals(SERVICES)) {
+    if (top.equals(datacenter) && rest.get(rest.size() - 1).equals(SERVICE_LABEL)) {
       return resolveSubdomain(rest, type, out);
     }
-    if (top.equals(SERVICES)) {
+    if (top.equals(SERVICE_LABEL)) {
       return rest.isEmpty() ? Rcode.NOERROR : resolveService(Namespace.DEFAULT, rest, type, out);
     }
-    if (top.equals(EndpointRecords.ADDRESSES) && rest.size() <= 1) {
+    if (top.equals(EndpointRecords.ADDRESS_LABEL) && rest.size() <= 1) {
       return rest.isEmpty() ? Rcode.NOERROR : resolveAddress(rest.get(0), type, out);
     }
     if (top.equals(NS_LABEL) && rest.isEmpty()) {
@@ -155,7 +157,7 @@ final class Zone {
   private Rcode resolveInNamespace(List<String> name, int type, ResponseWriter out) {
     int size = name.size();
     if (!Namespace.isValidName(name.get(size - 1))
-        || (size > 1 && !name.get(size - 2).equals(SERVICES))) {
+        || (size > 1 && !name.get(size - 2).equals(SERVICE_LABEL))) {
       return Rcode.NXDOMAIN;
     }
     return size <= 2
@@ -198,20 +200,20 @@ final class Zone {
     int size = name.size();
     String first = name.get(0);
     String last = name.get(size - 1);
-    if (size == 1 && last.equals(TCP)) {
+    if (size == 1 && last.equals(TCP_LABEL)) {
       return Rcode.NOERROR;
     }
     boolean plain = size == 1;
-    boolean underscored = size == 2 && last.equals(TCP) && first.startsWith("_");
-    boolean isSchemeParent = size == 2 && !underscored && first.equals(TCP);
-    boolean scheme = size == 3 && name.get(1).equals(TCP) && first.startsWith("_");
-    if (!plain && !underscored && !isSchemeParent && !scheme) {
+    boolean underscored = size == 2 && last.equals(TCP_LABEL) && first.startsWith("_");
+    boolean isSchemeParent = size == 2 && !underscored && first.equals(TCP_LABEL);
+    boolean hasScheme = size == 3 && name.get(1).equals(TCP_LABEL) && first.startsWith("_");
+    if (!plain && !underscored && !isSchemeParent && !hasScheme) {
       return resolveTagged(namespace, name, type, out);
     }
     CatalogueView view = index.view();
     Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
     EndpointRecords records =
-        service == null ? null : index.records(service, scheme ? first.substring(1) : null);
+        service == null ? null : index.records(service, hasScheme ? first.substring(1) : null);
     if (records == null) {
       return notFoundCode(view, namespace);
     }

@@ -242,12 +242,12 @@ public class Fields {
     if (value == null) {
       return defaultValue;
     }
-    boolean digits = mayBeNumber(value) && isDigits(value.toString());
-    long number = digits ? Long.parseLong(value.toString()) : -1;
+    boolean allDigits = mayBeNumber(value) && isDigits(value.toString());
+    long number = allDigits ? Long.parseLong(value.toString()) : -1;
     if (number >= min && number <= max) {
       return number;
     }
-    boolean isInteger = digits || value instanceof Integer || value instanceof Long;
+    boolean isInteger = allDigits || value instanceof Integer || value instanceof Long;
     String range = max == Long.MAX_VALUE ? "of at least " + min : "from " + min + " to " + max;
     reject(
         isInteger ? FieldError.Kind.RANGE : FieldError.Kind.TYPE,

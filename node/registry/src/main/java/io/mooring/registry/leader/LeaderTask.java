@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link Duty} while this member is responsible for it.
+ * Runs a {@link Job} while this member is responsible for it.
  *
  * <pre>
  *                becomes responsible: start()
@@ -26,10 +26,10 @@ public final class LeaderTask {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTask.class);
 
   /** Used in place of the Raft term while this member is not responsible. */
-  public static final long STANDING_BY = 0;
+  public static final long NOT_RESPONSIBLE = 0;
 
   /** Work that one member does for the cluster. All methods run on the task's event loop. */
-  public interface Duty {
+  public interface Job {
 
     /**
      * Called when this member becomes responsible, and again in each new Raft term. Another member
@@ -58,9 +58,9 @@ public final class LeaderTask {
   private final Loop loop;
   private final LongSupplier term;
   private final LongSupplier periodNs;
-  private final Duty duty;
+  private final Job job;
 
-  private long servedTerm = STANDING_BY;
+  private long runningTerm = NOT_RESPONSIBLE;
   private Loop.@Nullable Timer timer;
   private boolean ticking;
   private boolean closed;
@@ -69,15 +69,15 @@ public final class LeaderTask {
    * Creates a task that is idle until it is first {@linkplain #wake woken}.
    *
    * @param term supplies the Raft term while this member is responsible, and otherwise {@link
-   *     #STANDING_BY}
+   *     #NOT_RESPONSIBLE}
    * @param periodNs evaluated after each responsibility check. Tasks with the same period share an
    *     event loop wakeup.
    */
-  public LeaderTask(Loop loop, LongSupplier term, LongSupplier periodNs, Duty duty) {
+  public LeaderTask(Loop loop, LongSupplier term, LongSupplier periodNs, Job job) {
     this.loop = loop;
     this.term = term;
     this.periodNs = periodNs;
-    this.duty = duty;
+    this.job = job;
   }
 
   /** Checks immediately whether this member is responsible, and ticks if so. */
@@ -87,7 +87,7 @@ public final class LeaderTask {
     }
     try {
       switchTerm(term.getAsLong());
-      if (isOnDuty() && !ticking) {
+      if (isRunning() && !ticking) {
         tick();
       }
     } finally {
@@ -96,42 +96,42 @@ public final class LeaderTask {
   }
 
   /** Returns whether the job has been started and not yet stopped. */
-  public boolean isOnDuty() {
-    return servedTerm != STANDING_BY;
+  public boolean isRunning() {
+    return runningTerm != NOT_RESPONSIBLE;
   }
 
   /** Stops the job permanently. */
   public void close() {
     closed = true;
     cancelTimer();
-    switchTerm(STANDING_BY);
+    switchTerm(NOT_RESPONSIBLE);
   }
 
   private void switchTerm(long newTerm) {
-    if (newTerm == servedTerm) {
+    if (newTerm == runningTerm) {
       return;
     }
-    if (isOnDuty()) {
-      servedTerm = STANDING_BY;
-      duty.stop();
+    if (isRunning()) {
+      runningTerm = NOT_RESPONSIBLE;
+      job.stop();
     }
-    servedTerm = newTerm;
-    if (isOnDuty()) {
-      duty.start();
+    runningTerm = newTerm;
+    if (isRunning()) {
+      job.start();
     }
   }
 
   private void tick() {
     ticking = true;
-    Future.succeededFuture(duty)
-        .compose(Duty::tick)
+    Future.succeededFuture(job)
+        .compose(Job::tick)
         .onFailure(cause -> LOG.debug("a leader task failed; retrying", cause))
         .onComplete(done -> ticking = false);
   }
 
   private void scheduleNextCheck() {
     cancelTimer();
-    if (!closed && !duty.isIdle()) {
+    if (!closed && !job.isIdle()) {
       timer = loop.alignedTimer(periodNs.getAsLong(), this::wake);
     }
   }

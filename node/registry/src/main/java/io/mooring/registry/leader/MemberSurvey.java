@@ -42,7 +42,7 @@ public final class MemberSurvey {
       long memberId,
       Consensus consensus,
       MemberLinks links,
-      TaskAssignment duties,
+      TaskAssignment assignment,
       Supplier<PeerQueries> peerQueries) {}
 
   /**
@@ -50,9 +50,9 @@ public final class MemberSurvey {
    *
    * @param difference how that member differs, phrased to follow its name in a sentence; empty if
    *     it does not
-   * @param definite false if the member did not respond, in which case it is queried again
+   * @param responded false if the member did not respond, in which case it is queried again
    */
-  private record Response(Set<String> duties, String difference, boolean definite) {}
+  private record Response(Set<String> jobs, String difference, boolean responded) {}
 
   /** The survey's state for one connection to another member. */
   private static final class PeerState {
@@ -108,7 +108,7 @@ public final class MemberSurvey {
         "settings",
         settings.toJson(),
         "duties",
-        new JsonArray(List.copyOf(cluster.duties.offered())));
+        new JsonArray(List.copyOf(cluster.assignment.offered())));
   }
 
   /** Queries the newly connected members. Completes when they have all responded or failed. */
@@ -136,7 +136,7 @@ public final class MemberSurvey {
         continue;
       }
       PeerState other = others.computeIfAbsent(id, any -> new PeerState(loop.nowNs()));
-      if (other.query.isComplete() && (other.response == null || !other.response.definite)) {
+      if (other.query.isComplete() && (other.response == null || !other.response.responded)) {
         other.query = query(id, other);
         awaitedQueries.add(other.query);
       } else if (other.response == null) {
@@ -172,19 +172,19 @@ public final class MemberSurvey {
   }
 
   private void publish() {
-    Map<Long, Set<String>> duties = new HashMap<>();
+    Map<Long, Set<String>> jobsByMember = new HashMap<>();
     StringBuilder differences = new StringBuilder();
     for (Member member : cluster.consensus.view().members().list()) {
       PeerState other = others.get(member.getID());
       Response response = other == null ? null : other.response;
       if (response != null) {
-        duties.put(member.getID(), response.duties);
+        jobsByMember.put(member.getID(), response.jobs);
         if (!response.difference.isEmpty()) {
           differences.append("Member %s %s. ".formatted(nameOf(member), response.difference));
         }
       }
     }
-    cluster.duties.update(duties);
+    cluster.assignment.update(jobsByMember);
     if (differences.isEmpty()) {
       warning.clear();
     } else {

@@ -33,7 +33,7 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
    * The prefix of the compatibility APIs' listener flags. These are reported only while the
    * listener is enabled, so a missing one counts as a difference.
    */
-  private static final String LISTENER = "listen-";
+  private static final String LISTENER_FLAG_PREFIX = "listen-";
 
   public static RegistrySettings of(NodeConfig config) {
     CatalogueSettings catalogue = config.catalogue();
@@ -43,16 +43,16 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
     values.put("catalogue-max-bytes", Long.toString(catalogue.maxBytes()));
     values.put(
         "catalogue-prefixes",
-        sorted(catalogue.sources().stream().map(it -> it.layout().text() + "=" + it.prefix())));
+        joinSorted(catalogue.sources().stream().map(it -> it.layout().text() + "=" + it.prefix())));
     values.put(
         "health-check-networks",
-        sorted(
+        joinSorted(
             catalogue.probedNetworks().stream()
                 .map(it -> it.address().getHostAddress() + "/" + it.prefixBits())));
     values.put("lease-expiry-guard", Integer.toString(limits.leaseExpiryGuard()));
     values.put(
         "lease-expiry-guard-prefixes",
-        sorted(limits.guardedPrefixes().stream().map(GuardedPrefix::text)));
+        joinSorted(limits.guardedPrefixes().stream().map(GuardedPrefix::text)));
     config.dialects().forEach(dialect -> addDialect(values, dialect));
     boolean servesDns = config.dns().listen() != null;
     if (servesDns) {
@@ -70,7 +70,7 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
   }
 
   private static void addDialect(Map<String, String> values, DialectSettings dialect) {
-    values.put(LISTENER + dialect.name(), "on"); // the address differs on each member
+    values.put(LISTENER_FLAG_PREFIX + dialect.name(), "on"); // the address differs on each member
     values.put(dialect.name() + "-namespace", dialect.namespace());
     dialect.options().forEach((option, value) -> values.put(dialect.name() + "-" + option, value));
   }
@@ -79,11 +79,11 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
   private static void addDns(Map<String, String> values, DnsSettings dns) {
     values.put("dns-domain", String.join(".", dns.domain()));
     values.put("dns-datacenter", dns.datacenter());
-    values.put("dns-prefixes", sorted(dns.prefixes().stream()));
-    values.put("dns-label-owners", sorted(dns.labelOwners().stream()));
+    values.put("dns-prefixes", joinSorted(dns.prefixes().stream()));
+    values.put("dns-label-owners", joinSorted(dns.labelOwners().stream()));
   }
 
-  private static String sorted(Stream<String> entries) {
+  private static String joinSorted(Stream<String> entries) {
     return entries.sorted().distinct().collect(Collectors.joining(","));
   }
 
@@ -98,7 +98,8 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
     flags.removeIf(
         flag -> {
           boolean comparable =
-              flag.startsWith(LISTENER) || (digests.containsKey(flag) && others.containsKey(flag));
+              flag.startsWith(LISTENER_FLAG_PREFIX)
+                  || (digests.containsKey(flag) && others.containsKey(flag));
           return !comparable || Objects.equals(digests.get(flag), others.get(flag));
         });
     return flags;

@@ -31,8 +31,8 @@ public final class TaskAssignment {
   }
 
   /** Declares that this member can perform a job. Call this during startup. */
-  public void offer(String duty) {
-    offered.add(duty);
+  public void offer(String job) {
+    offered.add(job);
   }
 
   Set<String> offered() {
@@ -51,22 +51,22 @@ public final class TaskAssignment {
 
   /**
    * Returns the Raft term if this member is responsible for the job, and otherwise {@link
-   * LeaderTask#STANDING_BY}.
+   * LeaderTask#NOT_RESPONSIBLE}.
    */
-  public long termIfResponsible(String duty) {
+  public long termIfResponsible(String job) {
     RaftStatus raftStatus = status.get();
     boolean responsible =
-        raftStatus.leaderId() == memberId || standsIn(duty, raftStatus.leaderId());
-    return responsible ? raftStatus.term() : LeaderTask.STANDING_BY;
+        raftStatus.leaderId() == memberId || substitutesForLeader(job, raftStatus.leaderId());
+    return responsible ? raftStatus.term() : LeaderTask.NOT_RESPONSIBLE;
   }
 
-  private boolean standsIn(String duty, long leaderId) {
+  private boolean substitutesForLeader(String job, long leaderId) {
     Map<Long, Set<String>> others = offeredByOthers;
     Set<String> leaderOffers = others.get(leaderId);
-    if (leaderOffers == null || leaderOffers.contains(duty) || !offered.contains(duty)) {
+    if (leaderOffers == null || leaderOffers.contains(job) || !offered.contains(job)) {
       return false;
     }
     return others.entrySet().stream()
-        .noneMatch(other -> other.getKey() < memberId && other.getValue().contains(duty));
+        .noneMatch(other -> other.getKey() < memberId && other.getValue().contains(job));
   }
 }

@@ -57,9 +57,10 @@ public final class Arguments extends Fields {
   /**
    * Parses a request body, or an object nested in one, strictly.
    *
-   * @param typed the known fields that may have a type other than string
+   * @param nonStringFields the known fields that may have a type other than string
    */
-  public static Arguments ofJson(JsonObject json, List<String> allowedNames, Set<String> typed) {
+  public static Arguments ofJson(
+      JsonObject json, List<String> allowedNames, Set<String> nonStringFields) {
     JsonObject values = new JsonObject();
     for (Map.Entry<String, Object> field : json) {
       String name = field.getKey();
@@ -68,7 +69,7 @@ public final class Arguments extends Fields {
         continue;
       }
       checkKnown(name, allowedNames);
-      if (!(value instanceof String || typed.contains(name))) {
+      if (!(value instanceof String || nonStringFields.contains(name))) {
         throw invalid("\"" + name + "\" must be a quoted string");
       }
       if (!isValidUnicode(value)) {

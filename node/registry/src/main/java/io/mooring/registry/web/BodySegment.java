@@ -49,7 +49,7 @@ public record BodySegment(byte[] bytes, int plainLength, int crc, int crcShift) 
     byte[] plain = text.getBytes(UTF_8);
     CRC32 crc = new CRC32();
     crc.update(plain);
-    byte[] blocks = plain.length < MIN_DEFLATED_BYTES ? stored(plain) : deflated(plain);
+    byte[] blocks = plain.length < MIN_DEFLATED_BYTES ? storedBlock(plain) : deflate(plain);
     int crcShift = CrcCombiner.CRC32.shiftOf(plain.length);
     return new BodySegment(blocks, plain.length, (int) crc.getValue(), crcShift);
   }
@@ -76,7 +76,7 @@ public record BodySegment(byte[] bytes, int plainLength, int crc, int crcShift) 
     return body;
   }
 
-  private static byte[] stored(byte[] plain) {
+  private static byte[] storedBlock(byte[] plain) {
     byte[] block = new byte[STORED_HEADER_BYTES + plain.length];
     littleEndian(block)
         .put((byte) 0)
@@ -93,7 +93,7 @@ public record BodySegment(byte[] bytes, int plainLength, int crc, int crcShift) 
   /**
    * Uses a sync flush, which ends the output on a byte boundary without marking any block as final.
    */
-  private static byte[] deflated(byte[] plain) {
+  private static byte[] deflate(byte[] plain) {
     Deflater deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, /* nowrap= */ true);
     try {
       deflater.setInput(plain);

@@ -21,7 +21,7 @@ public final class EncodingBuffer implements AutoCloseable {
   private final HttpMemory.Reservation reservation;
   private final List<byte[]> fullParts = new ArrayList<>();
   private byte[] part = new byte[0];
-  private int usedOfPart;
+  private int partOffset;
   private long sizeBytes;
 
   public EncodingBuffer(HttpMemory budget) {
@@ -34,12 +34,12 @@ public final class EncodingBuffer implements AutoCloseable {
 
   public EncodingBuffer append(byte[] bytes) {
     for (int copied = 0; copied < bytes.length; ) {
-      if (usedOfPart == part.length) {
+      if (partOffset == part.length) {
         beginPart();
       }
-      int length = Math.min(bytes.length - copied, part.length - usedOfPart);
-      System.arraycopy(bytes, copied, part, usedOfPart, length);
-      usedOfPart += length;
+      int length = Math.min(bytes.length - copied, part.length - partOffset);
+      System.arraycopy(bytes, copied, part, partOffset, length);
+      partOffset += length;
       copied += length;
     }
     sizeBytes += bytes.length;
@@ -53,13 +53,13 @@ public final class EncodingBuffer implements AutoCloseable {
       fullParts.add(part);
     }
     part = new byte[length];
-    usedOfPart = 0;
+    partOffset = 0;
   }
 
   /** Returns the content as a response body, copying only the last part. */
   public List<byte[]> toParts() {
     List<byte[]> parts = new ArrayList<>(fullParts);
-    parts.add(Arrays.copyOf(part, usedOfPart));
+    parts.add(Arrays.copyOf(part, partOffset));
     return parts;
   }
 

@@ -100,7 +100,7 @@ public final class Exchange {
   /** Returns the decoded value of a path parameter in the route's pattern. */
   public String path(String name) {
     return decode(
-        Check.present(call.route, "the request has no route").parameterIn(call.path, name));
+        Check.present(call.route, "the request has no route").rawParameter(call.path, name));
   }
 
   /** Returns the query parameters. Names are case-sensitive, and semicolons are not separators. */
@@ -167,7 +167,7 @@ public final class Exchange {
     }
     reserve(cost.heapBytes());
     try {
-      return JsonText.value(text.getBytes());
+      return JsonText.parseValue(text.getBytes());
     } catch (DecodeException malformed) {
       throw invalid("the body is not well-formed JSON: " + ParseFailure.describe(malformed));
     }

@@ -32,7 +32,7 @@ public final class HttpMemory {
   static final int UNCOUNTED_BYTES = 4 << 10;
 
   /** The maximum memory usage of a small request. */
-  private static final int SMALL_BYTES = 256 << 10;
+  private static final int MAX_SMALL_REQUEST_BYTES = 256 << 10;
 
   /**
    * The overhead of a part: its array header, its list slot and its entry in {@link SharedParts}.
@@ -110,7 +110,7 @@ public final class HttpMemory {
     }
 
     /** Returns the total size of the parts that no request references yet. */
-    long missingBytes(List<byte[]> body) {
+    long unchargedBytes(List<byte[]> body) {
       return body.stream()
           .filter(part -> !referenceCounts.containsKey(part))
           .distinct()
@@ -145,7 +145,7 @@ public final class HttpMemory {
      * they don't fit.
      */
     @Nullable Runnable tryRetain(ClientIdentity client, List<byte[]> body) {
-      long bytes = missingBytes(body);
+      long bytes = unchargedBytes(body);
       return bytes == 0 || client.tryAcquireReply(account, bytes, 1)
           ? retain(client, body, bytes)
           : null;
@@ -184,7 +184,7 @@ public final class HttpMemory {
     /** Returns whether this much additional memory would fit if there were no other requests. */
     boolean couldEverFit(long bytes) {
       long totalBytes = ownBytes() + bytes;
-      return totalBytes <= SMALL_BYTES || totalBytes <= large.maxCapacityBytes();
+      return totalBytes <= MAX_SMALL_REQUEST_BYTES || totalBytes <= large.maxCapacityBytes();
     }
 
     private long ownBytes() {
@@ -197,7 +197,7 @@ public final class HttpMemory {
         uncountedBytes.addAndGet(bytes);
         return true;
       }
-      if (ownBytes() + bytes <= SMALL_BYTES && small.tryAcquire(bytes)) {
+      if (ownBytes() + bytes <= MAX_SMALL_REQUEST_BYTES && small.tryAcquire(bytes)) {
         smallBytes.addAndGet(bytes);
       } else if (large.tryAcquire(bytes)) {
         largeBytes.addAndGet(bytes);
@@ -205,7 +205,7 @@ public final class HttpMemory {
       } else {
         return reject();
       }
-      return isStillOpen();
+      return checkOpenOrRelease();
     }
 
     /** Like {@link #tryReserve}, for optional memory that only speeds up the request. */
@@ -214,7 +214,7 @@ public final class HttpMemory {
         return false;
       }
       largeBytes.addAndGet(bytes);
-      return isStillOpen();
+      return checkOpenOrRelease();
     }
 
     /**
@@ -224,7 +224,9 @@ public final class HttpMemory {
     boolean tryRetain(ClientIdentity client, List<byte[]> body) {
       long bodyBytes = body.stream().mapToLong(SharedParts::sizeOf).sum();
       Runnable release =
-          ownBytes() + bodyBytes <= SMALL_BYTES ? smallParts.tryRetain(client, body) : null;
+          ownBytes() + bodyBytes <= MAX_SMALL_REQUEST_BYTES
+              ? smallParts.tryRetain(client, body)
+              : null;
       if (release == null) {
         release = largeParts.tryRetain(client, body);
         if (release == null) {
@@ -233,7 +235,7 @@ public final class HttpMemory {
         isLarge = true;
       }
       releases.add(release);
-      return isStillOpen();
+      return checkOpenOrRelease();
     }
 
     /**
@@ -246,7 +248,7 @@ public final class HttpMemory {
         return reject();
       }
       long queryBytes = WAITING_QUERY_BYTES + uncountedBytes.get() + ownBytes();
-      long partBytes = waitingParts.missingBytes(body);
+      long partBytes = waitingParts.unchargedBytes(body);
       if (!client.tryAcquire(waiting, queryBytes + partBytes)) {
         client.release(Resource.WAITING_QUERIES);
         return reject();
@@ -258,10 +260,10 @@ public final class HttpMemory {
             client.release(waiting, queryBytes);
             client.release(Resource.WAITING_QUERIES);
           });
-      return isStillOpen();
+      return checkOpenOrRelease();
     }
 
-    private boolean isStillOpen() {
+    private boolean checkOpenOrRelease() {
       if (closed) {
         releaseAll();
         return false;

@@ -59,7 +59,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
    *
    * @param auditor null if there is no audit log
    */
-  public record Parts(
+  public record Components(
       Loop loop,
       AccessControl access,
       CredentialCache passwords,
@@ -69,8 +69,9 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       @Nullable Auditor auditor) {
 
     /** Returns a copy for the console, whose requests don't count as client traffic. */
-    public Parts uncounted() {
-      return new Parts(loop, access, passwords, budget, new HttpTraffic(), slowReaders, auditor);
+    public Components uncounted() {
+      return new Components(
+          loop, access, passwords, budget, new HttpTraffic(), slowReaders, auditor);
     }
   }
 
@@ -78,19 +79,19 @@ public final class HttpPipeline implements Handler<RoutingContext> {
   @FunctionalInterface
   public interface Observer {
     /** {@code error} is null unless this is an error response. */
-    void replied(HttpServerRequest request, int status, @Nullable WireError error);
+    void onReply(HttpServerRequest request, int status, @Nullable WireError error);
   }
 
   private final String name;
-  private final Parts parts;
+  private final Components components;
   private final WebApi api;
   private final RouteTable routes;
   private final Observer observer;
 
   /** Creates the pipeline for an API. {@code name} identifies the API in metrics. */
-  public HttpPipeline(String name, Parts parts, WebApi api, Observer observer) {
+  public HttpPipeline(String name, Components components, WebApi api, Observer observer) {
     this.name = name;
-    this.parts = parts;
+    this.components = components;
     this.api = api;
     this.routes = api.routes();
     this.observer = observer;
@@ -106,13 +107,13 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     final RoutingContext routing;
     final String path;
     final RouteTable.@Nullable Route route;
-    final HttpMemory.Reservation reservation = parts.budget.open();
+    final HttpMemory.Reservation reservation = components.budget.open();
 
     private final HttpServerRequest request;
     private final HttpTraffic.Kind kind;
-    private final long startNs = parts.loop.nowNs();
+    private final long startNs = components.loop.nowNs();
     private final long deadlineNs = startNs + api.timeoutNs();
-    private final Loop.Timer deadline;
+    private final Loop.Timer deadlineTimer;
 
     /** Null until the credentials have been checked. */
     private @Nullable CallContext context;
@@ -144,7 +145,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       this.kind =
           new HttpTraffic.Kind(
               name, route == null ? RouteTable.typeOf(request.method().name()) : route.type);
-      this.deadline = parts.loop.timer(api.timeoutNs(), this::expire);
+      this.deadlineTimer = components.loop.timer(api.timeoutNs(), this::expire);
     }
 
     private void start() {
@@ -152,7 +153,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         body = new RequestBody(request, route.maxBodyBytes, api, reservation);
       }
       if (!request.response().closed()) {
-        request.response().closeHandler(closed -> disconnected());
+        request.response().closeHandler(closed -> onClientDisconnected());
       }
       Future.succeededFuture(request)
           .compose(any -> authenticate(api.credentialsOf(request)))
@@ -160,16 +161,18 @@ public final class HttpPipeline implements Handler<RoutingContext> {
           .onComplete(reply -> reply(reply, null), this::fail);
     }
 
-    private Future<Credentials> authenticate(PresentedCredentials login) {
-      Future<Credentials> checked = login.verify(parts.passwords, parts.loop, deadlineNs);
-      Auditor auditor = parts.auditor;
+    private Future<Credentials> authenticate(PresentedCredentials presented) {
+      Future<Credentials> checked =
+          presented.verify(components.passwords, components.loop, deadlineNs);
+      Auditor auditor = components.auditor;
       return auditor == null
           ? checked
-          : checked.onFailure(cause -> auditor.loginFailed(parts.loop, this, login.user(), cause));
+          : checked.onFailure(
+              cause -> auditor.recordFailedLogin(components.loop, this, presented.user(), cause));
     }
 
     private Future<HttpReply> serve(Credentials credentials) {
-      CallContext caller = new CallContext(parts.loop, deadlineNs, credentials, false);
+      CallContext caller = new CallContext(components.loop, deadlineNs, credentials, false);
       caller.setOrigin(this);
       context = caller;
       RouteTable.Route found = route;
@@ -181,7 +184,8 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       Future<?> allowed =
           found.requiredPrivilege == Access.Privilege.NOTHING && credentials.token() == null
               ? Future.succeededFuture()
-              : parts.access.authorizeLocal(caller, () -> Access.need(found.requiredPrivilege));
+              : components.access.authorizeLocal(
+                  caller, () -> Access.need(found.requiredPrivilege));
       return allowed
           .compose(any -> readBody())
           .compose(read -> found.handler.serve(new Exchange(this, caller, read)));
@@ -211,7 +215,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     @Override
-    public void authenticated(String user) {
+    public void onAuthenticated(String user) {
       this.user = user;
       clientIdentity = clientIdentity.withUser(user);
     }
@@ -227,14 +231,14 @@ public final class HttpPipeline implements Handler<RoutingContext> {
           clientIdentity.withNamespace(namespace), retainedReply.body())) {
         throw BackPressure.Reason.WAITING_QUERIES.exception();
       }
-      deadline.cancel();
+      deadlineTimer.cancel();
       onDisconnect = whenDisconnected;
-      parkedAtNs = parts.loop.nowNs();
+      parkedAtNs = components.loop.nowNs();
       countRequest();
       if (replied) {
         whenDisconnected.run(); // the deadline has passed, so don't wait
       } else if (request.response().closed()) {
-        disconnected();
+        onClientDisconnected();
       } else {
         countAsWatcher();
       }
@@ -252,12 +256,13 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     private void countAsWatcher() {
-      parts.traffic.add(this, new HttpTraffic.Watcher(kind, clientAddress(), user, interest));
+      components.traffic.addWatcher(
+          this, new HttpTraffic.Watcher(kind, clientAddress(), user, interest));
     }
 
     private void countReply(int status, @Nullable WireError error) {
-      long endNs = onDisconnect == null ? parts.loop.nowNs() : parkedAtNs;
-      parts.traffic.replied(kind, status, error, endNs - startNs);
+      long endNs = onDisconnect == null ? components.loop.nowNs() : parkedAtNs;
+      components.traffic.recordReply(kind, status, error, endNs - startNs);
     }
 
     /** See {@link Exchange#startStreaming}. */
@@ -266,7 +271,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       if (!replied && !response.ended() && !response.closed()) {
         countReply(response.getStatusCode(), null);
         countAsWatcher();
-        routing.addEndHandler(ended -> parts.traffic.remove(this));
+        routing.addEndHandler(ended -> components.traffic.removeWatcher(this));
       }
     }
 
@@ -275,7 +280,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       if (replied) {
         throw EtcdError.DEADLINE_EXCEEDED.exception();
       }
-      deadline.cancel();
+      deadlineTimer.cancel();
     }
 
     private void expire() {
@@ -287,13 +292,13 @@ public final class HttpPipeline implements Handler<RoutingContext> {
      * Handles a client disconnect. A handler that is still running keeps using its memory, which
      * stays charged until the handler finishes.
      */
-    private void disconnected() {
+    private void onClientDisconnected() {
       if (writer != null) {
         writer.finish();
       } else if (!replied) {
         abandon();
         if (onDisconnect != null) {
-          parts.traffic.remove(this);
+          components.traffic.removeWatcher(this);
           onDisconnect.run();
           replied = true;
           reservation.close();
@@ -328,10 +333,10 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         return;
       }
       replied = true;
-      deadline.cancel();
+      deadlineTimer.cancel();
       countRequest();
       if (onDisconnect != null) {
-        parts.traffic.remove(this);
+        components.traffic.removeWatcher(this);
       }
       if (body != null) {
         body.discardRest();
@@ -339,8 +344,8 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       if (reply == HttpReply.WRITTEN_BY_ROUTE || request.response().headWritten()) {
         reservation.close();
       } else if (!send(reply, error)) {
-        boolean read = request.method().equals(HttpMethod.GET) || error != null;
-        WireError noMemory = read ? EtcdError.TOO_MANY_REQUESTS : REPLY_DOES_NOT_FIT;
+        boolean safeToRetry = request.method().equals(HttpMethod.GET) || error != null;
+        WireError noMemory = safeToRetry ? EtcdError.TOO_MANY_REQUESTS : REPLY_DOES_NOT_FIT;
         send(api.errorReply(noMemory), noMemory);
       }
     }
@@ -356,7 +361,8 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         clientIdentity.countSent(reply.sizeBytes());
         reservation.close();
       } else {
-        ReplyWriter large = new ReplyWriter(parts, request, reply, reservation, clientIdentity);
+        ReplyWriter large =
+            new ReplyWriter(components, request, reply, reservation, clientIdentity);
         if (!large.tryReserve()) {
           clientIdentity.recordRejection(BackPressure.Reason.HTTP_MEMORY);
           return false;
@@ -365,7 +371,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         large.start();
       }
       countReply(reply.status(), error);
-      observer.replied(request, reply.status(), error);
+      observer.onReply(request, reply.status(), error);
       return true;
     }
   }

@@ -43,7 +43,7 @@ public final class HttpTraffic {
   public record Reply(Kind kind, int status) {}
 
   /** The error codes that indicate an unavailable, overloaded or slow member. */
-  private static final Set<Code> FAILURES =
+  private static final Set<Code> SERVER_FAILURE_CODES =
       Set.of(Code.UNAVAILABLE, Code.RESOURCE_EXHAUSTED, Code.DEADLINE_EXCEEDED);
 
   /**
@@ -65,8 +65,8 @@ public final class HttpTraffic {
   private final LongAdder failures = new LongAdder();
 
   /** Records a response. {@code tookNs} excludes the time that a watcher spent waiting. */
-  public void replied(Kind kind, int status, @Nullable WireError error, long tookNs) {
-    if (error != null && FAILURES.contains(error.code())) {
+  public void recordReply(Kind kind, int status, @Nullable WireError error, long tookNs) {
+    if (error != null && SERVER_FAILURE_CODES.contains(error.code())) {
       failures.increment();
     }
     replies.computeIfAbsent(new Reply(kind, status), any -> new LongAdder()).increment();
@@ -75,11 +75,11 @@ public final class HttpTraffic {
         .record(status < 400, tookNs);
   }
 
-  void add(HttpPipeline.Call call, Watcher watcher) {
+  void addWatcher(HttpPipeline.Call call, Watcher watcher) {
     watchers.put(call, watcher);
   }
 
-  void remove(HttpPipeline.Call call) {
+  void removeWatcher(HttpPipeline.Call call) {
     watchers.remove(call);
   }
 

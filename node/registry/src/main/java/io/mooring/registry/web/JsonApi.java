@@ -28,7 +28,7 @@ public abstract class JsonApi implements WebApi {
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(15);
 
   private final String name;
-  private final HttpPipeline.Parts parts;
+  private final HttpPipeline.Components components;
   private final WireError crossOriginError;
   private final RouteTable routes = new RouteTable();
   private @Nullable HttpPipeline pipeline;
@@ -38,9 +38,9 @@ public abstract class JsonApi implements WebApi {
    *
    * @param name identifies the API in error messages and metrics, such as {@code console}
    */
-  protected JsonApi(String name, HttpPipeline.Parts parts) {
+  protected JsonApi(String name, HttpPipeline.Components components) {
     this.name = name;
-    this.parts = parts;
+    this.components = components;
     this.crossOriginError =
         HttpErrors.of(
             Code.PERMISSION_DENIED, "cross-origin requests to the " + name + " are not allowed");
@@ -57,7 +57,7 @@ public abstract class JsonApi implements WebApi {
       return;
     }
     if (pipeline == null) {
-      pipeline = new HttpPipeline(name, parts, this, (request, status, error) -> {});
+      pipeline = new HttpPipeline(name, components, this, (request, status, error) -> {});
     }
     pipeline.handle(routing);
   }
@@ -113,7 +113,7 @@ public abstract class JsonApi implements WebApi {
     try {
       return exchange.parameters();
     } catch (EtcdException rejected) {
-      throw reworded(rejected);
+      throw reword(rejected);
     }
   }
 
@@ -122,11 +122,11 @@ public abstract class JsonApi implements WebApi {
     try {
       return exchange.json();
     } catch (EtcdException rejected) {
-      throw reworded(rejected);
+      throw reword(rejected);
     }
   }
 
-  private static EtcdException reworded(EtcdException rejected) {
+  private static EtcdException reword(EtcdException rejected) {
     return rejected.error().code() == Code.INVALID_ARGUMENT
         ? Arguments.invalid(rejected.error().text())
         : rejected;

@@ -36,7 +36,7 @@ record JsonParseCost(long heapBytes, int depth) {
       } else if (next == '"') {
         inString = true;
       } else if (next == '/') {
-        at = afterComment(bytes, at);
+        at = skipComment(bytes, at);
       } else if (next == '{' || next == '[') {
         heapBytes += CONTAINER_BYTES;
         maxDepth = Math.max(maxDepth, ++depth);
@@ -53,7 +53,7 @@ record JsonParseCost(long heapBytes, int depth) {
    * Skips a comment. The parser allows comments, and quotes and brackets inside them must be
    * ignored.
    */
-  private static int afterComment(byte[] text, int afterSlash) {
+  private static int skipComment(byte[] text, int afterSlash) {
     for (int at = afterSlash + 1; at < text.length; at++) {
       boolean isCommentEnd =
           text[afterSlash] == '*'

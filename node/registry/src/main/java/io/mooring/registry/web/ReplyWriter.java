@@ -34,7 +34,7 @@ final class ReplyWriter {
   private static final int FAST_SLICE_BYTES = 64 << 10;
 
   /** The minimum memory that a streamed response reserves for its pages. */
-  private static final int PAGE_BYTES = 1 << 20;
+  private static final int MIN_PAGE_RESERVATION_BYTES = 1 << 20;
 
   private final Loop loop;
   private final SlowReaders slowReaders;
@@ -57,7 +57,7 @@ final class ReplyWriter {
   private boolean finished;
 
   ReplyWriter(
-      HttpPipeline.Parts pipeline,
+      HttpPipeline.Components pipeline,
       HttpServerRequest request,
       HttpReply reply,
       HttpMemory.Reservation reservation,
@@ -96,7 +96,7 @@ final class ReplyWriter {
   /** Charges the response to the memory budget. Returns false if it does not fit. */
   boolean tryReserve() {
     if (!reservation.tryRetain(client, reply.body())
-        || (reply.pages() != null && !reservePage(PAGE_BYTES))) {
+        || (reply.pages() != null && !reservePage(MIN_PAGE_RESERVATION_BYTES))) {
       return false;
     }
     if (reservation.tryReserveSpare(FAST_SLICE_BYTES)) {
@@ -140,7 +140,7 @@ final class ReplyWriter {
       }
       Future<Void> written = slice.length() == 0 ? Future.succeededFuture() : response.write(slice);
       if (last && pages != null) {
-        written.compose(done -> pages.next()).onComplete(this::pageArrived, this::abort);
+        written.compose(done -> pages.next()).onComplete(this::onPage, this::abort);
         return;
       }
       if (!written.succeeded()) {
@@ -166,7 +166,7 @@ final class ReplyWriter {
     return VertxAdapters.wrap(Unpooled.wrappedBuffer(pieces.toArray(new ByteBuf[0])));
   }
 
-  private void pageArrived(byte @Nullable [] page) {
+  private void onPage(byte @Nullable [] page) {
     if (finished || response.closed()) {
       finish();
     } else if (page == null) {
@@ -187,10 +187,10 @@ final class ReplyWriter {
    */
   private void recordProgress() {
     if (reader != null) {
-      reader.end();
+      reader.stopMonitoring();
     }
     bytesSinceProgress = 0;
-    reader = slowReaders.watch(reservation.account(), SlowReaders.NO_TIMEOUT, this::reset);
+    reader = slowReaders.monitor(reservation.account(), SlowReaders.NO_TIMEOUT, this::reset);
   }
 
   private void abort(Throwable cause) {
@@ -215,7 +215,7 @@ final class ReplyWriter {
     finished = true;
     parts = List.of();
     if (reader != null) {
-      reader.end();
+      reader.stopMonitoring();
     }
     reservation.close();
   }

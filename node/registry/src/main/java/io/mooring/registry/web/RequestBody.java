@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one request body, subject to the route's size limit and the member's memory budget. The
- * body stays in the socket until {@link #read} is called. Confined to the request's event loop.
+ * body stays in the socket until {@link #result} is called. Confined to the request's event loop.
  */
 final class RequestBody {
 
@@ -24,7 +24,7 @@ final class RequestBody {
   private final int maxBytes;
   private final WebApi api;
   private final HttpMemory.Reservation reservation;
-  private final Promise<@Nullable Buffer> read = Promise.promise();
+  private final Promise<@Nullable Buffer> result = Promise.promise();
   private final Buffer received = Buffer.buffer(0);
 
   /** Pauses the request. */
@@ -55,10 +55,10 @@ final class RequestBody {
     }
     request
         .handler(this::append)
-        .endHandler(end -> read.tryComplete(received))
-        .exceptionHandler(lost -> read.tryFail(Exchange.invalid("the request is incomplete")))
+        .endHandler(end -> result.tryComplete(received))
+        .exceptionHandler(lost -> result.tryFail(Exchange.invalid("the request is incomplete")))
         .resume();
-    return read.future();
+    return result.future();
   }
 
   int receivedBytes() {
@@ -67,21 +67,21 @@ final class RequestBody {
 
   private void append(Buffer chunk) {
     if (received.length() + chunk.length() > maxBytes) {
-      reject(api.tooLarge(maxBytes));
+      reject(api.bodyTooLargeError(maxBytes));
     } else if (reservation.tryReserve((long) GROWTH_FACTOR * chunk.length())) {
       received.appendBuffer(chunk);
     } else {
-      read.tryFail(BackPressure.Reason.HTTP_MEMORY.exception());
+      result.tryFail(BackPressure.Reason.HTTP_MEMORY.exception());
     }
   }
 
   private void reject(WireError error) {
-    read.tryFail(error.exception());
+    result.tryFail(error.exception());
   }
 
   /** Discards the unread part of the body, so that the connection can be reused. */
   void discardRest() {
-    if (!read.future().succeeded()) {
+    if (!result.future().succeeded()) {
       reject(EtcdError.DEADLINE_EXCEEDED);
       if (!request.isEnded()) {
         // Removing the handlers drops the request's reference to the bytes received so far.

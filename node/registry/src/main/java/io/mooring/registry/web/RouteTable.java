@@ -93,7 +93,7 @@ public final class RouteTable {
     }
 
     /** Returns the undecoded value of a parameter. The path must match the pattern. */
-    String parameterIn(String path, String name) {
+    String rawParameter(String path, String name) {
       int start = 1;
       for (String segment : segments) {
         int end = segmentEnd(path, start);
@@ -181,7 +181,7 @@ public final class RouteTable {
    */
   private static @Nullable Route find(Node node, String method, String path, int start) {
     if (start > path.length()) {
-      return withMethod(node.exactRoutes, method);
+      return findByMethod(node.exactRoutes, method);
     }
     int end = segmentEnd(path, start);
     Route found = null;
@@ -192,10 +192,10 @@ public final class RouteTable {
     if (found == null && node.parameter != null && end > start) {
       found = find(node.parameter, method, path, end + 1);
     }
-    return found == null ? withMethod(node.wildcardRoutes, method) : found;
+    return found == null ? findByMethod(node.wildcardRoutes, method) : found;
   }
 
-  private static @Nullable Route withMethod(Map<String, Route> routes, String method) {
+  private static @Nullable Route findByMethod(Map<String, Route> routes, String method) {
     Route route = routes.get(method);
     return route == null ? routes.get(ANY_METHOD) : route;
   }

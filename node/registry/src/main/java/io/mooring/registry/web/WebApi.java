@@ -44,7 +44,7 @@ public interface WebApi {
   }
 
   /** Returns the error for a body that exceeds its route's size limit. */
-  default WireError tooLarge(int maxBytes) {
+  default WireError bodyTooLargeError(int maxBytes) {
     return new TransportError(Code.OUT_OF_RANGE, "the request body exceeds " + maxBytes + " bytes");
   }
 }

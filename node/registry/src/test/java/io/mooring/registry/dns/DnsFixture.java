@@ -130,11 +130,13 @@ final class DnsFixture implements CatalogueReader {
   }
 
   Message overTcp(Message query) {
-    return parse(bytes(responder.overTcp(Query.parse(Unpooled.wrappedBuffer(query.toWire())))));
+    return parse(
+        bytes(responder.respondOverTcp(Query.parse(Unpooled.wrappedBuffer(query.toWire())))));
   }
 
   Message overUdp(Message query) {
-    return parse(bytes(responder.overUdp(Query.parse(Unpooled.wrappedBuffer(query.toWire())))));
+    return parse(
+        bytes(responder.respondOverUdp(Query.parse(Unpooled.wrappedBuffer(query.toWire())))));
   }
 
   /** Returns the data of the answers as text. */

@@ -201,7 +201,7 @@ class ResponderTest {
           byte[] damaged = mutator.damage(mutator.pick(seeds), seeds);
           Query query = parse(damaged);
           if (query != null) {
-            byte[] bytes = DnsFixture.bytes(dns.responder.overUdp(query));
+            byte[] bytes = DnsFixture.bytes(dns.responder.respondOverUdp(query));
             Message response = DnsFixture.parse(bytes);
             assertThat(bytes.length).isLessThanOrEqualTo(query.hasEdns() ? 1_232 : 512);
             assertThat(bytes).startsWith(damaged[0], damaged[1]);

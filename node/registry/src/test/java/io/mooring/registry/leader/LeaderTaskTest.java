@@ -11,13 +11,13 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class LeaderTaskTest implements LeaderTask.Duty {
+class LeaderTaskTest implements LeaderTask.Job {
 
   private static final long PERIOD_NS = 1_000_000_000;
 
   private final SimScheduler clock = new SimScheduler(1);
   private final List<String> calls = new ArrayList<>();
-  private long term = LeaderTask.STANDING_BY;
+  private long term = LeaderTask.NOT_RESPONSIBLE;
   private boolean idle;
   private Supplier<Future<?>> work = Future::succeededFuture;
   private final LeaderTask task =
@@ -63,7 +63,7 @@ class LeaderTaskTest implements LeaderTask.Duty {
     assertThat(callsIn(2)).containsExactly("start", "tick", "tick");
     term = 5; // another member has led between two looks
     assertThat(callsIn(1)).containsExactly("stop", "start", "tick");
-    term = LeaderTask.STANDING_BY;
+    term = LeaderTask.NOT_RESPONSIBLE;
     assertThat(callsIn(2)).containsExactly("stop");
   }
 

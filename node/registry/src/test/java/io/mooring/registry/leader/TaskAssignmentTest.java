@@ -25,17 +25,18 @@ class TaskAssignmentTest {
   @Test
   void theLeaderIsResponsible() {
     assertThat(termOf(5, true, Map.of(1L, OFFERS))).isEqualTo(7);
-    assertThat(termOf(9, true, Map.of(9L, OFFERS))).isEqualTo(LeaderTask.STANDING_BY);
-    assertThat(termOf(9, true, Map.of())).as("not asked yet").isEqualTo(LeaderTask.STANDING_BY);
+    assertThat(termOf(9, true, Map.of(9L, OFFERS))).isEqualTo(LeaderTask.NOT_RESPONSIBLE);
+    assertThat(termOf(9, true, Map.of())).as("not asked yet").isEqualTo(LeaderTask.NOT_RESPONSIBLE);
     assertThat(termOf(0, true, Map.of(9L, LACKS)))
         .as("no leader")
-        .isEqualTo(LeaderTask.STANDING_BY);
+        .isEqualTo(LeaderTask.NOT_RESPONSIBLE);
   }
 
   @Test
   void theLowestMemberThatCanStandsInForALeaderThatCannot() {
     assertThat(termOf(9, true, Map.of(9L, LACKS, 6L, OFFERS, 1L, LACKS))).isEqualTo(7);
-    assertThat(termOf(9, true, Map.of(9L, LACKS, 1L, OFFERS))).isEqualTo(LeaderTask.STANDING_BY);
-    assertThat(termOf(9, false, Map.of(9L, LACKS))).isEqualTo(LeaderTask.STANDING_BY);
+    assertThat(termOf(9, true, Map.of(9L, LACKS, 1L, OFFERS)))
+        .isEqualTo(LeaderTask.NOT_RESPONSIBLE);
+    assertThat(termOf(9, false, Map.of(9L, LACKS))).isEqualTo(LeaderTask.NOT_RESPONSIBLE);
   }
 }

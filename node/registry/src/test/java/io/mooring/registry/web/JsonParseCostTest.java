@@ -24,7 +24,7 @@ class JsonParseCostTest {
     for (String comment : COMMENTS) {
       byte[] json = ("[" + comment + Allocation.repeat(part) + "0]").getBytes(UTF_8);
       long reserved = JsonParseCost.of(Buffer.buffer(json)).heapBytes();
-      Allocation.assertAtMost(3 * reserved, comment + part, () -> JsonText.value(json));
+      Allocation.assertAtMost(3 * reserved, comment + part, () -> JsonText.parseValue(json));
     }
   }
 
@@ -39,20 +39,20 @@ class JsonParseCostTest {
 
   @Test
   void theParserReadsOnlyWhatTheScanDoes() {
-    assertThat(JsonText.value("\uFEFF1".getBytes(UTF_8))).isEqualTo(1);
+    assertThat(JsonText.parseValue("\uFEFF1".getBytes(UTF_8))).isEqualTo(1);
     for (byte[] text :
         List.of(
             new byte[] {'[', 0, ']', 0},
             new byte[] {'"', -1, '"'},
             new byte[] {'1', ' ', '2'},
             new byte[0])) {
-      assertThatThrownBy(() -> JsonText.value(text)).isInstanceOf(DecodeException.class);
+      assertThatThrownBy(() -> JsonText.parseValue(text)).isInstanceOf(DecodeException.class);
     }
   }
 
   @Test
   void theParserKeepsNoNames() {
-    assertThat(JsonText.object("{\"a\":1}").fieldNames().iterator().next())
-        .isNotSameAs(JsonText.object("{\"a\":1}").fieldNames().iterator().next());
+    assertThat(JsonText.parseObject("{\"a\":1}").fieldNames().iterator().next())
+        .isNotSameAs(JsonText.parseObject("{\"a\":1}").fieldNames().iterator().next());
   }
 }

@@ -47,12 +47,12 @@ class RouteTableTest {
   @Test
   void parametersAreFoundByName() {
     String path = "/apps/pay/a%2Fb";
-    assertThat(routes.find("PUT", path).parameterIn(path, "app")).isEqualTo("pay");
-    assertThat(routes.find("PUT", path).parameterIn(path, "id")).isEqualTo("a%2Fb");
-    assertThatThrownBy(() -> routes.find("PUT", path).parameterIn(path, "ap"))
+    assertThat(routes.find("PUT", path).rawParameter(path, "app")).isEqualTo("pay");
+    assertThat(routes.find("PUT", path).rawParameter(path, "id")).isEqualTo("a%2Fb");
+    assertThatThrownBy(() -> routes.find("PUT", path).rawParameter(path, "ap"))
         .hasMessageContaining("no parameter ap");
-    assertThat(routes.find("GET", "/kv//a/b/").parameterIn("/kv//a/b/", "key")).isEqualTo("/a/b/");
-    assertThat(routes.find("GET", "/kv/").parameterIn("/kv/", "key")).isEmpty();
+    assertThat(routes.find("GET", "/kv//a/b/").rawParameter("/kv//a/b/", "key")).isEqualTo("/a/b/");
+    assertThat(routes.find("GET", "/kv/").rawParameter("/kv/", "key")).isEmpty();
   }
 
   @Test

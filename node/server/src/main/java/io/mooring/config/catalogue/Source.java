@@ -13,7 +13,7 @@ public record Source(Layout layout, String prefix) {
   public static final Source STANDBY = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.standby());
 
   /** Operator overrides, which are not instances. */
-  public static final Source CONTROL =
+  public static final Source OVERRIDES =
       new Source(Layout.MOORING, NamespaceKeys.DEFAULT.overrides());
 
   /** TTL check keys. Only their deletion matters to the catalog. */
@@ -24,7 +24,7 @@ public record Source(Layout layout, String prefix) {
       List.of(
           SERVING,
           STANDBY,
-          CONTROL,
+          OVERRIDES,
           ALIVE,
           new Source(Layout.KRATOS, "/microservices/"),
           new Source(Layout.GO_MICRO, "/micro/registry/"),

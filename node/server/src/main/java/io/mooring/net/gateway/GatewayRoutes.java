@@ -92,7 +92,8 @@ final class GatewayRoutes {
     Map<String, Route> routes = new HashMap<>();
     for (String row : TABLE.lines().toList()) {
       String[] columns = row.split(" +", 2);
-      GrpcMethod method = Check.present(EtcdApi.byPath(columns[1]), "route refers to an unknown RPC");
+      GrpcMethod method =
+          Check.present(EtcdApi.byPath(columns[1]), "route refers to an unknown RPC");
       MethodDescriptor descriptor = EtcdApi.descriptor(method);
       Route route =
           new Route(

@@ -37,30 +37,30 @@ final class HttpChannel implements TextChannel {
   private long droppedBytes;
 
   /** Null until the channel is opened. A request that is rejected earlier has no call. */
-  private @Nullable JsonTransport call;
+  private @Nullable JsonTransport transport;
 
   HttpChannel(HttpServerRequest request) {
     this.request = request;
     this.response = request.response();
-    request.handler(this::received);
+    request.handler(this::onData);
   }
 
-  private void received(Buffer text) {
-    if (call != null && !response.ended()) {
-      call.received(text);
+  private void onData(Buffer text) {
+    if (transport != null && !response.ended()) {
+      transport.onData(text);
     } else {
       drop(text.length());
     }
   }
 
   @Override
-  public void open(JsonTransport opened) {
-    call = opened;
-    response.exceptionHandler(cause -> opened.clientLeft());
-    response.closeHandler(closed -> opened.clientLeft());
-    response.drainHandler(drained -> opened.drained());
-    request.exceptionHandler(cause -> opened.clientLeft());
-    request.endHandler(end -> opened.requestEnded());
+  public void open(JsonTransport newTransport) {
+    transport = newTransport;
+    response.exceptionHandler(cause -> newTransport.onClientDisconnected());
+    response.closeHandler(closed -> newTransport.onClientDisconnected());
+    response.drainHandler(drained -> newTransport.onWritable());
+    request.exceptionHandler(cause -> newTransport.onClientDisconnected());
+    request.endHandler(end -> newTransport.onRequestEnd());
     if ("100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
       response.writeContinue();
     }
@@ -81,24 +81,24 @@ final class HttpChannel implements TextChannel {
   @Override
   public void beginLongMessage(LongSupplier lengthBytes) {
     if (request.version() == HttpVersion.HTTP_1_1) {
-      beginReplies();
+      setResponseHeaders();
       ChunkJoiner.beginChunk(request, lengthBytes.getAsLong());
     }
   }
 
   @Override
   public Future<Void> write(Buffer text, boolean last) {
-    beginReplies();
+    setResponseHeaders();
     return response.write(text);
   }
 
   @Override
   public Future<Void> end(Buffer text) {
-    beginReplies();
+    setResponseHeaders();
     return response.end(text);
   }
 
-  private void beginReplies() {
+  private void setResponseHeaders() {
     if (!response.headWritten()) {
       response.putHeader(HttpHeaders.CONTENT_TYPE, JSON).putHeader(GRPC_CONTENT_TYPE, GRPC);
     }
@@ -118,7 +118,7 @@ final class HttpChannel implements TextChannel {
   }
 
   @Override
-  public boolean full() {
+  public boolean isFull() {
     return response.writeQueueFull();
   }
 

@@ -84,7 +84,7 @@ final class JsonDecoder {
     try (JsonParser parser = open(json)) {
       parser.nextToken();
       JsonDecoder decoder = new JsonDecoder(parser, textBytes);
-      decoder.message(type);
+      decoder.readMessage(type);
       return Arrays.copyOf(decoder.out, decoder.used);
     } catch (JsonProcessingException e) {
       throw invalid("malformed JSON: " + ParseFailure.describe(e));
@@ -108,7 +108,7 @@ final class JsonDecoder {
     return invalid(parser.getParsingContext().pathAsPointer() + " " + rule);
   }
 
-  private void message(MessageType type) throws IOException {
+  private void readMessage(MessageType type) throws IOException {
     if (parser.currentToken() != JsonToken.START_OBJECT) {
       throw invalidField("must be an object");
     }
@@ -137,45 +137,46 @@ final class JsonDecoder {
       }
       seenOneofs |= oneofBit;
       if (field.repeated()) {
-        list(field);
+        readList(field);
       } else {
-        value(field);
+        readValue(field);
       }
     }
   }
 
-  private void list(Field field) throws IOException {
+  private void readList(Field field) throws IOException {
     if (parser.currentToken() != JsonToken.START_ARRAY) {
       throw invalidField("must be a list");
     }
     while (parser.nextToken() != JsonToken.END_ARRAY) {
-      value(field);
+      readValue(field);
     }
   }
 
   /** Encodes the current value. */
-  private void value(Field field) throws IOException {
+  private void readValue(Field field) throws IOException {
     FieldDescriptor descriptor = field.descriptor();
     int number = descriptor.getNumber();
     switch (field.type()) {
-      case BOOL -> writeNumber(number, bool() ? 1 : 0);
+      case BOOL -> writeNumber(number, readBool() ? 1 : 0);
       case INT32 ->
-          writeNumber(number, integer(Integer.MIN_VALUE, BigInteger.valueOf(Integer.MAX_VALUE)));
-      case UINT32 -> writeNumber(number, integer(0, BigInteger.valueOf(0xffff_ffffL)));
+          writeNumber(
+              number, readInteger(Integer.MIN_VALUE, BigInteger.valueOf(Integer.MAX_VALUE)));
+      case UINT32 -> writeNumber(number, readInteger(0, BigInteger.valueOf(0xffff_ffffL)));
       case INT64 ->
-          writeNumber(number, integer(Long.MIN_VALUE, BigInteger.valueOf(Long.MAX_VALUE)));
+          writeNumber(number, readInteger(Long.MIN_VALUE, BigInteger.valueOf(Long.MAX_VALUE)));
       case UINT64 ->
           writeNumber(
-              number, integer(0, BigInteger.ONE.shiftLeft(Long.SIZE).subtract(BigInteger.ONE)));
-      case STRING -> writeBytes(number, string().getBytes(StandardCharsets.UTF_8));
-      case BYTES -> writeBytes(number, bytes());
-      case ENUM -> enumValue(descriptor).ifPresent(known -> writeNumber(number, known));
+              number, readInteger(0, BigInteger.ONE.shiftLeft(Long.SIZE).subtract(BigInteger.ONE)));
+      case STRING -> writeBytes(number, readString().getBytes(StandardCharsets.UTF_8));
+      case BYTES -> writeBytes(number, readBytes());
+      case ENUM -> readEnum(descriptor).ifPresent(known -> writeNumber(number, known));
       case MESSAGE -> writeMessage(number, field.nested());
       default -> throw new IllegalStateException("no JSON form for " + descriptor);
     }
   }
 
-  private boolean bool() {
+  private boolean readBool() {
     return switch (parser.currentToken()) {
       case VALUE_TRUE -> true;
       case VALUE_FALSE -> false;
@@ -183,10 +184,10 @@ final class JsonDecoder {
     };
   }
 
-  private long integer(long min, BigInteger max) throws IOException {
+  private long readInteger(long min, BigInteger max) throws IOException {
     JsonToken token = parser.currentToken();
     if (token.isNumeric() || token == JsonToken.VALUE_STRING) {
-      BigInteger number = parse(parser.getText());
+      BigInteger number = parseInteger(parser.getText());
       if (number != null
           && number.compareTo(BigInteger.valueOf(min)) >= 0
           && number.compareTo(max) <= 0) {
@@ -197,7 +198,7 @@ final class JsonDecoder {
   }
 
   /** Parses an integer, which may be written like {@code 1.5e1}. Returns null if it is not one. */
-  private static @Nullable BigInteger parse(String text) {
+  private static @Nullable BigInteger parseInteger(String text) {
     if (text.length() > MAX_NUMBER_CHARS || !NUMBER.matcher(text).matches()) {
       return null;
     }
@@ -214,7 +215,7 @@ final class JsonDecoder {
     return plain.scale() > 0 ? null : plain.toBigIntegerExact();
   }
 
-  private String string() throws IOException {
+  private String readString() throws IOException {
     String text = parser.currentToken() == JsonToken.VALUE_STRING ? parser.getText() : null;
     if (text == null || !StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
       throw invalidField("must be a string of valid Unicode");
@@ -222,7 +223,7 @@ final class JsonDecoder {
     return text;
   }
 
-  private byte[] bytes() throws IOException {
+  private byte[] readBytes() throws IOException {
     if (parser.currentToken() == JsonToken.VALUE_STRING) {
       String text = parser.getText();
       if (text.indexOf('\n') >= 0) {
@@ -240,7 +241,7 @@ final class JsonDecoder {
   }
 
   /** Returns an empty result for an enum name that this version does not know. */
-  private OptionalInt enumValue(FieldDescriptor field) throws IOException {
+  private OptionalInt readEnum(FieldDescriptor field) throws IOException {
     JsonToken token = parser.currentToken();
     if (token == JsonToken.VALUE_STRING) {
       EnumValueDescriptor known = field.getEnumType().findValueByName(parser.getText());
@@ -250,7 +251,7 @@ final class JsonDecoder {
         && parser.getNumberType() == JsonParser.NumberType.INT) {
       return OptionalInt.of(parser.getIntValue());
     }
-    BigInteger number = token.isNumeric() ? parse(parser.getText()) : null;
+    BigInteger number = token.isNumeric() ? parseInteger(parser.getText()) : null;
     if (number == null || number.bitLength() >= Integer.SIZE) {
       List<EnumValueDescriptor> values = field.getEnumType().getValues();
       throw invalidField(
@@ -279,7 +280,7 @@ final class JsonDecoder {
   private void writeMessage(int field, MessageType type) throws IOException {
     writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
     int start = used;
-    message(type);
+    readMessage(type);
     int length = used - start;
     int prefixBytes = WireBuffer.varintSize(length);
     ensureCapacity(prefixBytes);

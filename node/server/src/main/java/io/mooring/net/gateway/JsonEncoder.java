@@ -57,10 +57,10 @@ final class JsonEncoder {
   /** Bytes remaining in the bytes value being converted. */
   private int bytesLeft = NONE;
 
-  /** Whether bytes values are counted in {@link #skippedText} instead of being converted. */
+  /** Whether bytes values are counted in {@link #measuredBytes} instead of being converted. */
   private boolean measuring;
 
-  private long skippedText;
+  private long measuredBytes;
 
   private byte[] out = NOTHING;
   private int used;
@@ -94,10 +94,10 @@ final class JsonEncoder {
     encoder.measuring = true;
     encoder.begin(type, message, NOTHING);
     while (!encoder.encode(SLICE_BYTES)) {
-      encoder.skippedText += encoder.used;
+      encoder.measuredBytes += encoder.used;
       encoder.used = 0;
     }
-    return encoder.skippedText + encoder.used;
+    return encoder.measuredBytes + encoder.used;
   }
 
   /**
@@ -259,7 +259,7 @@ final class JsonEncoder {
     int count = Math.min(bytesLeft, SLICE_BYTES);
     if (measuring) {
       in.skipRawBytes(count);
-      skippedText += (count + 2) / 3 * 4L;
+      measuredBytes += (count + 2) / 3 * 4L;
     } else {
       put(BASE64.encode(in.readRawBytes(count)));
     }

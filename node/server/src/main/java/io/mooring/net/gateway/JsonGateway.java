@@ -106,7 +106,7 @@ public final class JsonGateway {
     if (!webSocket && !request.method().equals(HttpMethod.POST)) {
       reject(request, 501, new TransportError(Code.UNIMPLEMENTED, "Method Not Allowed"));
     } else if (!calls.serves(route.method())) {
-      reject(request, 501, CallDispatcher.notServed(route.method()));
+      reject(request, 501, CallDispatcher.notServedError(route.method()));
     } else if (timeout != null && !TIMEOUT.matcher(timeout).matches()) {
       String text = "invalid grpc-timeout: " + timeout;
       reject(request, 400, new TransportError(Code.INVALID_ARGUMENT, text));
@@ -130,10 +130,12 @@ public final class JsonGateway {
                       .start())
           .onFailure(
               cause ->
-                  LOG.debug("WebSocket handshake failed: {}", ParseFailure.ofConnection(cause)));
+                  LOG.debug(
+                      "WebSocket handshake failed: {}",
+                      ParseFailure.describeConnectionFailure(cause)));
     } else if (route.method().kind() != GrpcMethod.Kind.BIDI_STREAM
         && bodyBytes(request) > maxTextBytes) {
-      reject(request, JsonTransport.TOO_LARGE, JsonSplitter.tooLong(maxTextBytes));
+      reject(request, JsonTransport.TOO_LARGE_STATUS, JsonSplitter.tooLong(maxTextBytes));
     } else {
       new JsonTransport(
               calls,

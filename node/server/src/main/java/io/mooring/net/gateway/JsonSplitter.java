@@ -122,7 +122,7 @@ final class JsonSplitter {
   }
 
   /** Returns whether an object has begun but is not complete yet. */
-  boolean incomplete() {
+  boolean hasPartialObject() {
     return depth > 0;
   }
 

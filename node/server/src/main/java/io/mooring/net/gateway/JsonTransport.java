@@ -51,7 +51,7 @@ final class JsonTransport implements CallTransport {
    * The HTTP status for oversized requests. etcd sends 429, which clients interpret as an
    * invitation to retry the same request later.
    */
-  static final int TOO_LARGE = 413;
+  static final int TOO_LARGE_STATUS = 413;
 
   /**
    * Text up to this size is covered by the connection's own memory, and is not counted separately.
@@ -78,7 +78,7 @@ final class JsonTransport implements CallTransport {
   private final JsonSplitter input;
   private final boolean clientStreaming;
   private final MemoryAccount memory;
-  private final SlowReaders slowClients;
+  private final SlowReaders slowReaders;
   private long reservedBytes;
 
   /** Non-null while an incomplete request is counted against the memory account. */
@@ -122,7 +122,7 @@ final class JsonTransport implements CallTransport {
     this.clientIdentity = clientIdentity;
     this.client = client;
     this.memory = memory;
-    this.slowClients = calls.slowReaders();
+    this.slowReaders = calls.slowReaders();
     this.route = route;
     this.channel = channel;
     this.maxMessageBytes = calls.maxMessageBytes();
@@ -155,7 +155,7 @@ final class JsonTransport implements CallTransport {
   }
 
   /** Handles text received from the client. */
-  void received(Buffer text) {
+  void onData(Buffer text) {
     // As in etcd, anything after a unary call's request is ignored.
     if (!requestDelivered && !call.isClosed()) {
       input.add(text);
@@ -194,12 +194,12 @@ final class JsonTransport implements CallTransport {
     boolean awaitingMoreInput = reservedBytes > 0 && !requestDelivered;
     if (stalledSenderMonitor != null
         && (!awaitingMoreInput || bytesSinceProgress >= SlowReaders.PROGRESS_BYTES)) {
-      stalledSenderMonitor.end();
+      stalledSenderMonitor.stopMonitoring();
       stalledSenderMonitor = null;
     }
     if (awaitingMoreInput && stalledSenderMonitor == null) {
       bytesSinceProgress = 0;
-      stalledSenderMonitor = slowClients.watch(memory, SlowReaders.NO_TIMEOUT, this::reset);
+      stalledSenderMonitor = slowReaders.monitor(memory, SlowReaders.NO_TIMEOUT, this::reset);
     }
   }
 
@@ -243,29 +243,29 @@ final class JsonTransport implements CallTransport {
   }
 
   /** Called when the client has sent all its text. */
-  void requestEnded() {
-    if (input.incomplete() && !requestDelivered) {
+  void onRequestEnd() {
+    if (input.hasPartialObject() && !requestDelivered) {
       reject(JsonDecoder.invalid("unexpected end of JSON input").error());
     } else if (!clientStreaming && !requestDelivered) {
       deliver(new byte[0]);
     }
-    call.requestsEnded();
+    call.onHalfClose();
   }
 
   /** Called when the connection is lost. */
-  void clientLeft() {
+  void onClientDisconnected() {
     ended = true;
     while (!replies.isEmpty()) {
       replies.remove().written().tryFail("the client disconnected");
     }
-    call.clientLeft();
+    call.onClientDisconnected();
   }
 
   /** Called when the connection becomes writable again. */
-  void drained() {
+  void onWritable() {
     onProgress.run();
     writeReplies();
-    if (!ending && !ended && !full()) {
+    if (!ending && !ended && !isFull()) {
       onDrain.run();
     }
   }
@@ -310,7 +310,7 @@ final class JsonTransport implements CallTransport {
   }
 
   private void writeUntilFull() {
-    while (!ended && !channel.full()) {
+    while (!ended && !channel.isFull()) {
       Reply reply = replies.peek();
       if (reply == null) {
         if (ending) {
@@ -324,7 +324,7 @@ final class JsonTransport implements CallTransport {
         written.onComplete(reply.written());
       }
       if (written.failed()) {
-        clientLeft();
+        onClientDisconnected();
       }
     }
   }
@@ -378,12 +378,14 @@ final class JsonTransport implements CallTransport {
       return JsonErrors.httpStatus(Code.RESOURCE_EXHAUSTED);
     }
     Code code = reason.code();
-    return rejected && code == Code.RESOURCE_EXHAUSTED ? TOO_LARGE : JsonErrors.httpStatus(code);
+    return rejected && code == Code.RESOURCE_EXHAUSTED
+        ? TOO_LARGE_STATUS
+        : JsonErrors.httpStatus(code);
   }
 
   @Override
   public void reset() {
-    clientLeft();
+    onClientDisconnected();
     channel.reset();
   }
 
@@ -392,7 +394,7 @@ final class JsonTransport implements CallTransport {
    * consumed.
    */
   @Override
-  public void closed() {
+  public void onCallClosed() {
     input.clear();
     reserveInputMemory();
     monitorStalledSender(0);
@@ -403,8 +405,8 @@ final class JsonTransport implements CallTransport {
   }
 
   @Override
-  public boolean full() {
-    return !replies.isEmpty() || channel.full();
+  public boolean isFull() {
+    return !replies.isEmpty() || channel.isFull();
   }
 
   @Override

@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 interface TextChannel {
 
   /** Starts reporting the client's data and connection events to the call. */
-  void open(JsonTransport call);
+  void open(JsonTransport transport);
 
   /**
    * Announces that the next stream message will be written in several parts.
@@ -51,7 +51,7 @@ interface TextChannel {
   void reset();
 
   /** Returns whether the write queue is full because the client reads too slowly. */
-  boolean full();
+  boolean isFull();
 
   /** Stops reading. */
   void pause();

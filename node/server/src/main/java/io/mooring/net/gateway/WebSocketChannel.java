@@ -25,11 +25,11 @@ final class WebSocketChannel implements TextChannel {
   }
 
   @Override
-  public void open(JsonTransport call) {
-    socket.exceptionHandler(cause -> call.clientLeft());
-    socket.closeHandler(closed -> call.clientLeft());
-    socket.drainHandler(drained -> call.drained());
-    socket.handler(call::received);
+  public void open(JsonTransport transport) {
+    socket.exceptionHandler(cause -> transport.onClientDisconnected());
+    socket.closeHandler(closed -> transport.onClientDisconnected());
+    socket.drainHandler(drained -> transport.onWritable());
+    socket.handler(transport::onData);
   }
 
   @Override
@@ -83,7 +83,7 @@ final class WebSocketChannel implements TextChannel {
   }
 
   @Override
-  public boolean full() {
+  public boolean isFull() {
     return !socket.isClosed() && socket.writeQueueFull();
   }
 

@@ -49,7 +49,7 @@ record BadHeaders(int httpStatus, WireError error) {
   static BadHeaders path(String path) {
     GrpcMethod known = EtcdApi.byPath(path);
     if (known != null) {
-      return new BadHeaders(200, CallDispatcher.notServed(known));
+      return new BadHeaders(200, CallDispatcher.notServedError(known));
     }
     int slash = path.lastIndexOf('/');
     if (path.isEmpty() || path.charAt(0) != '/' || slash <= 0) {

@@ -38,7 +38,8 @@ public abstract class Call<Q extends Message> implements CallOrigin {
 
   private static final Logger LOG = LoggerFactory.getLogger(Call.class);
 
-  private static final long UNREAD_REPLY_NS = TimeUnit.SECONDS.toNanos(Limits.UNREAD_REPLY_SECONDS);
+  private static final long UNREAD_REPLY_TIMEOUT_NS =
+      TimeUnit.SECONDS.toNanos(Limits.UNREAD_REPLY_SECONDS);
 
   private final CallDispatcher calls;
   private final GrpcRoutes.Route<Q> route;
@@ -111,7 +112,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   }
 
   @Override
-  public final void authenticated(String user) {
+  public final void onAuthenticated(String user) {
     clientIdentity = clientIdentity.withUser(user);
   }
 
@@ -145,10 +146,10 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   public final void start() {
     context.setOrigin(this);
     stats.started.increment();
-    if (calls.stats().timed()) {
+    if (calls.stats().recordsDurations()) {
       startNs = calls.loop().nowNs();
     }
-    calls.opened(this);
+    calls.onCallOpened(this);
     if (closed) {
       return; // The member is shutting down.
     }
@@ -244,14 +245,14 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   }
 
   /** Reports that the client has sent its last request message. It may still read responses. */
-  public final void requestsEnded() {
+  public final void onHalfClose() {
     if (!closed) {
       onRequestEnd();
     }
   }
 
   /** Reports that the client has canceled the call or lost its connection. */
-  public final void clientLeft() {
+  public final void onClientDisconnected() {
     if (!closed) {
       close(GrpcStatus.CANCELLED);
     }
@@ -297,7 +298,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     Future<Void> written = send(() -> transport.write(reply.bytes()));
     closeWhenWritten(reply, written, readMonitor);
     if (written.failed()) {
-      clientLeft();
+      onClientDisconnected();
     }
   }
 
@@ -318,7 +319,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     Future<Void> written = send(() -> transport.writePart(part.bytes(), messageBytes));
     closeWhenWritten(part, written, null);
     if (written.failed()) {
-      clientLeft();
+      onClientDisconnected();
     }
   }
 
@@ -334,7 +335,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     close(GrpcStatus.OK);
     countSent(reply);
     SlowReaders.@Nullable Reader readMonitor = monitorUnread(reply);
-    Runnable progress = readMonitor == null ? () -> {} : readMonitor::progress;
+    Runnable progress = readMonitor == null ? () -> {} : readMonitor::recordProgress;
     closeWhenWritten(reply, send(() -> transport.finish(reply.bytes(), progress)), readMonitor);
   }
 
@@ -353,7 +354,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
    * queued behind its unread data.
    */
   final void endAtShutdown() {
-    if (!closed && transport.full()) {
+    if (!closed && transport.isFull()) {
       resetUnread();
     } else {
       finish(EtcdError.STOPPED);
@@ -385,8 +386,8 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   private static Future<Void> send(Supplier<Future<Void>> write) {
     try {
       return write.get();
-    } catch (RuntimeException clientLeft) {
-      return Future.failedFuture(clientLeft);
+    } catch (RuntimeException disconnected) {
+      return Future.failedFuture(disconnected);
     }
   }
 
@@ -404,15 +405,15 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     if (!reply.needsClose()) {
       return null;
     }
-    long timeoutNs = isLongLived() ? SlowReaders.NO_TIMEOUT : UNREAD_REPLY_NS;
-    return calls.slowReaders().watch(reply.account(), timeoutNs, this::resetUnread);
+    long timeoutNs = isLongLived() ? SlowReaders.NO_TIMEOUT : UNREAD_REPLY_TIMEOUT_NS;
+    return calls.slowReaders().monitor(reply.account(), timeoutNs, this::resetUnread);
   }
 
   /** Aborts the call because its client is not reading. */
   final void resetUnread() {
     LOG.debug("a client is not reading its response");
     transport.reset();
-    clientLeft();
+    onClientDisconnected();
   }
 
   private static void closeWhenWritten(
@@ -426,7 +427,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
               reply.abandon();
             }
             if (readMonitor != null) {
-              readMonitor.end();
+              readMonitor.stopMonitoring();
             }
           });
     }
@@ -443,15 +444,15 @@ public abstract class Call<Q extends Message> implements CallOrigin {
     if (leaderWaiter != null) {
       calls.leaderGate().cancel(leaderWaiter);
     }
-    stats.callHandled(status);
+    stats.recordHandled(status);
     if (route.bidi() == null) {
       countRequest();
     }
-    if (calls.stats().timed()) {
+    if (calls.stats().recordsDurations()) {
       stats.handlingNs.record(calls.loop().nowNs() - startNs);
     }
-    calls.closed(this);
-    transport.closed();
+    calls.onCallClosed(this);
+    transport.onCallClosed();
     onClosed();
   }
 }

@@ -64,7 +64,7 @@ public final class CallDispatcher {
   }
 
   /** Returns the error for an RPC that is part of the API but is not served. */
-  public static WireError notServed(GrpcMethod method) {
+  public static WireError notServedError(GrpcMethod method) {
     String service = method.service().substring(method.service().lastIndexOf('.') + 1);
     return new TransportError(
         Code.UNIMPLEMENTED, "mooring: " + service + "/" + method.name() + " is not available yet");
@@ -83,7 +83,7 @@ public final class CallDispatcher {
     long deadlineNs =
         metadata.timeoutNs() < 0 ? CallContext.NO_DEADLINE : loop.nowNs() + metadata.timeoutNs();
     CallContext context = new CallContext(loop, deadlineNs, credentials, metadata.requireLeader());
-    Call<?> call = create(route, transport, context, rejection(metadata));
+    Call<?> call = create(route, transport, context, checkMetadata(metadata));
     call.setGoClient(metadata.clientVersion() != null);
     return call;
   }
@@ -96,7 +96,7 @@ public final class CallDispatcher {
   }
 
   /** Returns the error with which to reject a call because of its metadata, or null. */
-  private static @Nullable WireError rejection(CallMetadata metadata) {
+  private static @Nullable WireError checkMetadata(CallMetadata metadata) {
     if (metadata.timeoutNs() == 0) {
       // The timer would fire only after the request had been executed.
       return EtcdError.DEADLINE_EXCEEDED;
@@ -126,7 +126,7 @@ public final class CallDispatcher {
     }
   }
 
-  void opened(Call<?> call) {
+  void onCallOpened(Call<?> call) {
     if (call.isLongLived()) {
       longLivedCalls.add(call);
       endStreamsIfDrained();
@@ -135,7 +135,7 @@ public final class CallDispatcher {
     }
   }
 
-  void closed(Call<?> call) {
+  void onCallClosed(Call<?> call) {
     if (call.isLongLived()) {
       longLivedCalls.remove(call);
     } else {

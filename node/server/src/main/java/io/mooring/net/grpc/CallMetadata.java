@@ -111,13 +111,13 @@ public record CallMetadata(
   private static boolean isUtf8(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) > 0x7f) {
-        return decodes(text.getBytes(StandardCharsets.ISO_8859_1));
+        return decodesAsUtf8(text.getBytes(StandardCharsets.ISO_8859_1));
       }
     }
     return true;
   }
 
-  private static boolean decodes(byte[] bytes) {
+  private static boolean decodesAsUtf8(byte[] bytes) {
     try {
       StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
       return true;

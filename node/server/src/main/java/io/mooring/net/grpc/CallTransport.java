@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * messages and final status to the client, and passes what the client sends to the call.
  *
  * <p>All methods are called on the client event loop. After {@link #finish} or {@link #end}, only
- * {@link #reset} and {@link #closed} may be called. Methods may throw if the client has
+ * {@link #reset} and {@link #onCallClosed} may be called. Methods may throw if the client has
  * disconnected and the call has not been notified yet.
  */
 public interface CallTransport {
@@ -64,12 +64,12 @@ public interface CallTransport {
   void reset();
 
   /** Called once when the call has closed for any reason. No more requests are read for it. */
-  void closed();
+  void onCallClosed();
 
   /** Returns whether the write queue is full because the client reads too slowly. */
-  boolean full();
+  boolean isFull();
 
-  /** Sets the action to run each time a {@link #full} transport becomes writable again. */
+  /** Sets the action to run each time a {@link #isFull} transport becomes writable again. */
   void onDrain(Runnable action);
 
   /** Stops reading from the client. Requests that have already arrived may still be delivered. */

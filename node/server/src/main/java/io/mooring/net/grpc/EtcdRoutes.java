@@ -79,18 +79,18 @@ public final class EtcdRoutes {
 
   /** Adds the routes for all services. */
   public static void addAll(GrpcRoutes routes, ServiceFactory.Services services) {
-    kv(routes, services.kv());
-    watch(routes, services.watch());
-    lease(routes, services.lease());
-    lock(routes, services.lock());
-    election(routes, services.election());
-    maintenance(routes, services.maintenance(), services.auditor());
-    cluster(routes, services.cluster(), services.auditor());
-    auth(routes, services.auth(), services.auditor());
-    health(routes, services.health());
+    addKvRoutes(routes, services.kv());
+    addWatchRoutes(routes, services.watch());
+    addLeaseRoutes(routes, services.lease());
+    addLockRoutes(routes, services.lock());
+    addElectionRoutes(routes, services.election());
+    addMaintenanceRoutes(routes, services.maintenance(), services.auditor());
+    addClusterRoutes(routes, services.cluster(), services.auditor());
+    addAuthRoutes(routes, services.auth(), services.auditor());
+    addHealthRoutes(routes, services.health());
   }
 
-  private static void kv(GrpcRoutes routes, KvService kv) {
+  private static void addKvRoutes(GrpcRoutes routes, KvService kv) {
     routes
         .unary("/etcdserverpb.KV/Range", RangeRequest.parser(), kv::range)
         .serverStream("/etcdserverpb.KV/RangeStream", RangeRequest.parser(), kv::rangeStream)
@@ -100,11 +100,11 @@ public final class EtcdRoutes {
         .unary("/etcdserverpb.KV/Compact", CompactionRequest.parser(), kv::compact);
   }
 
-  private static void watch(GrpcRoutes routes, WatchService watch) {
+  private static void addWatchRoutes(GrpcRoutes routes, WatchService watch) {
     routes.bidi("/etcdserverpb.Watch/Watch", WatchRequest.parser(), watch::watch);
   }
 
-  private static void lease(GrpcRoutes routes, LeaseService lease) {
+  private static void addLeaseRoutes(GrpcRoutes routes, LeaseService lease) {
     String service = "/etcdserverpb.Lease/";
     routes
         .unary(service + "LeaseGrant", LeaseGrantRequest.parser(), lease::grant)
@@ -114,7 +114,7 @@ public final class EtcdRoutes {
         .unary(service + "LeaseLeases", LeaseLeasesRequest.parser(), lease::leases);
   }
 
-  private static void maintenance(
+  private static void addMaintenanceRoutes(
       GrpcRoutes routes, MaintenanceService maintenance, @Nullable Auditor auditor) {
     routes
         .unary("/etcdserverpb.Maintenance/Status", StatusRequest.parser(), maintenance::status)
@@ -141,7 +141,7 @@ public final class EtcdRoutes {
                 move -> AuditChanges.ofMember("move-leader", move.getTargetID())));
   }
 
-  private static void cluster(
+  private static void addClusterRoutes(
       GrpcRoutes routes, ClusterService cluster, @Nullable Auditor auditor) {
     String service = "/etcdserverpb.Cluster/";
     routes
@@ -170,10 +170,11 @@ public final class EtcdRoutes {
                 promote -> AuditChanges.ofMember("member-promote", promote.getID())));
   }
 
-  private static void auth(GrpcRoutes routes, AuthService auth, @Nullable Auditor auditor) {
+  private static void addAuthRoutes(
+      GrpcRoutes routes, AuthService auth, @Nullable Auditor auditor) {
     String service = "/etcdserverpb.Auth/";
     routes
-        .unary(service + "Authenticate", AuthenticateRequest.parser(), login(auth, auditor))
+        .unary(service + "Authenticate", AuthenticateRequest.parser(), auditedLogin(auth, auditor))
         .unary(
             service + "UserAdd",
             AuthUserAddRequest.parser(),
@@ -185,53 +186,53 @@ public final class EtcdRoutes {
                 auditor,
                 auth::userChangePassword,
                 change -> AuditChanges.ofUser("user-passwd", change.getName())));
-    replicated(
+    addAuthCommandRoute(
         routes, auth, "AuthEnable", AuthEnableRequest.parser(), AuthCommand.Builder::setEnable);
-    replicated(
+    addAuthCommandRoute(
         routes, auth, "AuthDisable", AuthDisableRequest.parser(), AuthCommand.Builder::setDisable);
-    replicated(
+    addAuthCommandRoute(
         routes, auth, "AuthStatus", AuthStatusRequest.parser(), AuthCommand.Builder::setStatus);
-    replicated(
+    addAuthCommandRoute(
         routes, auth, "UserGet", AuthUserGetRequest.parser(), AuthCommand.Builder::setUserGet);
-    replicated(
+    addAuthCommandRoute(
         routes, auth, "UserList", AuthUserListRequest.parser(), AuthCommand.Builder::setUserList);
-    replicated(
+    addAuthCommandRoute(
         routes,
         auth,
         "UserDelete",
         AuthUserDeleteRequest.parser(),
         AuthCommand.Builder::setUserDelete);
-    replicated(
+    addAuthCommandRoute(
         routes,
         auth,
         "UserGrantRole",
         AuthUserGrantRoleRequest.parser(),
         AuthCommand.Builder::setUserGrantRole);
-    replicated(
+    addAuthCommandRoute(
         routes,
         auth,
         "UserRevokeRole",
         AuthUserRevokeRoleRequest.parser(),
         AuthCommand.Builder::setUserRevokeRole);
-    replicated(
+    addAuthCommandRoute(
         routes, auth, "RoleAdd", AuthRoleAddRequest.parser(), AuthCommand.Builder::setRoleAdd);
-    replicated(
+    addAuthCommandRoute(
         routes, auth, "RoleGet", AuthRoleGetRequest.parser(), AuthCommand.Builder::setRoleGet);
-    replicated(
+    addAuthCommandRoute(
         routes, auth, "RoleList", AuthRoleListRequest.parser(), AuthCommand.Builder::setRoleList);
-    replicated(
+    addAuthCommandRoute(
         routes,
         auth,
         "RoleDelete",
         AuthRoleDeleteRequest.parser(),
         AuthCommand.Builder::setRoleDelete);
-    replicated(
+    addAuthCommandRoute(
         routes,
         auth,
         "RoleGrantPermission",
         AuthRoleGrantPermissionRequest.parser(),
         AuthCommand.Builder::setRoleGrantPermission);
-    replicated(
+    addAuthCommandRoute(
         routes,
         auth,
         "RoleRevokePermission",
@@ -239,7 +240,7 @@ public final class EtcdRoutes {
         AuthCommand.Builder::setRoleRevokePermission);
   }
 
-  private static UnaryMethod<AuthenticateRequest> login(
+  private static UnaryMethod<AuthenticateRequest> auditedLogin(
       AuthService auth, @Nullable Auditor auditor) {
     if (auditor == null) {
       return auth::authenticate;
@@ -248,11 +249,11 @@ public final class EtcdRoutes {
       CallOrigin origin = Check.present(context.origin(), "missing call origin");
       return auth.authenticate(context, request)
           .onFailure(
-              cause -> auditor.loginFailed(context.loop(), origin, request.getName(), cause));
+              cause -> auditor.recordFailedLogin(context.loop(), origin, request.getName(), cause));
     };
   }
 
-  private static <Q extends Message> void replicated(
+  private static <Q extends Message> void addAuthCommandRoute(
       GrpcRoutes routes,
       AuthService auth,
       String rpc,
@@ -275,16 +276,16 @@ public final class EtcdRoutes {
       return method;
     }
     return (context, request) ->
-        auditor.administer(context, change.apply(request), () -> method.call(context, request));
+        auditor.runAdminCall(context, change.apply(request), () -> method.call(context, request));
   }
 
-  private static void lock(GrpcRoutes routes, LockService lock) {
+  private static void addLockRoutes(GrpcRoutes routes, LockService lock) {
     routes
         .waitingUnary("/v3lockpb.Lock/Lock", LockRequest.parser(), lock::lock)
         .unary("/v3lockpb.Lock/Unlock", UnlockRequest.parser(), lock::unlock);
   }
 
-  private static void election(GrpcRoutes routes, ElectionService election) {
+  private static void addElectionRoutes(GrpcRoutes routes, ElectionService election) {
     String service = "/v3electionpb.Election/";
     routes
         .waitingUnary(service + "Campaign", CampaignRequest.parser(), election::campaign)
@@ -294,7 +295,7 @@ public final class EtcdRoutes {
         .unary(service + "Resign", ResignRequest.parser(), election::resign);
   }
 
-  private static void health(GrpcRoutes routes, HealthService health) {
+  private static void addHealthRoutes(GrpcRoutes routes, HealthService health) {
     routes
         .unary("/grpc.health.v1.Health/Check", HealthCheckRequest.parser(), health::check)
         .longLivedStream("/grpc.health.v1.Health/Watch", HealthCheckRequest.parser(), health::watch)

@@ -22,7 +22,7 @@ public final class GrpcStats {
   private final Map<String, MethodStats> methods = new HashMap<>();
   private final Map<String, RequestsByClient> clients = new ConcurrentHashMap<>();
   private final RequestsByClient unknownClient = new RequestsByClient();
-  private final boolean timed;
+  private final boolean recordsDurations;
 
   /** The total size of all request messages. */
   public final LongAdder receivedBytes = new LongAdder();
@@ -43,10 +43,10 @@ public final class GrpcStats {
   /**
    * Creates counters for every RPC in the API.
    *
-   * @param timed whether to also record call durations
+   * @param recordsDurations whether to also record call durations
    */
-  public GrpcStats(boolean timed) {
-    this.timed = timed;
+  public GrpcStats(boolean recordsDurations) {
+    this.recordsDurations = recordsDurations;
     for (GrpcMethod method : EtcdApi.METHODS) {
       methods.put(method.path(), new MethodStats());
     }
@@ -82,8 +82,8 @@ public final class GrpcStats {
   }
 
   /** Returns whether call durations are recorded. */
-  public boolean timed() {
-    return timed;
+  public boolean recordsDurations() {
+    return recordsDurations;
   }
 
   /**

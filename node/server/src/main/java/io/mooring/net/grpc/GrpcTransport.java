@@ -35,11 +35,11 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   private static final List<String> RESPONSE_FIELDS =
       List.of(":status", "200", "content-type", CONTENT_TYPE);
   private static final HeaderBlock HEADERS = HeaderBlock.of(RESPONSE_FIELDS.toArray(String[]::new));
-  private static final HeaderBlock OK = status(List.of(), Trailers.OK);
+  private static final HeaderBlock OK = statusHeaders(List.of(), Trailers.OK);
 
   /** Pre-encoded, because most calls end with this status under overload. */
   private static final HeaderBlock OVERLOADED =
-      status(RESPONSE_FIELDS, StatusMapper.of(EtcdError.TOO_MANY_REQUESTS));
+      statusHeaders(RESPONSE_FIELDS, StatusMapper.of(EtcdError.TOO_MANY_REQUESTS));
 
   private static final Runnable NOTHING = () -> {};
   private static final int NO_PREFIX = -1;
@@ -75,7 +75,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   /** Starts delivering the stream's messages and events to the call. */
   void deliverTo(Call<?> receiver) {
     call = receiver;
-    stream.listen(this);
+    stream.setListener(this);
   }
 
   @Override
@@ -85,7 +85,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
 
   @Override
   public void onReset() {
-    call.clientLeft();
+    call.onClientDisconnected();
   }
 
   @Override
@@ -125,7 +125,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
 
   @Override
   public void onEnd() {
-    call.requestsEnded();
+    call.onHalfClose();
   }
 
   @Override
@@ -139,7 +139,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   }
 
   @Override
-  public void closed() {
+  public void onCallClosed() {
     messages.close();
   }
 
@@ -213,7 +213,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
     }
 
     @Override
-    public void done(boolean written) {
+    public void onDone(boolean written) {
       if (written) {
         promise.complete();
       } else {
@@ -229,9 +229,10 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
     } else if (!stream.responseStarted()) {
       // Trailers-Only: a call that has sent nothing puts its status in the headers.
       Trailers trailers = error == null ? Trailers.OK : StatusMapper.of(error);
-      stream.writeHeaders(status(RESPONSE_FIELDS, trailers), true);
+      stream.writeHeaders(statusHeaders(RESPONSE_FIELDS, trailers), true);
     } else {
-      stream.writeHeaders(error == null ? OK : status(List.of(), StatusMapper.of(error)), true);
+      stream.writeHeaders(
+          error == null ? OK : statusHeaders(List.of(), StatusMapper.of(error)), true);
     }
     return Future.succeededFuture();
   }
@@ -240,10 +241,10 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   static void reject(ServerStream stream, BadHeaders reason) {
     List<String> fields =
         List.of(":status", String.valueOf(reason.httpStatus()), "content-type", CONTENT_TYPE);
-    stream.writeHeaders(status(fields, StatusMapper.of(reason.error())), true);
+    stream.writeHeaders(statusHeaders(fields, StatusMapper.of(reason.error())), true);
   }
 
-  private static HeaderBlock status(List<String> before, Trailers trailers) {
+  private static HeaderBlock statusHeaders(List<String> before, Trailers trailers) {
     List<String> fields = new ArrayList<>(before);
     Collections.addAll(fields, "grpc-status", trailers.status().toString());
     if (!trailers.message().isEmpty()) {
@@ -261,7 +262,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   }
 
   @Override
-  public boolean full() {
+  public boolean isFull() {
     return stream.isFull();
   }
 

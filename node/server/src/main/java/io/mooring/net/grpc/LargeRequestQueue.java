@@ -129,7 +129,7 @@ public final class LargeRequestQueue {
     }
 
     /** Returns whether the message may be received. */
-    boolean granted() {
+    boolean isGranted() {
       return granted;
     }
 

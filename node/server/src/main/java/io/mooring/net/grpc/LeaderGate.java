@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  */
 public final class LeaderGate {
 
-  static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(10);
+  static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final CoalescingTask nextCheck;
   private final LongSupplier leaderlessNs;
@@ -32,7 +32,7 @@ public final class LeaderGate {
   /** A call that is waiting for a leader. */
   interface Waiter {
     /** Called once, when a leader is known or there has been none for an election timeout. */
-    void released(boolean hasLeader);
+    void onReleased(boolean hasLeader);
   }
 
   /**
@@ -42,7 +42,7 @@ public final class LeaderGate {
    *     not block
    */
   public LeaderGate(Loop loop, LongSupplier leaderlessNs, long electionTimeoutNs) {
-    this.nextCheck = CoalescingTask.after(loop, CHECK_NS, this::check);
+    this.nextCheck = CoalescingTask.after(loop, CHECK_INTERVAL_NS, this::check);
     this.leaderlessNs = leaderlessNs;
     this.electionTimeoutNs = electionTimeoutNs;
   }
@@ -70,7 +70,7 @@ public final class LeaderGate {
     if (withoutLeaderNs == 0 || withoutLeaderNs >= electionTimeoutNs) {
       for (Waiter waiter : List.copyOf(waiters)) {
         if (waiters.remove(waiter)) {
-          waiter.released(withoutLeaderNs == 0);
+          waiter.onReleased(withoutLeaderNs == 0);
         }
       }
     } else if (!waiters.isEmpty()) {

@@ -95,7 +95,7 @@ final class MessageReader {
     ByteBuf all = kept == null ? data : kept.discardSomeReadBytes().writeBytes(data);
     int bytes = all.readableBytes();
     reading = true;
-    while (!stopped && !blocked() && all.readableBytes() >= (body == null ? PREFIX_BYTES : 1)) {
+    while (!stopped && !isBlocked() && all.readableBytes() >= (body == null ? PREFIX_BYTES : 1)) {
       if (body == null) {
         readPrefixed(all);
       } else {
@@ -109,8 +109,8 @@ final class MessageReader {
     } else if (kept == null || remainingBytes < kept.capacity() / 4) {
       undelivered = Unpooled.buffer(remainingBytes).writeBytes(all);
     }
-    stream.consumed(bytes - remainingBytes);
-    if (endPending && !blocked()) {
+    stream.markConsumed(bytes - remainingBytes);
+    if (endPending && !isBlocked()) {
       endPending = false;
       if (body == null) {
         receiver.onEnd();
@@ -161,7 +161,7 @@ final class MessageReader {
   /** Releases the last message's reservation, once that message has been handled. */
   void releaseReservation() {
     if (reservation != null) {
-      if (!reservation.granted()) {
+      if (!reservation.isGranted()) {
         stream.connection().extendWindow(-2 * stream.connection().streamWindowBytes());
       }
       reservation.close();
@@ -169,8 +169,8 @@ final class MessageReader {
     }
   }
 
-  private boolean blocked() {
-    return pausedByService || (reservation != null && !reservation.granted());
+  private boolean isBlocked() {
+    return pausedByService || (reservation != null && !reservation.isGranted());
   }
 
   /** Reads a message prefix, and also the message if it is complete. */
@@ -207,7 +207,7 @@ final class MessageReader {
     reservation = largeRequests.request(length, loop, () -> onReservationGranted(length));
     if (reservation == null) {
       receiver.onError(LargeRequestQueue.REJECTION);
-    } else if (reservation.granted()) {
+    } else if (reservation.isGranted()) {
       beginBody(length);
     } else {
       // The unconsumed bytes occupy the connection's window, which other calls need.

@@ -50,7 +50,7 @@ public final class MethodStats {
     }
   }
 
-  void callHandled(GrpcStatus status) {
+  void recordHandled(GrpcStatus status) {
     handled[status.code].increment();
   }
 

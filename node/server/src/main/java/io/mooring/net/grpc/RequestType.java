@@ -80,7 +80,7 @@ final class RequestType<Q extends Message> {
     }
     try {
       Scan scan = new Scan(open(bytes));
-      int objects = scan.message(descriptor, 0);
+      int objects = scan.scanMessage(descriptor, 0);
       return new Size(scan.heapBytes, isTxn() ? objects : 0);
     } catch (IOException e) {
       throw decodeError(e, errorPrefix).exception();
@@ -136,7 +136,7 @@ final class RequestType<Q extends Message> {
     }
 
     /** Scans a message, and returns how many of its direct fields become objects. */
-    int message(Descriptor type, int depth) throws IOException {
+    int scanMessage(Descriptor type, int depth) throws IOException {
       if (depth > MAX_DEPTH) {
         throw new IOException(TOO_DEEP);
       }
@@ -147,7 +147,7 @@ final class RequestType<Q extends Message> {
         if (field != null
             && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
           objects++;
-          delimited(field, depth);
+          scanDelimited(field, depth);
         } else if (!in.skipField(tag)) {
           break; // An unmatched end-group tag.
         } else if (field != null && field.isPackable()) {
@@ -158,13 +158,13 @@ final class RequestType<Q extends Message> {
       return objects;
     }
 
-    private void delimited(FieldDescriptor field, int depth) throws IOException {
+    private void scanDelimited(FieldDescriptor field, int depth) throws IOException {
       int length = in.readRawVarint32();
       heapBytes += OBJECT_BYTES;
       FieldDescriptor.JavaType type = field.getJavaType();
       if (type == FieldDescriptor.JavaType.MESSAGE) {
         int outerLimit = in.pushLimit(length);
-        message(field.getMessageType(), depth + 1);
+        scanMessage(field.getMessageType(), depth + 1);
         in.popLimit(outerLimit);
         return;
       }

@@ -98,8 +98,8 @@ final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream
   }
 
   @Override
-  public boolean full() {
-    return !isClosed() && transport().full();
+  public boolean isFull() {
+    return !isClosed() && transport().isFull();
   }
 
   @Override

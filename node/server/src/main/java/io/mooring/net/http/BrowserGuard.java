@@ -57,7 +57,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   private static final String CROSS_SITE = "other-site";
 
   /** IP addresses and localhost, which no website can point at a server of its choice. */
-  private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|.*:.*|localhost");
+  private static final Pattern IP_OR_LOCALHOST = Pattern.compile("[0-9.]+|.*:.*|localhost");
 
   private final Set<String> origins;
   private final Set<String> hosts;
@@ -181,7 +181,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     String name = hostName(page);
     return name.equalsIgnoreCase(hostName(request.authority()))
         || hosts.contains(name)
-        || ADDRESS.matcher(name).matches();
+        || IP_OR_LOCALHOST.matcher(name).matches();
   }
 
   /** Returns the origin in lowercase, without its scheme's default port. */

@@ -73,13 +73,13 @@ public final class ClientConnections {
   private static final String FIRST_REQUEST = "first-request";
 
   private final Settings settings;
-  private final AtomicInteger open = new AtomicInteger();
+  private final AtomicInteger openCount = new AtomicInteger();
   private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
 
   /** All of the member's listening sockets, including those for peers and metrics. */
   private final ChannelGroup listeners = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
 
-  private final Map<Reason, LongAdder> recordClose = new EnumMap<>(Reason.class);
+  private final Map<Reason, LongAdder> closeCounts = new EnumMap<>(Reason.class);
 
   private volatile int maxConnections;
   private volatile long maxDescriptors = Long.MAX_VALUE;
@@ -146,7 +146,7 @@ public final class ClientConnections {
     this.settings = settings;
     this.maxConnections = settings.maxConnections();
     for (Reason reason : Reason.values()) {
-      recordClose.put(reason, new LongAdder());
+      closeCounts.put(reason, new LongAdder());
     }
   }
 
@@ -193,7 +193,7 @@ public final class ClientConnections {
    * Returns whether all client ports accept connections. False during startup and once shutdown
    * begins.
    */
-  public boolean listening() {
+  public boolean isListening() {
     return listening;
   }
 
@@ -216,8 +216,8 @@ public final class ClientConnections {
   }
 
   /** Returns the number of open connections to the client ports. */
-  public int open() {
-    return open.get();
+  public int openCount() {
+    return openCount.get();
   }
 
   /**
@@ -245,7 +245,7 @@ public final class ClientConnections {
 
   /** Passes each reason, and the number of connections closed for it, to the visitor. */
   public void forEachReason(BiConsumer<Reason, Long> visitor) {
-    recordClose.forEach((reason, count) -> visitor.accept(reason, count.sum()));
+    closeCounts.forEach((reason, count) -> visitor.accept(reason, count.sum()));
   }
 
   /**
@@ -270,7 +270,7 @@ public final class ClientConnections {
       return false;
     }
     ClientIdentities.attach(accepted, clientIdentity);
-    open.incrementAndGet();
+    openCount.incrementAndGet();
     channels.add(accepted);
     accepted
         .closeFuture()
@@ -279,7 +279,7 @@ public final class ClientConnections {
               channels.remove(accepted);
               clientIdentity.release(memory, ClientShares.CONNECTION_BYTES);
               clientIdentity.release(Resource.CONNECTIONS);
-              open.decrementAndGet();
+              openCount.decrementAndGet();
             });
     accepted.pipeline().addFirst(FIRST_REQUEST, new FirstRequestTimeout());
     return true;
@@ -292,7 +292,7 @@ public final class ClientConnections {
 
   /** Acquires both a connection slot and memory, or neither. */
   private boolean tryAcquire(ClientIdentity clientIdentity, MemoryAccount memory) {
-    if (open.get() >= maxDescriptors || !clientIdentity.tryAcquire(Resource.CONNECTIONS)) {
+    if (openCount.get() >= maxDescriptors || !clientIdentity.tryAcquire(Resource.CONNECTIONS)) {
       return false;
     }
     if (!clientIdentity.tryAcquire(memory, ClientShares.CONNECTION_BYTES)) {
@@ -348,7 +348,7 @@ public final class ClientConnections {
 
   /** Counts a connection that the server is closing. Logs a warning if the client is at fault. */
   void recordClose(Reason reason, Channel channel) {
-    Check.present(recordClose.get(reason), "missing counter for the close reason").increment();
+    Check.present(closeCounts.get(reason), "missing counter for the close reason").increment();
     LOG.atLevel(reason.abuse ? Level.WARN : Level.DEBUG)
         .log("closing connection from {}: {}", channel.remoteAddress(), reason.text);
   }
@@ -383,7 +383,7 @@ public final class ClientConnections {
     }
 
     @Override
-    void expired(ChannelHandlerContext context) {
+    void onTimeout(ChannelHandlerContext context) {
       recordClose(Reason.NO_REQUEST, context.channel());
       ClientConnections.close(context.channel());
     }

@@ -120,7 +120,9 @@ final class ClientVerticle extends VerticleBase {
     // Clients can disconnect at any time. Without this handler, Vert.x logs each disconnect as an
     // error.
     connection.exceptionHandler(
-        cause -> LOG.debug("client connection failed: {}", ParseFailure.ofConnection(cause)));
+        cause ->
+            LOG.debug(
+                "client connection failed: {}", ParseFailure.describeConnectionFailure(cause)));
     if (listener.tls() != null) {
       listener.tls().onAccepted(connection);
     }
@@ -172,7 +174,7 @@ final class ClientVerticle extends VerticleBase {
                 relay.relay(stream, headers);
               }
             });
-    NettyChannel.addBeforeVertx(channel, new InContext(), http2, relay);
+    NettyChannel.addBeforeVertx(channel, new ContextDispatcher(), http2, relay);
     connections.guardHttp2(channel, http2);
     http2Connections.add(http2);
     var unused = channel.closeFuture().addListener(closed -> http2Connections.remove(http2));
@@ -182,7 +184,7 @@ final class ClientVerticle extends VerticleBase {
    * Runs the downstream handlers in the verticle's context, so that Vert.x can detect a blocked
    * event loop.
    */
-  private final class InContext extends ChannelInboundHandlerAdapter {
+  private final class ContextDispatcher extends ChannelInboundHandlerAdapter {
     private final VertxContext verticle = new VertxContext(context);
 
     @Override

@@ -66,7 +66,7 @@ public final class ConnectionAcceptor {
 
   /** Wraps a transport so that each accepted connection is checked before it is served. */
   public Transport wrap(Transport transport) {
-    return AcceptingTransport.over(transport, new AcceptHandler());
+    return AcceptingTransport.wrap(transport, new AcceptHandler());
   }
 
   /**
@@ -81,13 +81,13 @@ public final class ConnectionAcceptor {
     return tlsOnPlaintext.sum();
   }
 
-  private void handshakeStarted(Channel connection, SslHandler tls) {
+  private void onHandshakeStarted(Channel connection, SslHandler tls) {
     HandshakeLimit limit =
         connections.isClientConnection(connection) ? clientHandshakes : otherHandshakes;
     limit.onHandshakeStarted(connection, tls);
   }
 
-  private void report(@Nullable SocketAddress from) {
+  private void reportTlsOnPlaintext(@Nullable SocketAddress from) {
     tlsOnPlaintext.increment();
     LOG.warn("{} sent a TLS handshake to a plaintext port", from);
   }
@@ -122,7 +122,7 @@ public final class ConnectionAcceptor {
     public void channelActive(ChannelHandlerContext context) {
       SslHandler tls = context.pipeline().get(SslHandler.class);
       if (tls != null) {
-        handshakeStarted(context.channel(), tls);
+        onHandshakeStarted(context.channel(), tls);
       }
       context.fireChannelActive();
     }
@@ -135,7 +135,7 @@ public final class ConnectionAcceptor {
           && hasNoTls(context.pipeline())
           && !addOptionalTls(context)) {
         ReferenceCountUtil.release(message);
-        report(context.channel().remoteAddress());
+        reportTlsOnPlaintext(context.channel().remoteAddress());
         context.close();
       } else {
         ChannelHandlerContext tls = context.pipeline().context(SslHandler.class);
@@ -154,9 +154,9 @@ public final class ConnectionAcceptor {
     private boolean addOptionalTls(ChannelHandlerContext context) {
       for (OptionalTls offered : optionalTlsAddresses) {
         if (offered.matchesListener(context.channel().parent())) {
-          SslHandler tls = offered.handler(context.channel());
+          SslHandler tls = offered.newHandler(context.channel());
           context.pipeline().addAfter(context.name(), null, tls);
-          handshakeStarted(context.channel(), tls);
+          onHandshakeStarted(context.channel(), tls);
           return true;
         }
       }

@@ -12,12 +12,12 @@ abstract class ConnectionTimer extends ChannelDuplexHandler {
   private @Nullable Future<?> timer;
 
   /** Called on the connection's event loop when the timer fires. */
-  abstract void expired(ChannelHandlerContext context);
+  abstract void onTimeout(ChannelHandlerContext context);
 
-  /** Schedules {@link #expired}, replacing any pending timer. */
+  /** Schedules {@link #onTimeout}, replacing any pending timer. */
   final void schedule(ChannelHandlerContext context, long delayNs) {
     cancel();
-    timer = context.executor().schedule(() -> expired(context), delayNs, TimeUnit.NANOSECONDS);
+    timer = context.executor().schedule(() -> onTimeout(context), delayNs, TimeUnit.NANOSECONDS);
   }
 
   private void cancel() {

@@ -55,7 +55,7 @@ final class Http1Shutdown extends ConnectionTimer {
   }
 
   @Override
-  void expired(ChannelHandlerContext context) {
+  void onTimeout(ChannelHandlerContext context) {
     ClientConnections.close(context.channel());
   }
 }

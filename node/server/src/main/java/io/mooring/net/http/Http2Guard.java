@@ -27,9 +27,9 @@ final class Http2Guard implements ConnectionGuard {
 
   private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(Limits.ABUSE_PERIOD_SECONDS);
 
-  private static final long TRIM_MS = 250;
+  private static final long TRIM_DELAY_MS = 250;
   private static final int TOLERATED_PINGS = 2;
-  private static final long PING_WITHOUT_CALL_NS = TimeUnit.HOURS.toNanos(2);
+  private static final long MIN_IDLE_PING_INTERVAL_NS = TimeUnit.HOURS.toNanos(2);
 
   /** gRPC's default, used when the setting is 0. */
   private static final long DEFAULT_MIN_PING_NS = TimeUnit.MINUTES.toNanos(5);
@@ -41,10 +41,10 @@ final class Http2Guard implements ConnectionGuard {
   private final ClientConnections connections;
   private final boolean limitsPings;
   private final long minPingNs;
-  private final Rate unansweredCancels = new Rate(Limits.UNANSWERED_CANCELS);
-  private final Rate malformedCalls = new Rate(Limits.MALFORMED_CALLS);
-  private final Rate controlFrames = new Rate(Limits.CONTROL_FRAMES);
-  private final Rate flowControlFrames = new Rate(Limits.FLOW_CONTROL_FRAMES);
+  private final RateLimit unansweredCancels = new RateLimit(Limits.UNANSWERED_CANCELS);
+  private final RateLimit malformedCalls = new RateLimit(Limits.MALFORMED_CALLS);
+  private final RateLimit controlFrames = new RateLimit(Limits.CONTROL_FRAMES);
+  private final RateLimit flowControlFrames = new RateLimit(Limits.FLOW_CONTROL_FRAMES);
 
   /**
    * The number of calls for which this connection has reserved memory. It keeps some spare
@@ -73,18 +73,18 @@ final class Http2Guard implements ConnectionGuard {
   }
 
   /** Detects when an event occurs more often than allowed. */
-  private static final class Rate {
+  private static final class RateLimit {
 
     private final int limit;
     private int count;
     private long sinceNs = System.nanoTime();
 
-    Rate(int limit) {
+    RateLimit(int limit) {
       this.limit = limit;
     }
 
     /** Counts an event, and returns whether it exceeds the limit for one period. */
-    boolean exceeded() {
+    boolean recordAndCheckExceeded() {
       if (++count <= limit) {
         return false;
       }
@@ -107,14 +107,14 @@ final class Http2Guard implements ConnectionGuard {
     }
   }
 
-  private void count(Rate rate, Reason reason, String text) throws Http2Exception {
-    if (rate.exceeded()) {
+  private void count(RateLimit rate, Reason reason, String text) throws Http2Exception {
+    if (rate.recordAndCheckExceeded()) {
       throw connectionError(reason, text);
     }
   }
 
   @Override
-  public void ping(boolean hasStream, boolean responded) throws Http2Exception {
+  public void onPing(boolean hasStream, boolean responded) throws Http2Exception {
     count(Event.FLOW_CONTROL_FRAME);
     if (!limitsPings) {
       return;
@@ -123,7 +123,7 @@ final class Http2Guard implements ConnectionGuard {
     if (responded) {
       excessPings = 0;
     } else if (pingReceived
-        && nowNs - lastPingNs < (hasStream ? minPingNs : PING_WITHOUT_CALL_NS)) {
+        && nowNs - lastPingNs < (hasStream ? minPingNs : MIN_IDLE_PING_INTERVAL_NS)) {
       excessPings++;
     }
     pingReceived = true;
@@ -154,7 +154,7 @@ final class Http2Guard implements ConnectionGuard {
   }
 
   @Override
-  public void streamClosed(int openStreams) {
+  public void onStreamClosed(int openStreams) {
     streams = openStreams;
     scheduleTrim();
   }
@@ -163,7 +163,7 @@ final class Http2Guard implements ConnectionGuard {
     if (!trimScheduled && 2 * (streams + 1) < reservedStreams) {
       trimScheduled = true;
       peakStreams = streams;
-      var unused = channel.eventLoop().schedule(this::trim, TRIM_MS, TimeUnit.MILLISECONDS);
+      var unused = channel.eventLoop().schedule(this::trim, TRIM_DELAY_MS, TimeUnit.MILLISECONDS);
     }
   }
 

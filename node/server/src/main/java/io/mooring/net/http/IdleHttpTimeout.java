@@ -25,7 +25,7 @@ final class IdleHttpTimeout extends ConnectionTimer {
   /** The number of requests without a complete response. */
   private int outstandingRequests;
 
-  private long limitNs = TimeUnit.SECONDS.toNanos(Limits.FIRST_REQUEST_SECONDS);
+  private long timeoutNs = TimeUnit.SECONDS.toNanos(Limits.FIRST_REQUEST_SECONDS);
   private long idleSinceNs;
 
   IdleHttpTimeout(ClientConnections connections) {
@@ -35,12 +35,13 @@ final class IdleHttpTimeout extends ConnectionTimer {
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
     idleSinceNs = nowNs(context);
-    schedule(context, limitNs);
+    schedule(context, timeoutNs);
   }
 
   @Override
-  void expired(ChannelHandlerContext context) {
-    long remainingNs = outstandingRequests > 0 ? limitNs : limitNs - (nowNs(context) - idleSinceNs);
+  void onTimeout(ChannelHandlerContext context) {
+    long remainingNs =
+        outstandingRequests > 0 ? timeoutNs : timeoutNs - (nowNs(context) - idleSinceNs);
     if (remainingNs > 0) {
       schedule(context, remainingNs);
     } else {
@@ -53,7 +54,7 @@ final class IdleHttpTimeout extends ConnectionTimer {
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof HttpRequest) {
       outstandingRequests++;
-      limitNs = TimeUnit.SECONDS.toNanos(Limits.IDLE_HTTP_SECONDS);
+      timeoutNs = TimeUnit.SECONDS.toNanos(Limits.IDLE_HTTP_SECONDS);
     }
     context.fireChannelRead(message);
   }

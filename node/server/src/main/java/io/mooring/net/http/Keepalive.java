@@ -44,7 +44,7 @@ final class Keepalive extends ConnectionTimer {
   }
 
   @Override
-  void expired(ChannelHandlerContext context) {
+  void onTimeout(ChannelHandlerContext context) {
     if (awaitingPingResponse) {
       connections.recordClose(Reason.VANISHED, context.channel());
       ClientConnections.close(context.channel());

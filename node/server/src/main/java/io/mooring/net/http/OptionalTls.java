@@ -47,7 +47,7 @@ public final class OptionalTls {
             || bound.equals(UnixDomainSocketAddress.of(address.path())));
   }
 
-  SslHandler handler(Channel connection) {
+  SslHandler newHandler(Channel connection) {
     return tls.newHandler(connection.alloc());
   }
 }

@@ -123,7 +123,7 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
         out.append(
             converted.computeIfAbsent(
                 page.substring(from, to),
-                bound -> goNumber(Double.parseDouble(bound), openMetrics)));
+                bound -> formatLikeGo(Double.parseDouble(bound), openMetrics)));
         copied = to;
       }
       at = page.indexOf(BOUND_LABEL, to);
@@ -132,8 +132,8 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
   }
 
   /** Formats a number like Go's {@code strconv.FormatFloat(value, 'g', -1, 64)}. */
-  private static String goNumber(double value, boolean openMetrics) {
-    BigDecimal shortest = shortest(value);
+  private static String formatLikeGo(double value, boolean openMetrics) {
+    BigDecimal shortest = shortestDecimal(value);
     int exponent = shortest.precision() - shortest.scale() - 1;
     if (value != 0 && (exponent < MIN_PLAIN_EXPONENT || exponent >= FIRST_LARGE_EXPONENT)) {
       String mantissa = shortest.movePointLeft(exponent).toPlainString();
@@ -146,7 +146,7 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
   }
 
   /** Returns the shortest decimal that parses back to this value. */
-  private static BigDecimal shortest(double value) {
+  private static BigDecimal shortestDecimal(double value) {
     BigDecimal exact = new BigDecimal(value);
     int digits = 1;
     while (exact.round(new MathContext(digits)).doubleValue() != value) {

@@ -65,8 +65,9 @@ public final class StatusPages {
   public void addTo(Router router, boolean console) {
     addMonitoringTo(router, new RootPage(member, console));
     VersionPage version = new VersionPage(member);
-    get(router, VersionPage.PATH, context -> respond(context, 200, JSON, version.body()));
-    get(router, DEBUG_VARS, context -> respond(context, 200, JSON, variables.read().encode()));
+    addGetRoute(router, VersionPage.PATH, context -> respond(context, 200, JSON, version.body()));
+    addGetRoute(
+        router, DEBUG_VARS, context -> respond(context, 200, JSON, variables.read().encode()));
   }
 
   /** Adds the subset of pages that metrics URLs serve, as in etcd. */
@@ -75,11 +76,11 @@ public final class StatusPages {
   }
 
   private void addMonitoringTo(Router router, RootPage root) {
-    get(router, "/", context -> rootPage(context, root));
-    get(router, "/health", this::health);
-    get(router, "/metrics", this::metrics);
-    probe(router, "/livez", false, HealthProbes.LIVE);
-    probe(router, "/readyz", true, HealthProbes.READY);
+    addGetRoute(router, "/", context -> serveRootPage(context, root));
+    addGetRoute(router, "/health", this::serveHealth);
+    addGetRoute(router, "/metrics", this::serveMetrics);
+    probe(router, "/livez", false, HealthProbes.LIVENESS_CHECKS);
+    probe(router, "/readyz", true, HealthProbes.READINESS_CHECKS);
   }
 
   static void notFound(RoutingContext context) {
@@ -87,7 +88,7 @@ public final class StatusPages {
   }
 
   /** Returns the values of a query parameter, or an empty list if the query is malformed. */
-  private static List<String> query(RoutingContext context, String name) {
+  private static List<String> queryValues(RoutingContext context, String name) {
     try {
       return context.queryParam(name);
     } catch (RuntimeException malformed) {
@@ -95,7 +96,7 @@ public final class StatusPages {
     }
   }
 
-  private static void get(Router router, String path, Handler<RoutingContext> handler) {
+  private static void addGetRoute(Router router, String path, Handler<RoutingContext> handler) {
     router
         .route(path)
         .handler(
@@ -113,7 +114,7 @@ public final class StatusPages {
   }
 
   /** Serves HTML to browsers, which ask for it, and plain text to tools such as curl. */
-  private static void rootPage(RoutingContext context, RootPage page) {
+  private static void serveRootPage(RoutingContext context, RootPage page) {
     String accept = context.request().getHeader("Accept");
     boolean html = accept != null && accept.contains("text/html");
     context.response().putHeader("Vary", "Accept");
@@ -122,14 +123,15 @@ public final class StatusPages {
 
   /** Adds a probe endpoint such as {@code /readyz}, plus a subpath for each of its checks. */
   private void probe(Router router, String path, boolean readiness, List<Check> checks) {
-    get(router, path, context -> probe(context, readiness, checks));
+    addGetRoute(router, path, context -> probe(context, readiness, checks));
     for (Check check : checks) {
-      get(router, path + "/" + check.label(), context -> probe(context, readiness, List.of(check)));
+      addGetRoute(
+          router, path + "/" + check.label(), context -> probe(context, readiness, List.of(check)));
     }
   }
 
   private void probe(RoutingContext context, boolean readiness, List<Check> all) {
-    List<String> excluded = query(context, "exclude");
+    List<String> excluded = queryValues(context, "exclude");
     List<Check> checks = all.stream().filter(c -> !excluded.contains(c.label())).toList();
     List<Future<String>> running = checks.stream().map(probes::run).toList();
     Future.all(running).onSuccess(done -> report(context, readiness, checks, running));
@@ -158,14 +160,14 @@ public final class StatusPages {
     if (failed) {
       respond(context, 503, TEXT, lines + "\n"); // Go appends a newline to every error.
     } else {
-      boolean verbose = !query(context, "verbose").isEmpty();
+      boolean verbose = !queryValues(context, "verbose").isEmpty();
       respond(context, 200, TEXT, (verbose ? lines.toString() : "") + "ok\n");
     }
   }
 
-  private void health(RoutingContext context) {
-    Set<String> excluded = Set.copyOf(query(context, "exclude"));
-    boolean serializable = query(context, "serializable").contains("true");
+  private void serveHealth(RoutingContext context) {
+    Set<String> excluded = Set.copyOf(queryValues(context, "exclude"));
+    boolean serializable = queryValues(context, "serializable").contains("true");
     probes
         .health(excluded, serializable)
         .onSuccess(
@@ -183,7 +185,7 @@ public final class StatusPages {
             });
   }
 
-  private void metrics(RoutingContext context) {
+  private void serveMetrics(RoutingContext context) {
     String accept = context.request().getHeader("Accept");
     metrics
         .render(accept == null ? "" : accept)

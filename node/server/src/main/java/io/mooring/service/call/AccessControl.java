@@ -136,7 +136,7 @@ public final class AccessControl {
   }
 
   /** Returns whether authentication is currently enabled. */
-  public boolean enabled() {
+  public boolean isAuthEnabled() {
     return consensus.view().auth().enabled();
   }
 
@@ -160,7 +160,7 @@ public final class AccessControl {
     // Requests that the member makes on a call's behalf have other credentials, such as root's.
     return origin == null || origin.credentials() != credentials
         ? verified
-        : verified.onSuccess(caller -> origin.authenticated(caller.user()));
+        : verified.onSuccess(caller -> origin.onAuthenticated(caller.user()));
   }
 
   private Future<Caller> verify(CallContext context, View view) {

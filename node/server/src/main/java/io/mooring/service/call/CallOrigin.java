@@ -47,5 +47,5 @@ public interface CallOrigin {
   }
 
   /** Called once the {@link #credentials} have been verified. */
-  default void authenticated(String user) {}
+  default void onAuthenticated(String user) {}
 }

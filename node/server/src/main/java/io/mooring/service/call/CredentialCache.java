@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.mooring.api.authpb.User;
 import io.mooring.api.error.EtcdError;
-import io.mooring.api.internalpb.PasswordsAnswer;
 import io.mooring.api.internalpb.PasswordsRequest;
+import io.mooring.api.internalpb.PasswordsResponse;
 import io.mooring.api.internalpb.VerifiedPassword;
 import io.mooring.api.util.Digests;
 import io.mooring.auth.PasswordHasher;
@@ -146,8 +146,8 @@ public final class CredentialCache {
   }
 
   /** Returns a page of the cached digests, for another member. */
-  public PasswordsAnswer page(PasswordsRequest request) {
-    PasswordsAnswer.Builder page = PasswordsAnswer.newBuilder().setVersion(version.get());
+  public PasswordsResponse page(PasswordsRequest request) {
+    PasswordsResponse.Builder page = PasswordsResponse.newBuilder().setVersion(version.get());
     if (page.getVersion() != request.getKnownVersion()) {
       verified.tailMap(request.getAfterUser(), false).values().stream()
           .limit(PAGE_SIZE)

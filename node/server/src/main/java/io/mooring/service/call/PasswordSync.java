@@ -1,7 +1,7 @@
 package io.mooring.service.call;
 
-import io.mooring.api.internalpb.PasswordsAnswer;
 import io.mooring.api.internalpb.PasswordsRequest;
+import io.mooring.api.internalpb.PasswordsResponse;
 import io.mooring.machine.auth.AuthTable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -40,7 +40,7 @@ public final class PasswordSync {
      * Requests a {@linkplain CredentialCache#page page} from a member. Completes on the same event
      * loop.
      */
-    Future<PasswordsAnswer> passwords(long memberId, PasswordsRequest request, long timeoutNs);
+    Future<PasswordsResponse> fetchPage(long memberId, PasswordsRequest request, long timeoutNs);
   }
 
   private final CredentialCache credentialCache;
@@ -53,7 +53,7 @@ public final class PasswordSync {
   private final Set<Long> fetching = new HashSet<>();
 
   /** The cache version fetched from each member at the current {@link #authRevision}. */
-  private final Map<Long, Long> versions = new HashMap<>();
+  private final Map<Long, Long> fetchedVersions = new HashMap<>();
 
   private long authRevision;
 
@@ -88,15 +88,15 @@ public final class PasswordSync {
       authRevision = auth.revision();
       credentialCache.evictOutdated();
       // Fetch again: entries for password changes not yet applied here were ignored.
-      versions.clear();
+      fetchedVersions.clear();
     }
     List<Long> connected = auth.enabled() ? peers.get() : List.of();
-    versions.keySet().retainAll(connected);
+    fetchedVersions.keySet().retainAll(connected);
     return Future.join(connected.stream().map(this::fetch).toList()).otherwiseEmpty().mapEmpty();
   }
 
   private Future<Long> fetch(long memberId) {
-    long fetchedVersion = versions.getOrDefault(memberId, 0L);
+    long fetchedVersion = fetchedVersions.getOrDefault(memberId, 0L);
     boolean upToDate =
         fetchedVersion != 0 && fetchedVersion == reportedVersions.applyAsLong(memberId);
     if (upToDate || !fetching.add(memberId)) {
@@ -109,7 +109,7 @@ public final class PasswordSync {
             version -> {
               fetching.remove(memberId);
               if (version.succeeded() && revisionAtStart == authRevision) {
-                versions.put(memberId, version.result());
+                fetchedVersions.put(memberId, version.result());
               }
             });
   }
@@ -121,7 +121,7 @@ public final class PasswordSync {
   private Future<Long> fetchPages(long memberId, PasswordsRequest first) {
     Promise<Long> version = Promise.promise();
     network
-        .passwords(memberId, first, TIMEOUT_NS)
+        .fetchPage(memberId, first, TIMEOUT_NS)
         .onSuccess(page -> fetchRemainingPages(memberId, page, page.getVersion(), version))
         .onFailure(version::fail);
     return version.future();
@@ -132,7 +132,7 @@ public final class PasswordSync {
    * use stack for every page.
    */
   private void fetchRemainingPages(
-      long memberId, PasswordsAnswer page, long firstVersion, Promise<Long> done) {
+      long memberId, PasswordsResponse page, long firstVersion, Promise<Long> done) {
     if (page.getPasswordsCount() == 0) {
       done.complete(firstVersion);
       return;
@@ -140,7 +140,7 @@ public final class PasswordSync {
     page.getPasswordsList().forEach(credentialCache::addFromPeer);
     String last = page.getPasswords(page.getPasswordsCount() - 1).getUser();
     network
-        .passwords(memberId, PasswordsRequest.newBuilder().setAfterUser(last).build(), TIMEOUT_NS)
+        .fetchPage(memberId, PasswordsRequest.newBuilder().setAfterUser(last).build(), TIMEOUT_NS)
         .onSuccess(next -> fetchRemainingPages(memberId, next, firstVersion, done))
         .onFailure(done::fail);
   }

@@ -21,7 +21,7 @@ public interface ReplyStream {
    * buffered in memory, so a service with a lot to send should pause and resume in {@link
    * #onDrain}.
    */
-  boolean full();
+  boolean isFull();
 
   /**
    * Sends a message. All messages from one event loop iteration are flushed together. The stream
@@ -51,7 +51,7 @@ public interface ReplyStream {
     fail(ReplyBuffer.REJECTION);
   }
 
-  /** Sets the action to run each time a {@link #full} stream becomes writable again. */
+  /** Sets the action to run each time a {@link #isFull} stream becomes writable again. */
   void onDrain(Runnable action);
 
   /**

@@ -34,7 +34,7 @@ public final class StreamRetries {
    * share the token retry within this time, so a client that presents the token later is assumed to
    * have a fixed token that it cannot refresh.
    */
-  private static final long TOKEN_RETRY_NS = TimeUnit.SECONDS.toNanos(2);
+  private static final long TOKEN_RETRY_WINDOW_NS = TimeUnit.SECONDS.toNanos(2);
 
   private static final int MAX_REJECTED_TOKENS = 4096;
 
@@ -102,7 +102,7 @@ public final class StreamRetries {
     if (firstRejectionNsByToken.size() > MAX_REJECTED_TOKENS) {
       firstRejectionNsByToken.removeFirstLong();
     }
-    return nowNs - firstNs < TOKEN_RETRY_NS;
+    return nowNs - firstNs < TOKEN_RETRY_WINDOW_NS;
   }
 
   private static boolean isGoClient(CallContext context) {

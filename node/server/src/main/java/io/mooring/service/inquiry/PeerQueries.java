@@ -69,9 +69,7 @@ public final class PeerQueries {
    * Registers a topic. Its handler runs only for a user who satisfies {@code requiredPrivilege}.
    */
   public void register(String topic, Privilege requiredPrivilege, Handler handler) {
-    Check.that(
-        topics.put(topic, new Topic(requiredPrivilege, handler)) == null,
-        "duplicate topic");
+    Check.that(topics.put(topic, new Topic(requiredPrivilege, handler)) == null, "duplicate topic");
   }
 
   /**

@@ -106,10 +106,11 @@ public final class LeaderRouter {
       RemoteCall<T> remote,
       boolean failOnDemotion) {
     // etcd's timeout for a request to the leader: 5 s plus two election timeouts.
-    long latestNs = loop.nowNs() + TimeoutPolicy.requestTimeoutNs(electionTimeoutNs);
+    long maxDeadlineNs = loop.nowNs() + TimeoutPolicy.requestTimeoutNs(electionTimeoutNs);
     Promise<T> promise = loop.promise();
     attempt(
-        new Call<>(loop, Math.min(deadlineNs, latestNs), local, remote, failOnDemotion, promise));
+        new Call<>(
+            loop, Math.min(deadlineNs, maxDeadlineNs), local, remote, failOnDemotion, promise));
     return promise.future();
   }
 
@@ -126,9 +127,9 @@ public final class LeaderRouter {
     } else {
       // A paused or unreachable leader must not use up the whole deadline, because another may be
       // elected soon.
-      long attemptNs = Math.min(remainingNs, 2 * electionTimeoutNs);
+      long attemptTimeoutNs = Math.min(remainingNs, 2 * electionTimeoutNs);
       call.remote
-          .send(otherMembers, leaderId, attemptNs)
+          .send(otherMembers, leaderId, attemptTimeoutNs)
           .onComplete(response -> complete(call, response, false));
     }
   }
@@ -136,7 +137,8 @@ public final class LeaderRouter {
   private <T> void complete(Call<T> call, AsyncResult<T> response, boolean failOnDemotion) {
     if (response.succeeded()) {
       call.promise.complete(response.result());
-    } else if (isFinal(response.cause()) || (failOnDemotion && isDemotion(response.cause()))) {
+    } else if (isPermanentFailure(response.cause())
+        || (failOnDemotion && isDemotion(response.cause()))) {
       call.promise.fail(response.cause());
     } else {
       retryLater(call);
@@ -153,7 +155,7 @@ public final class LeaderRouter {
   }
 
   /** Returns whether the leader rejected the request itself, so that a retry cannot help. */
-  private static boolean isFinal(Throwable cause) {
+  private static boolean isPermanentFailure(Throwable cause) {
     if (!(cause instanceof EtcdException rejection)) {
       return false;
     }

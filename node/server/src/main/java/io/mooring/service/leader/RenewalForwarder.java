@@ -27,7 +27,7 @@ public final class RenewalForwarder {
    * Maximum renewals per message. The leader processes a message in one step, while other work
    * waits.
    */
-  private static final int MAX_RENEWALS = 1_000;
+  private static final int MAX_RENEWALS_PER_MESSAGE = 1_000;
 
   /**
    * With this many messages outstanding, the leader is busy or down, so new renewals accumulate.
@@ -42,7 +42,7 @@ public final class RenewalForwarder {
 
   private final Loop loop;
   private final LeaderRouter leaderRouter;
-  private final LeaseExpiry local;
+  private final LeaseExpiry localExpiry;
   private LongArrayList pendingIds = new LongArrayList();
   private List<Promise<Long>> pendingPromises = new ArrayList<>();
   private int messagesInFlight;
@@ -53,11 +53,14 @@ public final class RenewalForwarder {
    */
   private Loop.@Nullable Timer batchTimer;
 
-  /** Creates the instance for one event loop. {@code local} tracks this member's own deadlines. */
-  public RenewalForwarder(Loop loop, LeaderRouter leaderRouter, LeaseExpiry local) {
+  /**
+   * Creates the instance for one event loop. {@code localExpiry} tracks this member's own
+   * deadlines.
+   */
+  public RenewalForwarder(Loop loop, LeaderRouter leaderRouter, LeaseExpiry localExpiry) {
     this.loop = loop;
     this.leaderRouter = leaderRouter;
-    this.local = local;
+    this.localExpiry = localExpiry;
   }
 
   /**
@@ -69,7 +72,7 @@ public final class RenewalForwarder {
     Promise<Long> promise = loop.promise();
     pendingIds.add(leaseId);
     pendingPromises.add(promise);
-    if (pendingIds.size() == MAX_RENEWALS) {
+    if (pendingIds.size() == MAX_RENEWALS_PER_MESSAGE) {
       sendRenewals();
     } else if (pendingIds.size() == 1) {
       if (messagesInFlight < MAX_MESSAGES_IN_FLIGHT || isLeader()) {
@@ -99,7 +102,7 @@ public final class RenewalForwarder {
         .call(
             loop,
             Long.MAX_VALUE,
-            () -> local.renew(loop, ids),
+            () -> localExpiry.renew(loop, ids),
             (leader, leaderId, timeoutNs) -> leader.renew(loop, leaderId, term, ids, timeoutNs))
         .onComplete(
             done -> {
@@ -124,7 +127,7 @@ public final class RenewalForwarder {
    */
   private void completeRenewal(long leaseId, long term, long ttlSeconds, Promise<Long> promise) {
     if (ttlSeconds == LeaseExpiry.EXPIRING) {
-      local
+      localExpiry
           .awaitRevocation(loop, leaseId, term)
           .recover(
               cause -> LeaderRouter.isDemotion(cause) ? renew(leaseId) : Future.failedFuture(cause))
@@ -139,13 +142,13 @@ public final class RenewalForwarder {
     return leaderRouter.callUnlessDemoted(
         loop,
         deadlineNs,
-        () -> local.remainingNs(loop, leaseId),
+        () -> localExpiry.remainingNs(loop, leaseId),
         (leader, leaderId, timeoutNs) -> leader.remainingNs(loop, leaderId, leaseId, timeoutNs));
   }
 
   /** Returns the deadlines that this member tracks; see {@link LeaseExpiry#remainingTimes}. */
-  public Future<long[]> localRemaining() {
-    return local.remainingTimes(loop);
+  public Future<long[]> localRemainingTimes() {
+    return localExpiry.remainingTimes(loop);
   }
 
   /**
@@ -157,6 +160,6 @@ public final class RenewalForwarder {
   }
 
   public long electionTimeoutNs() {
-    return local.electionTimeoutNs();
+    return localExpiry.electionTimeoutNs();
   }
 }

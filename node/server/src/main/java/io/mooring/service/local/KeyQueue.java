@@ -167,7 +167,7 @@ public final class KeyQueue {
     }
 
     void enter() {
-      replies.onClose(this::closed);
+      replies.onClose(this::onClosed);
       client
           .open(call, keysUnder(claim.name()))
           .compose(
@@ -198,7 +198,7 @@ public final class KeyQueue {
      */
     private void writeKey(long existingCreateRevision, long ownedRevision) {
       if (replies.isClosed()) {
-        remove();
+        removeKey();
         return;
       }
       PutRequest.Builder put = PutRequest.newBuilder().setKey(key);
@@ -225,16 +225,16 @@ public final class KeyQueue {
           .onSuccess(
               response -> {
                 if (response.getSucceeded()) {
-                  entered(existingCreateRevision, ownedRevision, response);
+                  onKeyWritten(existingCreateRevision, ownedRevision, response);
                 } else {
-                  writeAgain(response);
+                  retryWrite(response);
                 }
               })
           .onFailure(this::fail);
     }
 
     /** Retries a write that found the key in an unexpected state. */
-    private void writeAgain(TxnResponse response) {
+    private void retryWrite(TxnResponse response) {
       List<KeyValue> ownKey = rangeResult(response, 0);
       if (ownKey.isEmpty()) {
         writeKey(0, 0);
@@ -244,7 +244,8 @@ public final class KeyQueue {
       }
     }
 
-    private void entered(long existingCreateRevision, long ownedRevision, TxnResponse response) {
+    private void onKeyWritten(
+        long existingCreateRevision, long ownedRevision, TxnResponse response) {
       List<KeyValue> owner = rangeResult(response, 0);
       boolean owned;
       writtenRevision = response.getHeader().getRevision();
@@ -259,7 +260,7 @@ public final class KeyQueue {
         owned = owner.get(0).getCreateRevision() == existingCreateRevision;
       }
       if (replies.isClosed()) {
-        remove();
+        removeKey();
       } else if (owned) {
         succeed(enteredRevision);
       } else {
@@ -366,10 +367,10 @@ public final class KeyQueue {
     }
 
     /** Called when the call has ended, for any reason. */
-    private void closed() {
+    private void onClosed() {
       closeWatches();
       if (!succeeded) {
-        remove();
+        removeKey();
       }
     }
 
@@ -378,12 +379,15 @@ public final class KeyQueue {
      * may have lost permission by now. If the lease was granted for this call, it is revoked, which
      * also blocks a key write whose outcome is unknown.
      */
-    private void remove() {
+    private void removeKey() {
       Command.Builder command = Command.newBuilder().setByMember(true);
       if (leaseId != claim.leaseId()) {
         command.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(leaseId));
       } else if (writtenRevision != 0) {
-        command.setTxn(writtenRevision == createRevision ? removal() : unlessOwner(removal()));
+        command.setTxn(
+            writtenRevision == createRevision
+                ? deleteIfUnchangedTxn()
+                : unlessOwner(deleteIfUnchangedTxn()));
       } else {
         return;
       }
@@ -392,13 +396,13 @@ public final class KeyQueue {
           .onFailure(
               cause -> {
                 if (LocalClient.isTransient(cause)) {
-                  call.loop().timer(RETRY_NS, this::remove);
+                  call.loop().timer(RETRY_NS, this::removeKey);
                 }
               });
     }
 
     /** Returns a transaction that deletes the key, unless another call has written it since. */
-    private TxnRequest removal() {
+    private TxnRequest deleteIfUnchangedTxn() {
       return TxnRequest.newBuilder()
           .addCompare(
               Compare.newBuilder()

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 public final class LocalClient {
 
   /** The TTL of the lease granted to a lock or campaign request that does not specify one. */
-  private static final long LEASE_TTL_SECONDS = 60;
+  private static final long DEFAULT_LEASE_TTL_SECONDS = 60;
 
   /** How often a call polls its keys if its client cannot get another watcher. */
   private static final long POLL_NS = TimeUnit.SECONDS.toNanos(1);
@@ -126,7 +126,9 @@ public final class LocalClient {
    * after 60 s unless the client renews it.
    */
   public Future<Long> leaseOrGrant(CallContext context, long leaseId) {
-    return leaseId == 0 ? grant(context, LEASE_TTL_SECONDS) : Future.succeededFuture(leaseId);
+    return leaseId == 0
+        ? grant(context, DEFAULT_LEASE_TTL_SECONDS)
+        : Future.succeededFuture(leaseId);
   }
 
   /** Grants a lease and returns its ID. */
@@ -257,7 +259,11 @@ public final class LocalClient {
      */
     public Watch watch(KeyRange watched, long fromRevision, WatchListener listener) {
       return new Watch(
-          Check.present(hub, "cannot watch: this client has no watch hub"), call, watched, fromRevision, listener);
+          Check.present(hub, "cannot watch: this client has no watch hub"),
+          call,
+          watched,
+          fromRevision,
+          listener);
     }
   }
 
@@ -268,8 +274,8 @@ public final class LocalClient {
    */
   public interface WatchListener {
 
-    /** Returns whether event delivery must pause until {@link Watch#drained}. */
-    default boolean full() {
+    /** Returns whether event delivery must pause until {@link Watch#onDrained}. */
+    default boolean isFull() {
       return false;
     }
 
@@ -319,8 +325,8 @@ public final class LocalClient {
     }
 
     @Override
-    public boolean full() {
-      return listener.full();
+    public boolean isFull() {
+      return listener.isFull();
     }
 
     @Override
@@ -337,8 +343,8 @@ public final class LocalClient {
       }
     }
 
-    /** Resumes delivery after the listener was {@link WatchListener#full}. */
-    public void drained() {
+    /** Resumes delivery after the listener was {@link WatchListener#isFull}. */
+    public void onDrained() {
       session.onDrained();
     }
 

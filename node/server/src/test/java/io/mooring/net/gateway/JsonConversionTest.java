@@ -61,10 +61,10 @@ class JsonConversionTest {
     byte[] bytes = message.toByteArray();
     int cut = random.nextInt(bytes.length + 1);
     WireBuffer encoded = new WireBuffer(cut);
-    encoded.bytes(bytes, 0, cut);
+    encoded.writeBytes(bytes, 0, cut);
     WireBuffer rest = new WireBuffer(bytes.length - cut);
-    rest.bytes(bytes, cut, bytes.length - cut);
-    encoded.take(rest);
+    rest.writeBytes(bytes, cut, bytes.length - cut);
+    encoded.transferFrom(rest);
     JsonEncoder encoder = new JsonEncoder();
     encoder.begin(type, encoded, new byte[0]);
     Buffer text = Buffer.buffer();
@@ -250,7 +250,7 @@ class JsonConversionTest {
       }
       assertThat(found.toString())
           .isEqualTo("{\"a\":\"}\\\"{\"}|{}|{\"b\":[{},[]],\"c\":\"\\\\\"}|");
-      assertThat(splitter.incomplete()).isFalse();
+      assertThat(splitter.hasPartialObject()).isFalse();
     }
   }
 

@@ -125,7 +125,7 @@ class JsonStreamTest {
 
   private void sendBlobs(ReplyStream replies) {
     replies.onDrain(() -> sendBlobs(replies));
-    while (!replies.full() && blobsSent.get() < BLOBS) {
+    while (!replies.isFull() && blobsSent.get() < BLOBS) {
       long left = BLOBS - blobsSent.incrementAndGet();
       replies.send(
           ReplyBuffer.of(

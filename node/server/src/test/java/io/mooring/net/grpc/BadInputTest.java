@@ -155,10 +155,10 @@ class BadInputTest {
   void deepUnknownGroupsAreRefused() {
     WireBuffer groups = new WireBuffer(400_000);
     for (int i = 0; i < 100_000; i++) {
-      groups.varint(99 << 3 | 3);
+      groups.writeVarint(99 << 3 | 3);
     }
     for (int i = 0; i < 100_000; i++) {
-      groups.varint(99 << 3 | 4);
+      groups.writeVarint(99 << 3 | 4);
     }
     assertThat(call(PUT, Map.of(), frame(0, groups.toByteArray())).status()).isEqualTo("3");
     assertServes();

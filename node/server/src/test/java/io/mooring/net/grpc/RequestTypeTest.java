@@ -75,8 +75,8 @@ class RequestTypeTest {
             ? randomField(field.getMessageType().getFields())
             : new byte[random.nextInt(3)];
     WireBuffer out = new WireBuffer(16);
-    out.delimited(field.getNumber(), content.length);
-    out.bytes(content, 0, content.length);
+    out.beginDelimitedField(field.getNumber(), content.length);
+    out.writeBytes(content, 0, content.length);
     return out.toByteArray();
   }
 }

@@ -25,13 +25,13 @@ class SlowReadersTest {
   @Test
   @Covers("O22")
   void onlyRepliesWithoutProgressAreReset() {
-    replies.watch(memory, LIMIT_NS, () -> reset.add("stuck"));
-    SlowReaders.Reader slow = replies.watch(memory, LIMIT_NS, () -> reset.add("slow"));
-    replies.watch(memory, LIMIT_NS, () -> reset.add("written")).end();
+    replies.monitor(memory, LIMIT_NS, () -> reset.add("stuck"));
+    SlowReaders.Reader slow = replies.monitor(memory, LIMIT_NS, () -> reset.add("slow"));
+    replies.monitor(memory, LIMIT_NS, () -> reset.add("written")).stopMonitoring();
     sim.advance(LIMIT_NS / 2);
     assertThat(reset).isEmpty();
     for (int i = 0; i < 4; i++) {
-      slow.progress();
+      slow.recordProgress();
       sim.advance(LIMIT_NS / 2);
     }
     assertThat(reset).containsExactly("stuck");
@@ -43,15 +43,15 @@ class SlowReadersTest {
   @Test
   @Covers("O22")
   void aSlowReaderIsClosedEarlyOnlyIfItsMemoryIsShort() {
-    replies.watch(memory, SlowReaders.NO_TIMEOUT, () -> reset.add("resting"));
-    replies.watch(new MemoryAccount(100), SlowReaders.NO_TIMEOUT, () -> reset.add("elsewhere"));
+    replies.monitor(memory, SlowReaders.NO_TIMEOUT, () -> reset.add("resting"));
+    replies.monitor(new MemoryAccount(100), SlowReaders.NO_TIMEOUT, () -> reset.add("elsewhere"));
     SlowReaders.Reader reading =
-        replies.watch(memory, SlowReaders.NO_TIMEOUT, () -> reset.add("reading"));
-    reading.beforeCheck(reading::progress);
+        replies.monitor(memory, SlowReaders.NO_TIMEOUT, () -> reset.add("reading"));
+    reading.setBeforeCheck(reading::recordProgress);
     sim.advance(10 * LIMIT_NS);
     assertThat(reset).isEmpty();
 
-    replies.watch(memory, SlowReaders.NO_TIMEOUT, () -> reset.add("new"));
+    replies.monitor(memory, SlowReaders.NO_TIMEOUT, () -> reset.add("new"));
     assertThat(memory.tryAcquire(101)).isFalse();
     sim.advance(TimeUnit.SECONDS.toNanos(Limits.SLOW_READER_SECONDS - 1));
     assertThat(reset).containsExactly("resting");

@@ -64,7 +64,7 @@ class StreamCallTest {
             1_000,
             new RequestMemoryLimiter(1, new MemoryAccount(1)),
             routes,
-            new GrpcStats(/* timed= */ false),
+            new GrpcStats(/* recordsDurations= */ false),
             new LeaderGate(loop, () -> 0, 1));
     InvocationHandler clientHasLeft =
         (proxy, method, arguments) -> {

@@ -35,10 +35,10 @@ class ClientConnectionsTest {
         new EmbeddedChannel(new EmbeddedChannel(), DefaultChannelId.newInstance(), true, false);
     accepted.freezeTime();
     assertThat(connections.admit(accepted)).isTrue();
-    assertThat(connections.open()).isEqualTo(1);
+    assertThat(connections.openCount()).isEqualTo(1);
     assertThat(isOpenAfter(accepted, Limits.FIRST_REQUEST_SECONDS - 1)).isTrue();
     assertThat(isOpenAfter(accepted, 1)).isFalse();
-    assertThat(connections.open()).isZero();
+    assertThat(connections.openCount()).isZero();
   }
 
   @Test

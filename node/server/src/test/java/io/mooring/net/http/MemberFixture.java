@@ -115,7 +115,7 @@ public final class MemberFixture implements AutoCloseable {
     SimpleTokens tokens =
         new SimpleTokens(
             ledger.account(MemoryUse.TOKENS), consensus, TimeUnit.MINUTES.toNanos(5), () -> 0);
-    consensus.sendTokensTo(tokens::issued);
+    consensus.sendTokensTo(tokens::onIssued);
     SpaceQuota quota = new SpaceQuota(quotaBytes, 0);
     ClusterCapacity capacity =
         new ClusterCapacity(
@@ -200,7 +200,7 @@ public final class MemberFixture implements AutoCloseable {
   private void routes(GrpcRoutes routes, Loop loop) {
     WatchHub hub = services.startHub(loop);
     hubs.add(hub);
-    EtcdRoutes.addAll(routes, services.services(hub, administration));
+    EtcdRoutes.addAll(routes, services.createServices(hub, administration));
   }
 
   private void pages(Router router, Loop loop) {
@@ -208,7 +208,7 @@ public final class MemberFixture implements AutoCloseable {
     DebugVariables variables = new DebugVariables(INFO.memberId(), consensus, peers);
     new StatusPages(
             INFO,
-            services.probes(loop, () -> true, () -> false),
+            services.createProbes(loop, () -> true, () -> false),
             accept -> Future.succeededFuture(metrics),
             variables)
         .addTo(router, false);

@@ -46,7 +46,7 @@ public final class WireFixture implements AutoCloseable {
   public final MemoryAccount decodedMemory = new MemoryAccount(32 << 20);
 
   private final Vertx vertx;
-  private final GrpcStats stats = new GrpcStats(/* timed= */ false);
+  private final GrpcStats stats = new GrpcStats(/* recordsDurations= */ false);
   final ClientConnections connections;
   private final ClientServer server;
   private final ManagedChannel channel;

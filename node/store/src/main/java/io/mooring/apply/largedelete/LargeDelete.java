@@ -33,25 +33,25 @@ final class LargeDelete {
    * A round of at most this size is the last one, and the apply thread waits for it. That is about
    * 300 small puts, or deletes of 1,000 keys.
    */
-  private static final long LAST_ROUND_BYTES = 256 << 10;
+  private static final long MAX_LAST_ROUND_BYTES = 256 << 10;
 
   /** The delete thread commits a batch once its entries reach this size. */
   private static final long COMMIT_BYTES = 256 << 10;
 
   /** Estimated heap size of an entry, excluding its data. */
-  private static final int ENTRY_BYTES = 100;
+  private static final int ENTRY_OVERHEAD_BYTES = 100;
 
   /** Receives the results, on the apply thread. */
   interface Listener {
 
     /** Called when the engine has committed a large delete, before it commits any later entry. */
-    void deleted(Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine engine, long tookNs);
+    void onDeleted(Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine engine, long tookNs);
 
     /**
      * Called when the state machine has caught up. The apply thread then owns the state machine and
      * its engine again.
      */
-    void caughtUp(Machine machine, MvccEngine engine);
+    void onCaughtUp(Machine machine, MvccEngine engine);
   }
 
   /**
@@ -112,8 +112,9 @@ final class LargeDelete {
    * Returns whether the preview may apply another large delete. If not, the delete waits until this
    * run has finished.
    */
-  boolean acceptsLarge() {
-    return Math.max(largeDeleteCount, preview.tombstoneCount()) < LargeDeleteDriver.MAX_DELETES;
+  boolean acceptsLargeDelete() {
+    return Math.max(largeDeleteCount, preview.tombstoneCount())
+        < LargeDeleteDriver.MAX_DELETES_PER_PREVIEW;
   }
 
   /**
@@ -142,7 +143,7 @@ final class LargeDelete {
    *
    * @param reply receives the real state machine's outcome; null if no caller is waiting for it
    */
-  void addLarge(Entry entry, @Nullable Reply<Outcome> reply) {
+  void addLargeDelete(Entry entry, @Nullable Reply<Outcome> reply) {
     add(new Pending(entry, true, reply));
     largeDeleteCount++;
   }
@@ -154,7 +155,7 @@ final class LargeDelete {
 
   private void add(Pending pending) {
     backlog.add(pending);
-    entryBytes += ENTRY_BYTES + pending.entry().data().length;
+    entryBytes += ENTRY_OVERHEAD_BYTES + pending.entry().data().length;
     config.previewMemory().resize(previewBytes());
     maxPreviewBytes = config.previewMemory().capacityBytes();
   }
@@ -181,7 +182,7 @@ final class LargeDelete {
    */
   private void nextRound() {
     if (backlog.isEmpty()) {
-      listener.caughtUp(machine, engine);
+      listener.onCaughtUp(machine, engine);
       return;
     }
     if (backlog.element().large()) {
@@ -194,7 +195,7 @@ final class LargeDelete {
       entries.add(backlog.remove().entry());
     }
     if (backlog.isEmpty()) {
-      lastRound = previewBytes() - previewBytesAtRoundStart <= LAST_ROUND_BYTES;
+      lastRound = previewBytes() - previewBytesAtRoundStart <= MAX_LAST_ROUND_BYTES;
       previewBytesAtRoundStart = previewBytes();
     }
     runRound(() -> replay(entries));
@@ -203,7 +204,8 @@ final class LargeDelete {
   /** Applies and commits a large delete. Runs on the delete thread. */
   private void delete(Entry entry, @Nullable Reply<Outcome> reply) {
     long beganNs = config.loop().nowNs();
-    byte[] data = Check.present(CommandEntry.command(entry), "the large delete's entry contains no command");
+    byte[] data =
+        Check.present(CommandEntry.command(entry), "the large delete's entry contains no command");
     InlineReadBudget budget = InlineReadBudget.of(reply != null);
     WriteBatch batch = engine.begin();
     Outcome outcome =
@@ -211,7 +213,7 @@ final class LargeDelete {
             batch, entry.index(), entry.term(), CommandCodec.decode(data), Effects.NONE, budget);
     machine.commit(batch);
     long tookNs = config.loop().nowNs() - beganNs;
-    applyThread.execute(() -> listener.deleted(outcome, reply, engine, tookNs));
+    applyThread.execute(() -> listener.onDeleted(outcome, reply, engine, tookNs));
     // The next commit blocks until the engine has written the large one. Absorb that wait with an
     // empty commit now, while no entry is waiting for this thread.
     machine.commit(engine.begin());
@@ -226,7 +228,7 @@ final class LargeDelete {
       WriteBatch batch = engine.begin();
       for (long bytes = 0; bytes < COMMIT_BYTES && rest.hasNext(); ) {
         Entry entry = rest.next();
-        bytes += ENTRY_BYTES + entry.data().length;
+        bytes += ENTRY_OVERHEAD_BYTES + entry.data().length;
         byte[] data = CommandEntry.command(entry);
         if (data == null) {
           machine.skip(entry.index(), entry.term());

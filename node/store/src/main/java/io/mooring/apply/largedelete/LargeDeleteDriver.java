@@ -29,7 +29,7 @@ public final class LargeDeleteDriver {
    * the preview to finish. Otherwise a stream of them would leave the real state machine ever
    * further behind.
    */
-  public static final int MAX_DELETES = 16;
+  public static final int MAX_DELETES_PER_PREVIEW = 16;
 
   /**
    * Defines which deletes are large, and where they run.
@@ -61,15 +61,15 @@ public final class LargeDeleteDriver {
     void commit(@Nullable KeyRange unlisted);
 
     /** Switches to a preview. */
-    void previewBegan(Machine preview, MvccEngine engine);
+    void onPreviewStarted(Machine preview, MvccEngine engine);
 
     /**
      * Called when the real engine has committed a large delete, before it commits any later entry.
      */
-    void deleted(Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine engine, long tookNs);
+    void onDeleted(Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine engine, long tookNs);
 
     /** Switches back to the real state machine, which has caught up. */
-    void previewEnded(Machine real, MvccEngine engine);
+    void onPreviewEnded(Machine real, MvccEngine engine);
   }
 
   private final Config config;
@@ -122,8 +122,8 @@ public final class LargeDeleteDriver {
   }
 
   /** Whether the next entry may be a large delete. */
-  public boolean acceptsLarge() {
-    return running == null || running.acceptsLarge();
+  public boolean acceptsLargeDelete() {
+    return running == null || running.acceptsLargeDelete();
   }
 
   /**
@@ -134,7 +134,7 @@ public final class LargeDeleteDriver {
   }
 
   /** Reports that the writer has applied an entry that is not a large delete. */
-  public void applied(Entry entry) {
+  public void onApplied(Entry entry) {
     if (running != null) {
       running.add(entry);
     }
@@ -167,7 +167,7 @@ public final class LargeDeleteDriver {
     if (unlisted == null) {
       delete.add(entry); // the command was rejected, or its transaction took the other branch
     } else {
-      delete.addLarge(entry, respondsNow ? null : reply);
+      delete.addLargeDelete(entry, respondsNow ? null : reply);
     }
     if (alreadyRunning == null) {
       delete.start();
@@ -198,23 +198,23 @@ public final class LargeDeleteDriver {
             preview,
             new Results());
     running = delete;
-    writer.previewBegan(machine.preview(preview), preview);
+    writer.onPreviewStarted(machine.preview(preview), preview);
     return delete;
   }
 
   private final class Results implements LargeDelete.Listener {
 
     @Override
-    public void deleted(
+    public void onDeleted(
         Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine engine, long tookNs) {
-      writer.deleted(outcome, reply, engine, tookNs);
+      writer.onDeleted(outcome, reply, engine, tookNs);
     }
 
     @Override
-    public void caughtUp(Machine real, MvccEngine engine) {
+    public void onCaughtUp(Machine real, MvccEngine engine) {
       running = null;
       config.previewMemory().resize(0);
-      writer.previewEnded(real, engine);
+      writer.onPreviewEnded(real, engine);
       deferredReads.forEach(Runnable::run);
       deferredReads.clear();
       // Copy the list, because a step may start the next large delete and be deferred again.

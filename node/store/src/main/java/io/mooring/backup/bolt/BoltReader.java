@@ -50,7 +50,7 @@ public final class BoltReader implements AutoCloseable {
   /** Receives the entries of a bucket. */
   public interface EntrySink {
     /** Receives an entry. The buffers are valid only during the call. */
-    void entry(ByteBuffer key, ByteBuffer value) throws IOException;
+    void accept(ByteBuffer key, ByteBuffer value) throws IOException;
   }
 
   private record Meta(int pageBytes, long rootPage, long pageCount, long transaction) {}
@@ -78,7 +78,7 @@ public final class BoltReader implements AutoCloseable {
               inline.position(PageFormat.BUCKET_VALUE_BYTES);
               buckets.add(new Bucket(text(name), root, inline.slice()));
             })
-        .page(meta.rootPage, 0);
+        .readPage(meta.rootPage, 0);
   }
 
   /** Opens a database and reads the names of its buckets. */
@@ -135,9 +135,9 @@ public final class BoltReader implements AutoCloseable {
       if (each.name.equals(bucket)) {
         Walk walk = new Walk("bucket " + bucket, 0, sink);
         if (each.rootPage == 0) {
-          walk.inline(each.inline);
+          walk.readInlinePage(each.inline);
         } else {
-          walk.page(each.rootPage, 0);
+          walk.readPage(each.rootPage, 0);
         }
       }
     }
@@ -241,15 +241,15 @@ public final class BoltReader implements AutoCloseable {
       this.sink = sink;
     }
 
-    void inline(ByteBuffer page) throws IOException {
+    void readInlinePage(ByteBuffer page) throws IOException {
       page.order(ByteOrder.LITTLE_ENDIAN);
       if (page.remaining() < PageFormat.HEADER_BYTES || page.getShort(8) != PageFormat.LEAF) {
         throw corrupt(0, "its inline page is not a leaf");
       }
-      leaf(0, page);
+      readLeaf(0, page);
     }
 
-    void page(long id, int level) throws IOException {
+    void readPage(long id, int level) throws IOException {
       if (id < 2 || id >= meta.pageCount) {
         throw corrupt(id, "out of range; valid pages are 2 to " + (meta.pageCount - 1));
       }
@@ -271,14 +271,14 @@ public final class BoltReader implements AutoCloseable {
         page = read(offset, (int) byteCount);
       }
       switch (page.getShort(8)) {
-        case PageFormat.LEAF -> leaf(id, page);
-        case PageFormat.BRANCH -> branch(id, page, level);
+        case PageFormat.LEAF -> readLeaf(id, page);
+        case PageFormat.BRANCH -> readBranch(id, page, level);
         default -> throw corrupt(id, "type " + page.getShort(8) + " is neither branch nor leaf");
       }
     }
 
-    private void branch(long id, ByteBuffer page, int level) throws IOException {
-      int count = count(id, page);
+    private void readBranch(long id, ByteBuffer page, int level) throws IOException {
+      int count = readElementCount(id, page);
       if (count == 0) {
         throw corrupt(id, "the branch page has no children");
       }
@@ -289,12 +289,12 @@ public final class BoltReader implements AutoCloseable {
         if (lastKeyBytes > 0 && compareWithLast(key) <= 0) {
           throw corrupt(id, "key " + i + " is out of order with earlier pages");
         }
-        page(page.getLong(element + 8), level + 1);
+        readPage(page.getLong(element + 8), level + 1);
       }
     }
 
-    private void leaf(long id, ByteBuffer page) throws IOException {
-      int count = count(id, page);
+    private void readLeaf(long id, ByteBuffer page) throws IOException {
+      int count = readElementCount(id, page);
       for (int i = 0; i < count; i++) {
         int element = PageFormat.HEADER_BYTES + i * PageFormat.ELEMENT_BYTES;
         int position = page.getInt(element + 4);
@@ -313,11 +313,11 @@ public final class BoltReader implements AutoCloseable {
         }
         key.get(key.position(), lastKey, 0, keyBytes);
         lastKeyBytes = keyBytes;
-        sink.entry(key, value);
+        sink.accept(key, value);
       }
     }
 
-    private int count(long id, ByteBuffer page) throws BoltException {
+    private int readElementCount(long id, ByteBuffer page) throws BoltException {
       int count = Short.toUnsignedInt(page.getShort(10));
       if (PageFormat.HEADER_BYTES + (long) count * PageFormat.ELEMENT_BYTES > page.limit()) {
         throw corrupt(id, "invalid count of " + count + " entries");

@@ -19,14 +19,14 @@ public final class BoltSizer {
    *
    * @param length the length of its name in bytes
    */
-  public void bucket(int length) {
+  public void beginBucket(int length) {
     endBucket();
     nameBytes = length;
   }
 
   /** Adds an entry to the current bucket. */
-  public void entry(int keyBytes, int valueBytes) {
-    entries.entry(keyBytes, valueBytes);
+  public void addEntry(int keyBytes, int valueBytes) {
+    entries.addEntry(keyBytes, valueBytes);
   }
 
   /** Returns the size of the database. Nothing may be added afterward. */
@@ -39,21 +39,21 @@ public final class BoltSizer {
   private void endBucket() {
     if (nameBytes > 0) {
       entries.finish();
-      buckets.entry(nameBytes, PageFormat.BUCKET_VALUE_BYTES);
+      buckets.addEntry(nameBytes, PageFormat.BUCKET_VALUE_BYTES);
       entries = new TreeLayout(new PageCounter());
     }
   }
 
   private final class PageCounter implements TreeLayout.PageListener {
     @Override
-    public void leaf(long count) {
+    public void onLeaf(long count) {
       lastPage = pageCount;
       pageCount += count;
     }
 
     @Override
-    public void branch(int level, int childCount, long count) {
-      leaf(count);
+    public void onBranch(int level, int childCount, long count) {
+      onLeaf(count);
     }
   }
 }

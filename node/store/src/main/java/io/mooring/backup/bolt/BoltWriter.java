@@ -66,11 +66,11 @@ public final class BoltWriter {
     for (int i = 0; i < META_COUNT; i++) {
       writeMeta(i);
     }
-    write(page(PageFormat.FREELIST, 0, 1), 1);
+    write(newPage(PageFormat.FREELIST, 0, 1), 1);
   }
 
   /** Starts the next bucket. Names must be in ascending order. */
-  public void bucket(byte[] name) {
+  public void beginBucket(byte[] name) {
     endBucket();
     Check.that(name.length > 0, "the bucket name is empty");
     bucketName = name.clone();
@@ -82,7 +82,7 @@ public final class BoltWriter {
    * @param key 1 to {@link #MAX_KEY_BYTES} bytes; its position is not changed
    * @param value may be empty; its position is not changed
    */
-  public void entry(ByteBuffer key, ByteBuffer value) {
+  public void addEntry(ByteBuffer key, ByteBuffer value) {
     Check.that(bucketName.length > 0, "an entry was added before any bucket");
     entries.add(key, value);
   }
@@ -92,8 +92,12 @@ public final class BoltWriter {
     endBucket();
     buckets.finish();
     Check.that(
-        nextPage == size.pageCount(), "the page count differs from the computed one", nextPage, size.pageCount());
-    Check.that(lastPage == size.rootPage(), "the root page differs from the computed one", lastPage);
+        nextPage == size.pageCount(),
+        "the page count differs from the computed one",
+        nextPage,
+        size.pageCount());
+    Check.that(
+        lastPage == size.rootPage(), "the root page differs from the computed one", lastPage);
   }
 
   private void endBucket() {
@@ -107,7 +111,7 @@ public final class BoltWriter {
   }
 
   private void writeMeta(int transaction) {
-    ByteBuffer page = page(PageFormat.META, 0, 1);
+    ByteBuffer page = newPage(PageFormat.META, 0, 1);
     int meta = PageFormat.HEADER_BYTES;
     page.position(meta);
     page.putInt(PageFormat.MAGIC)
@@ -121,7 +125,7 @@ public final class BoltWriter {
   }
 
   /** Returns a zeroed page with its header filled in. The buffer is valid until the next call. */
-  private ByteBuffer page(int type, int count, long pageCount) {
+  private ByteBuffer newPage(int type, int count, long pageCount) {
     ByteBuffer page;
     if (pageCount == 1) {
       page = singlePage.clear().put(0, ZEROS);
@@ -171,7 +175,7 @@ public final class BoltWriter {
       int keyBytes = key.remaining();
       int valueBytes = value.remaining();
       Check.that(keyBytes > 0 && keyBytes <= MAX_KEY_BYTES, "invalid key length", keyBytes);
-      layout.entry(keyBytes, valueBytes);
+      layout.addEntry(keyBytes, valueBytes);
       if (lengthCount == lengths.length) {
         lengths = Arrays.copyOf(lengths, 2 * lengthCount);
       }
@@ -210,9 +214,9 @@ public final class BoltWriter {
     }
 
     @Override
-    public void leaf(long pageCount) {
+    public void onLeaf(long pageCount) {
       int count = lengthCount / 2;
-      ByteBuffer page = page(PageFormat.LEAF, count, pageCount);
+      ByteBuffer page = newPage(PageFormat.LEAF, count, pageCount);
       int keyAt = PageFormat.HEADER_BYTES + count * PageFormat.ELEMENT_BYTES;
       for (int i = 0; i < lengthCount; i += 2) {
         int position = keyAt - page.position();
@@ -227,8 +231,8 @@ public final class BoltWriter {
     }
 
     @Override
-    public void branch(int level, int childCount, long pageCount) {
-      ByteBuffer page = page(PageFormat.BRANCH, childCount, pageCount);
+    public void onBranch(int level, int childCount, long pageCount) {
+      ByteBuffer page = newPage(PageFormat.BRANCH, childCount, pageCount);
       List<Child> children = levels.get(level).subList(0, childCount);
       int keyAt = PageFormat.HEADER_BYTES + childCount * PageFormat.ELEMENT_BYTES;
       for (Child child : children) {

@@ -43,20 +43,20 @@ final class TreeLayout {
      * Completes a leaf page with all entries since the previous leaf. It becomes the next child on
      * level 0.
      */
-    void leaf(long pageCount);
+    void onLeaf(long pageCount);
 
     /**
      * Completes a branch page with the level's oldest children that have no parent yet. It becomes
      * the next child on the level above.
      */
-    void branch(int level, int childCount, long pageCount);
+    void onBranch(int level, int childCount, long pageCount);
   }
 
   /**
    * Adds the next entry. This may complete pages that hold earlier entries, so the caller must
    * append the entry's bytes after this call.
    */
-  void entry(int keyBytes, int valueBytes) {
+  void addEntry(int keyBytes, int valueBytes) {
     long entryBytes = (long) PageFormat.ELEMENT_BYTES + keyBytes + valueBytes;
     if (leafEntryCount > 0 && leafBytes + entryBytes > PAGE_BYTES) {
       completeLeaf();
@@ -81,7 +81,7 @@ final class TreeLayout {
   }
 
   private void completeLeaf() {
-    pages.leaf(pageCount(leafBytes));
+    pages.onLeaf(pageCount(leafBytes));
     leafBytes = PageFormat.HEADER_BYTES;
     leafEntryCount = 0;
     addChild(0, firstKeyBytes);
@@ -110,7 +110,7 @@ final class TreeLayout {
   private void completeBranch(int level, Children waiting, int childCount) {
     Check.that(childCount >= MIN_CHILDREN, "the branch page has too few children", childCount);
     int keyBytes = waiting.keyBytes[0];
-    pages.branch(level, childCount, pageCount(waiting.remove(childCount)));
+    pages.onBranch(level, childCount, pageCount(waiting.remove(childCount)));
     addChild(level + 1, keyBytes);
   }
 

@@ -19,7 +19,7 @@ import java.util.List;
  * is all that the {@link Authorizer} needs to know about a request. For a transaction, it covers
  * both branches and all compares, at every depth.
  *
- * @param need the minimum privilege that the caller must have
+ * @param privilege the minimum privilege that the caller must have
  * @param name the user or role that {@code OWN_USER} or {@code OWN_ROLE} refers to; otherwise empty
  * @param reads the key ranges that affect the response
  * @param writes the key ranges that may change
@@ -27,7 +27,7 @@ import java.util.List;
  * @param leasesWritten leases whose attached keys must all be writable
  */
 public record Access(
-    Privilege need,
+    Privilege privilege,
     String name,
     List<KeyRange> reads,
     List<KeyRange> writes,
@@ -131,12 +131,12 @@ public record Access(
   }
 
   /** Returns the access for a request that involves no keys. */
-  public static Access need(Privilege need) {
-    return need(need, "");
+  public static Access need(Privilege privilege) {
+    return need(privilege, "");
   }
 
-  private static Access need(Privilege need, String name) {
-    return new Access(need, name, List.of(), List.of(), List.of(), List.of());
+  private static Access need(Privilege privilege, String name) {
+    return new Access(privilege, name, List.of(), List.of(), List.of(), List.of());
   }
 
   private static final class Builder {

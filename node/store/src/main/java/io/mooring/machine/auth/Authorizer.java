@@ -56,7 +56,7 @@ public final class Authorizer {
     if (!auth.enabled()) {
       return null;
     }
-    return switch (access.need()) {
+    return switch (access.privilege()) {
       case NOTHING -> null;
       case USER -> caller.user().isEmpty() ? EtcdError.USER_EMPTY : null;
       case OWN_USER -> caller.user().equals(access.name()) ? null : checkRoot(auth, caller);

@@ -64,8 +64,9 @@ public final class MemberTable {
   private static Member decode(byte[] key, byte[] value) {
     try {
       Member member = Member.parseFrom(value);
-      boolean same = key.length == Long.BYTES && ByteBuffer.wrap(key).getLong() == member.getID();
-      Check.that(same, "member ID does not match its row key (R21)", member.getID());
+      boolean idMatches =
+          key.length == Long.BYTES && ByteBuffer.wrap(key).getLong() == member.getID();
+      Check.that(idMatches, "member ID does not match its row key (R21)", member.getID());
       return member;
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a stored member does not decode", e);

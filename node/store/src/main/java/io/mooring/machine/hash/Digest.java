@@ -11,7 +11,7 @@ import java.util.zip.CRC32C;
  */
 public final class Digest {
 
-  private static final long ODD = 0x9e3779b97f4a7c15L;
+  private static final long ODD_MULTIPLIER = 0x9e3779b97f4a7c15L;
 
   private final CRC32 first = new CRC32();
   private final CRC32C second = new CRC32C();
@@ -21,7 +21,7 @@ public final class Digest {
     second.reset();
     first.update(bytes);
     second.update(bytes);
-    return mix((first.getValue() << 32 | second.getValue()) + ODD * bytes.length);
+    return mix((first.getValue() << 32 | second.getValue()) + ODD_MULTIPLIER * bytes.length);
   }
 
   /**
@@ -29,7 +29,7 @@ public final class Digest {
    * digests stay different as long as they are extended with the same numbers.
    */
   public static long chain(long digest, long next) {
-    return mix(digest + ODD * next);
+    return mix(digest + ODD_MULTIPLIER * next);
   }
 
   /**

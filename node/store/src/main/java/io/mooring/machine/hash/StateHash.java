@@ -48,9 +48,9 @@ import org.jspecify.annotations.Nullable;
  * | hash version 1 | writes 8 | live 8 | rows 8 | checkpoint index 8, hash 8 |*  oldest first
  * </pre>
  *
- * <p>Whenever the applied index is a multiple of {@link #CHECKPOINT_ENTRIES}, the hash is recorded
- * as a {@link Checkpoint}. Members compare checkpoints outside the Raft log. Confined to the apply
- * thread.
+ * <p>Whenever the applied index is a multiple of {@link #CHECKPOINT_INTERVAL_ENTRIES}, the hash is
+ * recorded as a {@link Checkpoint}. Members compare checkpoints outside the Raft log. Confined to
+ * the apply thread.
  */
 public final class StateHash {
 
@@ -61,7 +61,7 @@ public final class StateHash {
   public static final int HASH_VERSION = 2;
 
   /** The number of log entries between checkpoints. */
-  public static final int CHECKPOINT_ENTRIES = 1_024;
+  public static final int CHECKPOINT_INTERVAL_ENTRIES = 1_024;
 
   /**
    * The number of checkpoints stored with each commit, so that a member can still be compared after
@@ -115,7 +115,9 @@ public final class StateHash {
     StateHash hash = new StateHash(true);
     byte[] row = reader.tableGet(Table.META, ROW);
     if (row == null) {
-      Check.that(reader.state().appliedIndex() == 0, "state hash missing from an engine with applied entries (M15)");
+      Check.that(
+          reader.state().appliedIndex() == 0,
+          "state hash missing from an engine with applied entries (M15)");
       return hash;
     }
     Check.that(row.length >= HEADER_BYTES, "state hash row is too short (M15)", row.length);
@@ -146,11 +148,11 @@ public final class StateHash {
   public static Sums computeSums(VersionReader reader) {
     Digest digest = new Digest();
     long live = 0;
-    try (VersionCursor at = reader.range(new byte[] {0}, null, Long.MAX_VALUE)) {
-      while (at.next()) {
-        byte[] key = new byte[at.key().remaining()];
-        at.key().get(key);
-        live += liveContribution(digest.of(key), at);
+    try (VersionCursor cursor = reader.range(new byte[] {0}, null, Long.MAX_VALUE)) {
+      while (cursor.next()) {
+        byte[] key = new byte[cursor.key().remaining()];
+        cursor.key().get(key);
+        live += liveContribution(digest.of(key), cursor);
       }
     }
     return new Sums(live, rowSum(reader));
@@ -164,9 +166,9 @@ public final class StateHash {
     Digest digest = new Digest();
     long rows = 0;
     for (Table table : EnumSet.complementOf(EnumSet.of(Table.LEASE_KEY))) {
-      try (TableCursor at = reader.tableScan(table, new byte[0], null)) {
-        while (at.next()) {
-          rows += rowContribution(digest, table, at);
+      try (TableCursor cursor = reader.tableScan(table, new byte[0], null)) {
+        while (cursor.next()) {
+          rows += rowContribution(digest, table, cursor);
         }
       }
     }
@@ -174,14 +176,21 @@ public final class StateHash {
   }
 
   /** Returns the contribution of the cursor's current version to {@link Sums#live}. */
-  public static long liveContribution(long keyDigest, VersionCursor at) {
+  public static long liveContribution(long keyDigest, VersionCursor cursor) {
     return versionDigest(
-        keyDigest, at.modRevision(), at.modSub(), at.createRevision(), at.version(), at.leaseId());
+        keyDigest,
+        cursor.modRevision(),
+        cursor.modSub(),
+        cursor.createRevision(),
+        cursor.version(),
+        cursor.leaseId());
   }
 
   /** Returns the contribution of the cursor's current row to {@link Sums#rows}. */
-  public static long rowContribution(Digest digest, Table table, TableCursor at) {
-    return isHashed(table, at.key()) ? rowDigest(digest, table, at.key(), at.value()) : 0;
+  public static long rowContribution(Digest digest, Table table, TableCursor cursor) {
+    return isHashed(table, cursor.key())
+        ? rowDigest(digest, table, cursor.key(), cursor.value())
+        : 0;
   }
 
   public Sums sums() {
@@ -208,12 +217,12 @@ public final class StateHash {
   }
 
   /** Updates the hash for the deletion of a live version. */
-  public void delete(Version deleted, Revision at) {
+  public void delete(Version deleted, Revision revision) {
     long keyDigest = digest.of(deleted.key());
     live -= versionDigest(keyDigest, deleted);
     append(DELETE);
-    append(at.main());
-    append(at.sub());
+    append(revision.main());
+    append(revision.sub());
     append(keyDigest);
   }
 
@@ -293,7 +302,7 @@ public final class StateHash {
 
   /** Called after each applied entry; takes a checkpoint if one is due. */
   public void onApplied(long index, long revision, long compactRevision) {
-    if (valid && index % CHECKPOINT_ENTRIES == 0) {
+    if (valid && index % CHECKPOINT_INTERVAL_ENTRIES == 0) {
       addCheckpoint(new Checkpoint(index, value(revision, compactRevision)));
     }
   }
@@ -382,7 +391,8 @@ public final class StateHash {
   /**
    * A member's state hash at an applied index.
    *
-   * @param index a multiple of {@link StateHash#CHECKPOINT_ENTRIES}, or 0 for {@link #NONE}
+   * @param index a multiple of {@link StateHash#CHECKPOINT_INTERVAL_ENTRIES}, or 0 for {@link
+   *     #NONE}
    * @param hash the hash of the whole state immediately after that entry
    */
   public record Checkpoint(long index, long hash) {

@@ -42,7 +42,7 @@ public final class LeaseRows {
   }
 
   /** Decodes a lease row. */
-  public static Lease lease(byte[] key, byte[] value) {
+  public static Lease decode(byte[] key, byte[] value) {
     Check.that(key.length == Long.BYTES, "invalid lease row key size (L3)", key.length);
     Check.that(value.length == VALUE_BYTES, "invalid lease row value size (L3)", value.length);
     ByteBuffer fields = ByteBuffer.wrap(value);
@@ -94,7 +94,8 @@ public final class LeaseRows {
    * Returns whether all keys attached to a lease pass a test. Visits them in key order without
    * collecting them, and stops at the first failure.
    */
-  public static boolean allAttached(VersionReader reader, long leaseId, Predicate<byte[]> test) {
+  public static boolean allAttachedMatch(
+      VersionReader reader, long leaseId, Predicate<byte[]> test) {
     try (TableCursor rows = attachments(reader, leaseId, NOTHING, null)) {
       while (rows.next()) {
         if (!test.test(attachedKey(rows.key()))) {

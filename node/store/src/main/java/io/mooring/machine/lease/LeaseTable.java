@@ -29,7 +29,7 @@ public final class LeaseTable {
     TreeEditor<Lease> editor = PersistentTree.<Lease>empty().edit();
     try (TableCursor rows = reader.tableScan(Table.LEASE, new byte[0], null)) {
       while (rows.next()) {
-        editor.put(rows.key(), LeaseRows.lease(rows.key(), rows.value()));
+        editor.put(rows.key(), LeaseRows.decode(rows.key(), rows.value()));
       }
     }
     return new LeaseTable(editor.freeze());

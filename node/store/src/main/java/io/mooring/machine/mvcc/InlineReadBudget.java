@@ -19,16 +19,16 @@ public final class InlineReadBudget {
 
   private final boolean callerWaiting;
   private final boolean bounded;
-  private final long bytes;
+  private final long maxBytes;
   private int keysLeft;
   private long bytesLeft;
 
-  private InlineReadBudget(boolean callerWaiting, boolean bounded, int keys, long bytes) {
+  private InlineReadBudget(boolean callerWaiting, boolean bounded, int maxKeys, long maxBytes) {
     this.callerWaiting = callerWaiting;
     this.bounded = bounded;
-    this.bytes = bytes;
-    keysLeft = keys;
-    bytesLeft = bytes;
+    this.maxBytes = maxBytes;
+    keysLeft = maxKeys;
+    bytesLeft = maxBytes;
   }
 
   /**
@@ -55,8 +55,8 @@ public final class InlineReadBudget {
   /**
    * Returns a budget with the given limits, which may be 0, for a command whose caller is waiting.
    */
-  public static InlineReadBudget of(int keys, long bytes) {
-    return new InlineReadBudget(true, true, keys, bytes);
+  public static InlineReadBudget of(int maxKeys, long maxBytes) {
+    return new InlineReadBudget(true, true, maxKeys, maxBytes);
   }
 
   /** Returns an unlimited budget, as used by tests and by the simulator's reference store. */
@@ -74,7 +74,7 @@ public final class InlineReadBudget {
    * budget.
    */
   public long spentBytes() {
-    return bytes - bytesLeft;
+    return maxBytes - bytesLeft;
   }
 
   /** Returns whether a caller is waiting for the response. */
@@ -109,7 +109,7 @@ public final class InlineReadBudget {
       }
       return true;
     }
-    if (!hasRemaining() || scan.countPending() || !scan.advance(keysLeft, bytesLeft)) {
+    if (!hasRemaining() || scan.isCountPending() || !scan.advance(keysLeft, bytesLeft)) {
       keysLeft = 0;
       return false;
     }

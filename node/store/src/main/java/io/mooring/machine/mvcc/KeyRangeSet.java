@@ -15,30 +15,30 @@ import org.jspecify.annotations.Nullable;
 public final class KeyRangeSet {
 
   /** Starts of the disjoint ranges, ascending. */
-  private final ByteBuffer[] froms;
+  private final ByteBuffer[] starts;
 
   /** Exclusive ends of the disjoint ranges; null for an unbounded range. */
-  private final @Nullable ByteBuffer[] tos;
+  private final @Nullable ByteBuffer[] ends;
 
   private final List<KeyRange> ranges;
 
-  private KeyRangeSet(List<KeyRange> ranges, ByteBuffer[] froms, @Nullable ByteBuffer[] tos) {
+  private KeyRangeSet(List<KeyRange> ranges, ByteBuffer[] starts, @Nullable ByteBuffer[] ends) {
     this.ranges = ranges;
-    this.froms = froms;
-    this.tos = tos;
+    this.starts = starts;
+    this.ends = ends;
   }
 
   /** Returns the union of non-empty ranges, in O(n log n) time. */
   public static KeyRangeSet of(Collection<KeyRange> ranges) {
     List<KeyRange> disjoint = disjoint(ranges);
-    ByteBuffer[] froms = new ByteBuffer[disjoint.size()];
-    @Nullable ByteBuffer[] tos = new @Nullable ByteBuffer[disjoint.size()];
-    for (int i = 0; i < froms.length; i++) {
-      froms[i] = ByteBuffer.wrap(disjoint.get(i).from());
+    ByteBuffer[] starts = new ByteBuffer[disjoint.size()];
+    @Nullable ByteBuffer[] ends = new @Nullable ByteBuffer[disjoint.size()];
+    for (int i = 0; i < starts.length; i++) {
+      starts[i] = ByteBuffer.wrap(disjoint.get(i).from());
       byte[] to = disjoint.get(i).to();
-      tos[i] = to == null ? null : ByteBuffer.wrap(to);
+      ends[i] = to == null ? null : ByteBuffer.wrap(to);
     }
-    return new KeyRangeSet(disjoint, froms, tos);
+    return new KeyRangeSet(disjoint, starts, ends);
   }
 
   /** Returns the union as sorted, non-adjacent ranges. Single keys are converted to intervals. */
@@ -88,7 +88,7 @@ public final class KeyRangeSet {
     if (at < 0 || range.point()) {
       return at >= 0;
     }
-    ByteBuffer to = tos[at];
+    ByteBuffer to = ends[at];
     byte[] end = range.to();
     return to == null || (end != null && Buffers.compareUnsigned(ByteBuffer.wrap(end), to) <= 0);
   }
@@ -96,10 +96,10 @@ public final class KeyRangeSet {
   /** Returns the index of the range that contains a key, or -1. */
   private int find(ByteBuffer key) {
     int low = 0;
-    int high = froms.length - 1;
+    int high = starts.length - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      if (Buffers.compareUnsigned(froms[middle], key) <= 0) {
+      if (Buffers.compareUnsigned(starts[middle], key) <= 0) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -108,7 +108,7 @@ public final class KeyRangeSet {
     if (high < 0) {
       return -1;
     }
-    ByteBuffer to = tos[high];
+    ByteBuffer to = ends[high];
     return to == null || Buffers.compareUnsigned(to, key) > 0 ? high : -1;
   }
 }

@@ -31,7 +31,7 @@ public final class KeyValueCodec {
   private static final int VALUE = 0x2a;
   private static final int LEASE = 0x30;
 
-  /** Returned by {@link #valueField} if the payload's value is empty. */
+  /** Returned by {@link #valueFieldOffset} if the payload's value is empty. */
   static final int NO_VALUE = -1;
 
   private KeyValueCodec() {}
@@ -40,8 +40,9 @@ public final class KeyValueCodec {
   public static byte[] encode(
       byte[] key, long create, long mod, long version, ByteString value, long leaseId) {
     int valueSize = value.size();
-    int valueField = valueSize == 0 ? 0 : 1 + varintSize(valueSize) + valueSize;
-    byte[] out = new byte[sizeWithoutValue(key.length, create, mod, version, leaseId) + valueField];
+    int valueFieldSize = valueSize == 0 ? 0 : 1 + varintSize(valueSize) + valueSize;
+    byte[] out =
+        new byte[sizeWithoutValue(key.length, create, mod, version, leaseId) + valueFieldSize];
     int at = writeHead(out, key, create, mod, version);
     if (valueSize != 0) {
       out[at++] = VALUE;
@@ -78,7 +79,7 @@ public final class KeyValueCodec {
 
   /** Returns the value in a payload. It aliases the array, which must not be modified. */
   public static ByteString value(byte[] payload) {
-    int at = valueField(payload);
+    int at = valueFieldOffset(payload);
     if (at == NO_VALUE) {
       return ByteString.EMPTY;
     }
@@ -87,7 +88,7 @@ public final class KeyValueCodec {
   }
 
   /** Returns the offset of the value's length prefix in a payload, or {@link #NO_VALUE}. */
-  static int valueField(byte[] payload) {
+  static int valueFieldOffset(byte[] payload) {
     Check.that(payload.length > 0 && payload[0] == KEY, "payload is not a key-value");
     int keySize = (int) readVarint(payload, 1);
     int at = 1 + varintSize(keySize) + keySize;

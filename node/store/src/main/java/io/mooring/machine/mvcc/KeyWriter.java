@@ -34,10 +34,10 @@ import org.jspecify.annotations.Nullable;
 public final class KeyWriter {
 
   /** Maximum number of keys that a delete holds in memory at a time. */
-  private static final int PAGE_KEYS = 1_000;
+  private static final int MAX_PAGE_KEYS = 1_000;
 
   /** A page of keys to delete ends once it reaches this size. */
-  private static final long PAGE_BYTES = 1 << 20;
+  private static final long MAX_PAGE_BYTES = 1 << 20;
 
   private final WriteBatch batch;
   private final ChangeSink sink;
@@ -123,22 +123,23 @@ public final class KeyWriter {
    */
   public @Nullable PutResponse put(PutRequest request, InlineReadBudget budget) {
     byte[] key = request.getKey().toByteArray();
-    boolean prevKv = request.getPrevKv() && budget.hasCaller();
-    boolean readsPrevKvInline = prevKv && budget.hasRemaining();
+    boolean wantsPrevKv = request.getPrevKv() && budget.hasCaller();
+    boolean readsPrevKvInline = wantsPrevKv && budget.hasRemaining();
     boolean keepsValueOrLease = request.getIgnoreValue() || request.getIgnoreLease();
     boolean withPayload = readsPrevKvInline || request.getIgnoreValue() || sink.wantsPrevious();
     Version previous = batch.latest(key, withPayload);
     // An earlier operation in this transaction may have deleted the key since it was checked. In
     // that case, keep the value or lease that the check saw.
-    Version old =
+    Version inheritFrom =
         keepsValueOrLease && previous == null ? batch.get(key, baseRevision, true) : previous;
     ByteString value = request.getValue();
     if (request.getIgnoreValue()) {
-      value = KeyValueCodec.value(payload(Check.present(old, "ignore_value, but no key (M8)")));
+      value =
+          KeyValueCodec.value(payload(Check.present(inheritFrom, "ignore_value, but no key (M8)")));
     }
     long leaseId = request.getLease();
     if (request.getIgnoreLease()) {
-      leaseId = Check.present(old, "ignore_lease, but no key (M8)").leaseId();
+      leaseId = Check.present(inheritFrom, "ignore_lease, but no key (M8)").leaseId();
     }
     write(key, previous, value, leaseId);
     if (leaseId != 0 && previous != null && previous.leaseId() == 0) {
@@ -147,7 +148,7 @@ public final class KeyWriter {
       }
       newlyLeased.add(request.getKey());
     }
-    if (!prevKv || previous == null) {
+    if (!wantsPrevKv || previous == null) {
       return PutResponse.getDefaultInstance();
     }
     if (!readsPrevKvInline) {
@@ -176,13 +177,13 @@ public final class KeyWriter {
       return response.build();
     }
     KeyRange rest = keys;
-    boolean prevKv = request.getPrevKv() && budget.hasCaller();
-    boolean readsPrevKvInline = prevKv && budget.hasRemaining();
+    boolean wantsPrevKv = request.getPrevKv() && budget.hasCaller();
+    boolean readsPrevKvInline = wantsPrevKv && budget.hasRemaining();
     long deleted = 0;
-    boolean more = true;
-    while (more) {
+    boolean mayHaveMore = true;
+    while (mayHaveMore) {
       List<Version> page = new ArrayList<>();
-      more = readPage(rest, readsPrevKvInline, page);
+      mayHaveMore = readPage(rest, readsPrevKvInline, page);
       for (Version version : page) {
         delete(version);
         readsPrevKvInline &= budget.hasRemaining();
@@ -196,12 +197,12 @@ public final class KeyWriter {
         response.clearPrevKvs();
       }
       deleted += page.size();
-      rest = more ? rest.after(page.get(page.size() - 1).key()) : rest;
+      rest = mayHaveMore ? rest.after(page.get(page.size() - 1).key()) : rest;
     }
     if (deferred != null && deleted > 0) {
       deferred.recordChange(keys, null);
     }
-    return prevKv && !readsPrevKvInline && deleted > 0
+    return wantsPrevKv && !readsPrevKvInline && deleted > 0
         ? null
         : response.setDeleted(deleted).build();
   }
@@ -209,24 +210,25 @@ public final class KeyWriter {
   /**
    * Deletes the keys of a lease that is being revoked, in key order.
    *
-   * @param first the lease's first keys, which the caller has already read
-   * @param more whether the lease may have additional keys
+   * @param firstKeys the lease's first keys, which the caller has already read
+   * @param mayHaveMore whether the lease may have additional keys
    */
-  public void deleteAttached(long leaseId, List<byte[]> first, boolean more) {
+  public void deleteAttached(long leaseId, List<byte[]> firstKeys, boolean mayHaveMore) {
     if (batch instanceof RangeTombstoneEngine.Batch tombstoneBatch
         && tryWriteRangeTombstone(tombstoneBatch, tombstoneBatch.findLeaseTarget(leaseId))) {
       return;
     }
-    List<byte[]> page = first;
+    List<byte[]> page = firstKeys;
     while (!page.isEmpty()) {
       for (byte[] key : page) {
         Version deleted = batch.latest(key, sink.wantsPrevious());
         Check.that(
-            deleted != null && deleted.leaseId() == leaseId, "attached key is missing or has another lease (L1)");
+            deleted != null && deleted.leaseId() == leaseId,
+            "attached key is missing or has another lease (L1)");
         delete(Check.present(deleted, "an attached key is missing"));
       }
       byte[] next = KeyRange.successor(page.get(page.size() - 1));
-      page = more ? LeaseRows.attachedKeys(batch, leaseId, next, PAGE_KEYS) : List.of();
+      page = mayHaveMore ? LeaseRows.attachedKeys(batch, leaseId, next, MAX_PAGE_KEYS) : List.of();
     }
   }
 
@@ -234,12 +236,12 @@ public final class KeyWriter {
   private boolean tryWriteRangeTombstone(
       RangeTombstoneEngine.Batch tombstoneBatch, @Nullable DeleteTarget target) {
     if (target != null) {
-      hiddenKeyCount = tombstoneBatch.writeRangeTombstone(nextRevision(), target);
+      hiddenKeyCount = tombstoneBatch.writeRangeTombstone(allocateRevision(), target);
     }
     return target != null;
   }
 
-  private Revision nextRevision() {
+  private Revision allocateRevision() {
     if (hiddenKeyCount != null) {
       nextSub += Math.toIntExact(hiddenKeyCount.getAsLong() - 1);
       hiddenKeyCount = null;
@@ -257,7 +259,7 @@ public final class KeyWriter {
     byte[] payload = KeyValueCodec.encode(key, create, main, version, value, leaseId);
     updateAttachment(key, previous == null ? 0 : previous.leaseId(), leaseId);
     byte[] before = previous == null ? null : previousPayload(previous);
-    Revision at = nextRevision();
+    Revision at = allocateRevision();
     batch.put(at, key, create, version, leaseId, payload);
     Version written = new Version(key, create, main, at.sub(), version, leaseId, payload);
     if (deferred != null) {
@@ -270,7 +272,7 @@ public final class KeyWriter {
   private void delete(Version deleted) {
     updateAttachment(deleted.key(), deleted.leaseId(), 0);
     byte[] before = previousPayload(deleted);
-    Revision at = nextRevision();
+    Revision at = allocateRevision();
     batch.delete(at, deleted.key());
     hash.delete(deleted, at);
     sink.delete(baseRevision + 1, deleted.key(), before, sink.wantsPrevious());
@@ -311,22 +313,22 @@ public final class KeyWriter {
    * @return whether more keys may follow the page
    */
   private boolean readPage(KeyRange keys, boolean withPayload, List<Version> page) {
-    boolean payloads = withPayload || sink.wantsPrevious();
+    boolean readsPayloads = withPayload || sink.wantsPrevious();
     if (keys.point()) {
-      Version one = batch.latest(keys.from(), payloads);
-      if (one != null) {
-        page.add(one);
+      Version version = batch.latest(keys.from(), readsPayloads);
+      if (version != null) {
+        page.add(version);
       }
       return false;
     }
     long bytes = 0;
     try (VersionCursor cursor = batch.range(keys.from(), keys.to(), Long.MAX_VALUE)) {
       while (cursor.next()) {
-        Version version = RangeScan.version(cursor, payloads);
+        Version version = RangeScan.copyVersion(cursor, readsPayloads);
         byte[] payload = version.payload();
         bytes += version.key().length + (payload == null ? 0 : payload.length);
         page.add(version);
-        if (page.size() == PAGE_KEYS || bytes >= PAGE_BYTES) {
+        if (page.size() == MAX_PAGE_KEYS || bytes >= MAX_PAGE_BYTES) {
           return true;
         }
       }

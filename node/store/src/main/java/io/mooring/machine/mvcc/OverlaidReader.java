@@ -129,15 +129,15 @@ final class OverlaidReader implements VersionReader {
   /** Merges the overlaid puts with the stored versions that are not hidden, in key order. */
   private final class MergingCursor extends MixedCursor {
     private final VersionCursor stored;
-    private final Iterator<Version> changed;
+    private final Iterator<Version> overlaidPuts;
     private byte @Nullable [] storedKey;
     private @Nullable Version put;
     private boolean begun;
     private boolean atPut;
 
-    MergingCursor(VersionCursor stored, Iterator<Version> changed) {
+    MergingCursor(VersionCursor stored, Iterator<Version> overlaidPuts) {
       this.stored = stored;
-      this.changed = changed;
+      this.overlaidPuts = overlaidPuts;
     }
 
     @Override
@@ -146,7 +146,7 @@ final class OverlaidReader implements VersionReader {
         nextStored();
       }
       if (!begun || atPut) {
-        put = changed.hasNext() ? changed.next() : null;
+        put = overlaidPuts.hasNext() ? overlaidPuts.next() : null;
       }
       begun = true;
       byte[] key = storedKey;

@@ -52,7 +52,7 @@ public final class PartitionedSort {
         ByteBuffer encoded = RangeScan.encoded(query, version, reader, atRevision);
         bytes += encoded.remaining();
         delivered++;
-        sink.keyValue(encoded);
+        sink.onKeyValue(encoded);
       } else if (current.truncatedByBytes() && (query.limit() == 0 || delivered < query.limit())) {
         current = scan(reader, current.last());
       } else {
@@ -74,11 +74,11 @@ public final class PartitionedSort {
     KeyRange keys = query.keys();
     long scanned = 0;
     boolean belowScanLimit = true;
-    try (VersionCursor at = reader.range(keys.from(), keys.to(), atRevision)) {
-      while (belowScanLimit && at.next()) {
+    try (VersionCursor cursor = reader.range(keys.from(), keys.to(), atRevision)) {
+      while (belowScanLimit && cursor.next()) {
         scanned++;
-        if (query.filter().passes(at.createRevision(), at.modRevision())) {
-          sorter.add(at);
+        if (query.filter().passes(cursor.createRevision(), cursor.modRevision())) {
+          sorter.add(cursor);
         }
         belowScanLimit = scanned < query.scanLimit();
       }

@@ -156,7 +156,7 @@ public record RangeQuery(
       return new RangeResult(0, false);
     }
     if (!countOnly && filter.passes(version.createRevision(), version.modRevision())) {
-      sink.keyValue(ByteBuffer.wrap(encoded(version)));
+      sink.onKeyValue(ByteBuffer.wrap(encoded(version)));
     }
     return new RangeResult(1, false);
   }
@@ -199,13 +199,13 @@ public record RangeQuery(
    * Encodes a cursor's version for {@link #keysOnly}. Getting the lease of an old version can cost
    * a store read.
    */
-  byte[] encodedKeyOnly(VersionCursor at) {
+  byte[] encodedKeyOnly(VersionCursor cursor) {
     return KeyValueCodec.encodeKeyOnly(
-        Buffers.toArray(at.key()),
-        at.createRevision(),
-        at.modRevision(),
-        at.version(),
-        includesLease ? at.leaseId() : 0);
+        Buffers.toArray(cursor.key()),
+        cursor.createRevision(),
+        cursor.modRevision(),
+        cursor.version(),
+        includesLease ? cursor.leaseId() : 0);
   }
 
   /** Returns a version's encoding for the response. */

@@ -63,7 +63,7 @@ public final class RangeScan implements AutoCloseable {
 
   /**
    * Runs one slice. If a count is pending when the slice starts, the slice performs it; see {@link
-   * #countPending()}.
+   * #isCountPending()}.
    *
    * @param maxKeys the maximum number of keys to scan or deliver; at least 1
    * @param maxBytes the slice ends once it has collected or delivered this many bytes
@@ -89,7 +89,7 @@ public final class RangeScan implements AutoCloseable {
    * Returns whether the next slice will count keys. Counting may take as long as scanning, so it
    * must not run on an event loop unless the range is known to be small.
    */
-  public boolean countPending() {
+  public boolean isCountPending() {
     return phase == Phase.COUNT;
   }
 
@@ -166,17 +166,17 @@ public final class RangeScan implements AutoCloseable {
     return true;
   }
 
-  private void endScan(VersionCursor at, boolean whole) {
+  private void endScan(VersionCursor at, boolean reachedEnd) {
     at.close();
     cursor = null;
     if (sorter != null) {
       more = sorter.finish();
       phase = Phase.EMIT;
-      if (whole) {
+      if (reachedEnd) {
         uncounted = KeyRange.EMPTY;
       }
     } else {
-      phase = whole || !query.needsCount() ? Phase.DONE : Phase.COUNT;
+      phase = reachedEnd || !query.needsCount() ? Phase.DONE : Phase.COUNT;
     }
   }
 
@@ -212,11 +212,11 @@ public final class RangeScan implements AutoCloseable {
   private void deliver(ByteBuffer encoded) {
     bytesLeft -= encoded.remaining();
     deliveredBytes += encoded.remaining();
-    sink.keyValue(encoded);
+    sink.onKeyValue(encoded);
   }
 
   /** Returns a heap copy of a cursor's version. */
-  static Version version(VersionCursor at, boolean withPayload) {
+  static Version copyVersion(VersionCursor at, boolean withPayload) {
     return new Version(
         Buffers.toArray(at.key()),
         at.createRevision(),

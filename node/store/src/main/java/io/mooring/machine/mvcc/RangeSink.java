@@ -10,5 +10,5 @@ public interface RangeSink {
    * buffer is borrowed: it is read-only and valid only during the call, but its position may be
    * changed.
    */
-  void keyValue(ByteBuffer encoded);
+  void onKeyValue(ByteBuffer encoded);
 }

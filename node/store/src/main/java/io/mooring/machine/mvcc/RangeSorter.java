@@ -86,13 +86,14 @@ final class RangeSorter {
    * Offers the cursor's version, and keeps it only if it sorts early enough to be within the
    * limits.
    */
-  void add(VersionCursor at) {
+  void add(VersionCursor cursor) {
     offered++;
     Item worst = best.size() < maxItems ? ceiling : best.peek();
-    if ((worst != null && sortsAfter(at, worst)) || (after != null && sortsBefore(at, after))) {
+    if ((worst != null && sortsAfter(cursor, worst))
+        || (after != null && sortsBefore(cursor, after))) {
       return;
     }
-    Item item = item(at);
+    Item item = readItem(cursor);
     if ((worst != null && order.compare(item, worst) >= 0)
         || (after != null && order.compare(item, after) <= 0)) {
       return;
@@ -170,39 +171,39 @@ final class RangeSorter {
   }
 
   /** A quick rejection test that compares only numbers, so that nothing has to be copied. */
-  private boolean sortsAfter(VersionCursor at, Item worst) {
-    return compareNumbers(at, worst) > 0;
+  private boolean sortsAfter(VersionCursor cursor, Item worst) {
+    return compareNumbers(cursor, worst) > 0;
   }
 
-  private boolean sortsBefore(VersionCursor at, Item item) {
-    return compareNumbers(at, item) < 0;
+  private boolean sortsBefore(VersionCursor cursor, Item item) {
+    return compareNumbers(cursor, item) < 0;
   }
 
   /**
    * Compares the cursor's version with an item by the numeric sort target. Returns 0 for a tie or a
    * non-numeric target.
    */
-  private int compareNumbers(VersionCursor at, Item item) {
+  private int compareNumbers(VersionCursor cursor, Item item) {
     long cursorValue;
     switch (target) {
-      case VERSION -> cursorValue = at.version();
-      case CREATE -> cursorValue = at.createRevision();
-      case MOD -> cursorValue = at.modRevision();
+      case VERSION -> cursorValue = cursor.version();
+      case CREATE -> cursorValue = cursor.createRevision();
+      case MOD -> cursorValue = cursor.modRevision();
       default -> {
         return 0;
       }
     }
-    int ascending = Long.compare(cursorValue, number(item));
+    int ascending = Long.compare(cursorValue, numericSortKey(item));
     return descending ? -ascending : ascending;
   }
 
-  private Item item(VersionCursor at) {
-    Version version = RangeScan.version(at, withPayload);
+  private Item readItem(VersionCursor cursor) {
+    Version version = RangeScan.copyVersion(cursor, withPayload);
     byte[] payload = version.payload();
     if (payload == null || target != SortTarget.VALUE) {
       return new Item(version, 0, 0);
     }
-    int field = KeyValueCodec.valueField(payload);
+    int field = KeyValueCodec.valueFieldOffset(payload);
     if (field == KeyValueCodec.NO_VALUE) {
       return new Item(version, 0, 0);
     }
@@ -229,7 +230,7 @@ final class RangeSorter {
       return Arrays.compareUnsigned(
           payload(a), a.valueStart(), a.valueEnd(), payload(b), b.valueStart(), b.valueEnd());
     }
-    return Long.compare(number(a), number(b));
+    return Long.compare(numericSortKey(a), numericSortKey(b));
   }
 
   private static int compareKeys(Item a, Item b) {
@@ -240,7 +241,7 @@ final class RangeSorter {
     return Check.present(item.version().payload(), "sorted by value without a payload");
   }
 
-  private long number(Item item) {
+  private long numericSortKey(Item item) {
     return switch (target) {
       case VERSION -> item.version().version();
       case CREATE -> item.version().createRevision();

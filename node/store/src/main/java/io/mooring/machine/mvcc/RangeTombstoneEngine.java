@@ -259,7 +259,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
     private final ChangeWindow.Appender<Change> history;
     private final TreeEditor<TableRow> tables;
     private RangeTombstones tombstones;
-    private @Nullable KeyRange changed;
+    private @Nullable KeyRange changedKeys;
     private boolean hasRangeTombstone;
     private boolean open = true;
 
@@ -310,7 +310,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
     }
 
     private void extendChangedRange(KeyRange keys) {
-      changed = changed == null ? keys : changed.span(keys);
+      changedKeys = changedKeys == null ? keys : changedKeys.span(keys);
     }
 
     /**
@@ -318,7 +318,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
      * written no range tombstone.
      */
     public @Nullable KeyRange changedRange() {
-      return hasRangeTombstone ? changed : null;
+      return hasRangeTombstone ? changedKeys : null;
     }
 
     @Override

@@ -143,10 +143,10 @@ abstract class RangeTombstoneReader implements VersionReader {
     if (change != null) {
       return change.isAlive(tombstones(), before) ? change.fullVersion : null;
     }
-    return stored(key, unappliedTombstones(before), withPayload);
+    return getStored(key, unappliedTombstones(before), withPayload);
   }
 
-  private @Nullable Version stored(
+  private @Nullable Version getStored(
       byte[] key, RangeTombstones laterTombstones, boolean withPayload) {
     Version version =
         laterTombstones.hides(key, 0) ? null : base.get(key, baseRevision, withPayload);
@@ -197,7 +197,7 @@ abstract class RangeTombstoneReader implements VersionReader {
             revoked.length == 0
                 ? !laterTombstones.hides(change.key, 0)
                     && change.existedBeforeFirstChangeAfter(baseRevision)
-                : stored(change.key, laterTombstones, false) != null;
+                : getStored(change.key, laterTombstones, false) != null;
         count += (change.isAlive(tombstones(), before) ? 1 : 0) - (countedInBase ? 1 : 0);
       }
     }
@@ -377,10 +377,10 @@ abstract class RangeTombstoneReader implements VersionReader {
       if (stored != null && stored.next()) {
         return moveTo(stored);
       }
-      boolean more = position < onHeap.size() && onHeap.at(position).main <= toMain;
+      boolean hasHeapChange = position < onHeap.size() && onHeap.at(position).main <= toMain;
       while (!deletes.isEmpty()) {
         Revision at = deletes.element().at();
-        if (more && onHeap.at(position).compareRevision(at.main(), at.sub()) < 0) {
+        if (hasHeapChange && onHeap.at(position).compareRevision(at.main(), at.sub()) < 0) {
           break;
         }
         if (nextKeyOf(deletes.element())) {
@@ -388,7 +388,7 @@ abstract class RangeTombstoneReader implements VersionReader {
         }
         deletes.remove();
       }
-      return more && moveTo(onHeap.at(position++).fullVersion);
+      return hasHeapChange && moveTo(onHeap.at(position++).fullVersion);
     }
 
     private boolean nextKeyOf(Tombstone delete) {
@@ -491,8 +491,8 @@ abstract class RangeTombstoneReader implements VersionReader {
         if (delete == null) {
           return row;
         }
-        byte[] lastKey = delete.isLease() ? null : delete.range().to();
-        byte[] resumeKey = LeaseRows.attachmentsEnd(LeaseRows.attachedLease(row), lastKey);
+        byte[] endKey = delete.isLease() ? null : delete.range().to();
+        byte[] resumeKey = LeaseRows.attachmentsEnd(LeaseRows.attachedLease(row), endKey);
         if (resumeKey == null || KeyRange.compareEnds(resumeKey, to) >= 0) {
           return null;
         }

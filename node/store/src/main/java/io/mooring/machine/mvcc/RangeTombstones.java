@@ -25,9 +25,9 @@ record RangeTombstones(List<Tombstone> all) {
 
   /** Returns a copy with a later tombstone appended. */
   RangeTombstones with(Tombstone next) {
-    List<Tombstone> more = new ArrayList<>(all);
-    more.add(next);
-    return new RangeTombstones(more);
+    List<Tombstone> extended = new ArrayList<>(all);
+    extended.add(next);
+    return new RangeTombstones(extended);
   }
 
   /** Returns all but the first {@code count} tombstones. */
@@ -86,20 +86,20 @@ record RangeTombstones(List<Tombstone> all) {
   }
 
   private static List<KeyRange> without(List<KeyRange> parts, KeyRange gap) {
-    List<KeyRange> left = new ArrayList<>(parts.size() + 1);
+    List<KeyRange> remaining = new ArrayList<>(parts.size() + 1);
     byte[] gapTo = gap.to();
     for (KeyRange part : parts) {
       if (!part.overlaps(gap)) {
-        left.add(part);
+        remaining.add(part);
         continue;
       }
       if (Arrays.compareUnsigned(part.from(), gap.from()) < 0) {
-        left.add(new KeyRange(part.from(), gap.from(), false));
+        remaining.add(new KeyRange(part.from(), gap.from(), false));
       }
       if (gapTo != null && KeyRange.compareEnds(gapTo, part.to()) < 0) {
-        left.add(new KeyRange(gapTo, part.to(), false));
+        remaining.add(new KeyRange(gapTo, part.to(), false));
       }
     }
-    return left;
+    return remaining;
   }
 }

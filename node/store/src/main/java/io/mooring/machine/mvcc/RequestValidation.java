@@ -90,11 +90,11 @@ public final class RequestValidation {
         return EtcdError.KEY_NOT_PROVIDED;
       }
     }
-    WireError rejection = ops(txn.getSuccessList(), maxOps - ops, depth);
-    return rejection != null ? rejection : ops(txn.getFailureList(), maxOps - ops, depth);
+    WireError rejection = validateOps(txn.getSuccessList(), maxOps - ops, depth);
+    return rejection != null ? rejection : validateOps(txn.getFailureList(), maxOps - ops, depth);
   }
 
-  private static @Nullable WireError ops(List<RequestOp> ops, int maxNestedOps, int depth) {
+  private static @Nullable WireError validateOps(List<RequestOp> ops, int maxNestedOps, int depth) {
     for (RequestOp op : ops) {
       WireError rejection =
           switch (op.getRequestCase()) {

@@ -113,7 +113,7 @@ public final class TxnExecutor {
    */
   public static Result read(
       TxnRequest request, VersionReader reader, long revision, long compactRevision) {
-    Check.that(TxnShape.readOnly(request), "a transaction that writes was sent as a read");
+    Check.that(TxnShape.isReadOnly(request), "a transaction that writes was sent as a read");
     InlineReadBudget none = InlineReadBudget.of(0, 0);
     return new TxnExecutor(reader, revision, compactRevision, id -> false, null, none).run(request);
   }
@@ -150,13 +150,13 @@ public final class TxnExecutor {
    * valid.
    */
   private @Nullable WireError check(Branch branch) {
-    int nested = 0;
+    int nextNested = 0;
     for (RequestOp op : branch.ops()) {
       WireError rejection =
           switch (op.getRequestCase()) {
             case REQUEST_PUT -> KeyWriter.checkPut(op.getRequestPut(), reader, leaseExists);
             case REQUEST_RANGE -> checkRevision(op.getRequestRange().getRevision());
-            case REQUEST_TXN -> check(branch.nested().get(nested++));
+            case REQUEST_TXN -> check(branch.nested().get(nextNested++));
             case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> null;
           };
       if (rejection != null) {
@@ -183,7 +183,7 @@ public final class TxnExecutor {
       // As in etcd, a nested transaction's header is present but empty.
       response.setHeader(ResponseHeader.getDefaultInstance());
     }
-    int nested = 0;
+    int nextNested = 0;
     for (RequestOp op : branch.ops()) {
       response.addResponses(
           switch (op.getRequestCase()) {
@@ -192,9 +192,10 @@ public final class TxnExecutor {
             case REQUEST_DELETE_RANGE -> deleteRange(op.getRequestDeleteRange());
             case REQUEST_TXN ->
                 ResponseOp.newBuilder()
-                    .setResponseTxn(execute(branch.nested().get(nested++), true))
+                    .setResponseTxn(execute(branch.nested().get(nextNested++), true))
                     .build();
-            case REQUEST_NOT_SET -> throw new IllegalStateException("transaction operation has no request set");
+            case REQUEST_NOT_SET ->
+                throw new IllegalStateException("transaction operation has no request set");
           });
     }
     return response.build();
@@ -286,7 +287,7 @@ public final class TxnExecutor {
           return succeedsIfAbsent(compare);
         }
         do {
-          if (!succeeds(compare, RangeScan.version(cursor, byValue))) {
+          if (!succeeds(compare, RangeScan.copyVersion(cursor, byValue))) {
             return false;
           }
         } while (cursor.next());

@@ -22,7 +22,7 @@ public final class TxnShape {
    * Returns whether a transaction needs no consensus, because both branches contain only ranges. As
    * in etcd, a nested transaction counts as a write.
    */
-  public static boolean readOnly(TxnRequest txn) {
+  public static boolean isReadOnly(TxnRequest txn) {
     return onlyRanges(txn.getSuccessList()) && onlyRanges(txn.getFailureList());
   }
 
@@ -31,7 +31,7 @@ public final class TxnShape {
    * are serializable. As in etcd, this includes a transaction with no operations, even though its
    * compares may then see stale data.
    */
-  public static boolean serializable(TxnRequest txn) {
+  public static boolean isSerializable(TxnRequest txn) {
     return onlySerializable(txn.getSuccessList()) && onlySerializable(txn.getFailureList());
   }
 

@@ -15,8 +15,8 @@ public final class BoltFiles {
     BoltSizer sizer = new BoltSizer();
     content.forEach(
         (name, entries) -> {
-          sizer.bucket(name.length());
-          entries.forEach((key, value) -> sizer.entry(key.length, value.length));
+          sizer.beginBucket(name.length());
+          entries.forEach((key, value) -> sizer.addEntry(key.length, value.length));
         });
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     BoltWriter writer =
@@ -29,9 +29,9 @@ public final class BoltFiles {
             });
     content.forEach(
         (name, entries) -> {
-          writer.bucket(name.getBytes(StandardCharsets.UTF_8));
+          writer.beginBucket(name.getBytes(StandardCharsets.UTF_8));
           entries.forEach(
-              (key, value) -> writer.entry(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
+              (key, value) -> writer.addEntry(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
         });
     writer.finish();
     return file.toByteArray();

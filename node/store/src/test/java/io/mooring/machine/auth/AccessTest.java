@@ -53,7 +53,7 @@ class AccessTest {
     assertThat(shown(access.reads())).containsExactly("read", "compared..", "put");
     assertThat(shown(access.writes())).containsExactly("put", "d..e");
     assertThat(access.leasesWritten()).containsExactly(7L);
-    assertThat(access.need()).isEqualTo(Access.Privilege.PERMISSIONS);
+    assertThat(access.privilege()).isEqualTo(Access.Privilege.PERMISSIONS);
   }
 
   @Test
@@ -90,7 +90,7 @@ class AccessTest {
   }
 
   private static Access.Privilege need(Command.Builder command) {
-    return Access.of(command.build()).need();
+    return Access.of(command.build()).privilege();
   }
 
   private static List<String> shown(List<KeyRange> ranges) {

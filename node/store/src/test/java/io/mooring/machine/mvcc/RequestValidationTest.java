@@ -133,13 +133,14 @@ class RequestValidationTest {
   @Test
   void transactionsAreClassifiedByTheirOperations() {
     TxnRequest empty = TxnRequest.getDefaultInstance();
-    assertThat(TxnShape.readOnly(empty)).isTrue();
-    assertThat(TxnShape.serializable(empty)).isTrue();
+    assertThat(TxnShape.isReadOnly(empty)).isTrue();
+    assertThat(TxnShape.isSerializable(empty)).isTrue();
     RequestOp range = RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder()).build();
     TxnRequest reads = TxnRequest.newBuilder().addFailure(range).build();
-    assertThat(TxnShape.readOnly(reads)).isTrue();
-    assertThat(TxnShape.serializable(reads)).isFalse();
-    assertThat(TxnShape.readOnly(TxnRequest.newBuilder().addSuccess(op(reads)).build())).isFalse();
+    assertThat(TxnShape.isReadOnly(reads)).isTrue();
+    assertThat(TxnShape.isSerializable(reads)).isFalse();
+    assertThat(TxnShape.isReadOnly(TxnRequest.newBuilder().addSuccess(op(reads)).build()))
+        .isFalse();
     TxnRequest writes = TxnRequest.newBuilder().addFailure(put("abc")).addSuccess(range).build();
     TxnRequest nested = TxnRequest.newBuilder().addSuccess(op(writes)).build();
     assertThat(TxnShape.hasPut(reads)).isFalse();

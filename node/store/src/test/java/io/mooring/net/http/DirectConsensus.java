@@ -182,7 +182,7 @@ public final class DirectConsensus implements FakeConsensus, AutoCloseable {
   }
 
   @Override
-  public boolean backlogged() {
+  public boolean isBacklogged() {
     return backlogged;
   }
 

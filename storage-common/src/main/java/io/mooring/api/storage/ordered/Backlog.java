@@ -24,8 +24,8 @@ final class Backlog {
   private final long maxBytes;
   private final long maxEntries;
   private final long lingerNs;
-  private final int readyRows;
-  private final long readyBytes;
+  private final int batchReadyRows;
+  private final long batchReadyBytes;
 
   /** Commits that the writer has not taken yet. */
   private final ArrayDeque<PendingCommit> waiting = new ArrayDeque<>();
@@ -77,8 +77,8 @@ final class Backlog {
     this.maxBytes = maxBytes;
     this.maxEntries = maxEntries;
     this.lingerNs = profile.lingerNs();
-    this.readyRows = Math.max(1, profile.transactionRows() / 2);
-    this.readyBytes = profile.transactionBytes() / 2;
+    this.batchReadyRows = Math.max(1, profile.transactionRows() / 2);
+    this.batchReadyBytes = profile.transactionBytes() / 2;
     this.durableIndex = durableIndex;
     this.addedIndex = durableIndex;
     this.flushedIndex = durableIndex;
@@ -129,7 +129,7 @@ final class Backlog {
   }
 
   private boolean isBatchReady() {
-    return waitingRows >= readyRows || waitingBytes >= readyBytes;
+    return waitingRows >= batchReadyRows || waitingBytes >= batchReadyBytes;
   }
 
   /**
@@ -191,7 +191,7 @@ final class Backlog {
         && !closing
         && !urgent
         && !mergeAwaited
-        && settleRequest() == 0
+        && pendingSettleRequest() == 0
         && !isBatchReady()) {
       long nowNs = System.nanoTime();
       long leftNs = waitNs - (nowNs - startNs);
@@ -283,7 +283,7 @@ final class Backlog {
   /**
    * Whether the writer must merge immediately instead of waiting for commits. Writer thread only.
    */
-  boolean mergeAwaited() {
+  boolean isMergeAwaited() {
     return mergeAwaited;
   }
 
@@ -321,7 +321,7 @@ final class Backlog {
    * Returns the number of the latest {@link #awaitMergedAndCompacted} request, or 0 if none is
    * pending. Writer thread only.
    */
-  long settleRequest() {
+  long pendingSettleRequest() {
     long request = settleRequests;
     return request > settledRequests ? request : 0;
   }

@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
  *
  * <p>A slow read raises a score by 7 and a fast read lowers it by 1, so the score grows only while
  * more than one read in eight is slow. Each time the score reaches its limit, it is reset to 0 and
- * the store counts as cold for {@link #COLD_NS}.
+ * the store counts as cold for {@link #COLD_PERIOD_NS}.
  *
  * <p>May be used on any thread. A warm store's score stays at 0, so its reads write no shared state
  * here. Concurrent updates may be lost, which only shifts the moment of detection.
@@ -29,9 +29,9 @@ final class ColdDetector {
    * Number of consecutive slow reads that mark the store as cold. A pause causes only one slow read
    * per thread.
    */
-  static final int SLOW_READS = 128;
+  static final int SLOW_READS_UNTIL_COLD = 128;
 
-  static final long COLD_NS = 1_000_000_000;
+  static final long COLD_PERIOD_NS = 1_000_000_000;
 
   private final LongSupplier clock;
   private final Runnable onCold;
@@ -57,11 +57,11 @@ final class ColdDetector {
       if (before > 0) {
         score = before - 1;
       }
-    } else if (before < (SLOW_READS - 1) * SLOW_READ_SCORE) {
+    } else if (before < (SLOW_READS_UNTIL_COLD - 1) * SLOW_READ_SCORE) {
       score = before + SLOW_READ_SCORE;
     } else {
       score = 0;
-      coldUntilNs = nowNs + COLD_NS;
+      coldUntilNs = nowNs + COLD_PERIOD_NS;
       onCold.run();
     }
   }

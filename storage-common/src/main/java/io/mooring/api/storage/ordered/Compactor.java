@@ -69,7 +69,7 @@ final class Compactor {
 
   private static final int MIN_SLICE_RECORDS = 64;
   private static final int MAX_SLICE_RECORDS = 20_000;
-  private static final long SLICE_NS = 10_000_000;
+  private static final long TARGET_SLICE_NS = 10_000_000;
 
   /**
    * Number of records that a pruning slice scans per new put. Each put must eventually be both
@@ -218,7 +218,8 @@ final class Compactor {
     }
     if (processed == sliceRecords) {
       long tookNs = Math.max(1, clock.getAsLong() - startNs);
-      long recordsWithinTargetTime = Math.min(2L * sliceRecords, sliceRecords * SLICE_NS / tookNs);
+      long recordsWithinTargetTime =
+          Math.min(2L * sliceRecords, sliceRecords * TARGET_SLICE_NS / tookNs);
       sliceRecords =
           (int) Math.max(MIN_SLICE_RECORDS, Math.min(MAX_SLICE_RECORDS, recordsWithinTargetTime));
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class DeadLookup implements AutoCloseable {
 
   /** Number of consecutive ascending keys after which opening a cursor pays off. */
-  private static final int RUN_KEYS = 16;
+  private static final int MIN_ASCENDING_KEYS = 16;
 
   private final StoreView view;
   private byte[] lastKey = Row.NO_BYTES;
@@ -31,7 +31,7 @@ final class DeadLookup implements AutoCloseable {
   @Nullable ByteBuffer get(byte[] key) {
     ascendingKeyCount = Arrays.compareUnsigned(lastKey, key) < 0 ? ascendingKeyCount + 1 : 0;
     lastKey = key;
-    if (ascendingKeyCount < RUN_KEYS) {
+    if (ascendingKeyCount < MIN_ASCENDING_KEYS) {
       close();
       return view.get(Space.DEAD, key);
     }

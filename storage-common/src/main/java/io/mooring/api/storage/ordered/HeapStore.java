@@ -149,7 +149,7 @@ public final class HeapStore implements OrderedStore {
   }
 
   /** Modifies stored values without going through the engine, to simulate disk corruption. */
-  void damage(Space space, Function<byte[], byte[]> change) {
+  void corrupt(Space space, Function<byte[], byte[]> change) {
     Map<Space, PersistentTree<byte[]>> next = new EnumMap<>(committed);
     TreeEditor<byte[]> editor = tree(committed, space).edit();
     TreeCursor<byte[]> cursor = tree(committed, space).cursor();

@@ -25,13 +25,13 @@ final class KeyCounts {
    * Number of normal-sized parts that one step creates. This takes about a millisecond if the keys
    * are in memory.
    */
-  private static final int STEP_PARTS = 8;
+  private static final int PARTS_PER_STEP = 8;
 
   /**
    * Limits the bytes per step. A store may read values along with their keys, so large values mean
    * fewer keys per step.
    */
-  private static final long STEP_BYTES = 4 << 20;
+  private static final long MAX_STEP_BYTES = 4 << 20;
 
   /**
    * Large stores use larger parts rather than more of them, because each commit copies all the
@@ -243,8 +243,9 @@ final class KeyCounts {
 
   /** Returns how many keys a step may read, unless a single part is larger than that. */
   private int stepKeys(EngineState state) {
-    long keysWithinByteLimit = STEP_BYTES * state.keyCount() / Math.max(1, state.logicalBytes());
-    return (int) Math.max(1, Math.min((long) STEP_PARTS * minPartKeys, keysWithinByteLimit));
+    long keysWithinByteLimit =
+        MAX_STEP_BYTES * state.keyCount() / Math.max(1, state.logicalBytes());
+    return (int) Math.max(1, Math.min((long) PARTS_PER_STEP * minPartKeys, keysWithinByteLimit));
   }
 
   /** Returns the largest part if it has more than {@code limit} keys, or -1. */
@@ -259,27 +260,24 @@ final class KeyCounts {
   }
 
   private KeyCounts countNextParts(VersionReader keys, byte[] from, int partKeys, int parts) {
-    byte[][] moreStarts = Arrays.copyOf(starts, starts.length + parts);
-    int[] moreCounts = Arrays.copyOf(counts, counts.length + parts);
+    byte[][] newStarts = Arrays.copyOf(starts, starts.length + parts);
+    int[] newCounts = Arrays.copyOf(counts, counts.length + parts);
     int part = starts.length;
-    moreStarts[part] = from;
+    newStarts[part] = from;
     try (VersionCursor cursor = keys.range(from, null, Long.MAX_VALUE)) {
       while (cursor.next()) {
-        if (moreCounts[part] == partKeys) {
+        if (newCounts[part] == partKeys) {
           byte[] next = Buffers.toArray(cursor.key().duplicate());
-          if (++part == moreStarts.length) {
-            return new KeyCounts(minPartKeys, moreStarts, moreCounts, next);
+          if (++part == newStarts.length) {
+            return new KeyCounts(minPartKeys, newStarts, newCounts, next);
           }
-          moreStarts[part] = next;
+          newStarts[part] = next;
         }
-        moreCounts[part]++;
+        newCounts[part]++;
       }
     }
     return new KeyCounts(
-        minPartKeys,
-        Arrays.copyOf(moreStarts, part + 1),
-        Arrays.copyOf(moreCounts, part + 1),
-        null);
+        minPartKeys, Arrays.copyOf(newStarts, part + 1), Arrays.copyOf(newCounts, part + 1), null);
   }
 
   /**
@@ -287,12 +285,12 @@ final class KeyCounts {
    * combined.
    */
   private KeyCounts split(VersionReader keys, int part, int partKeys, int parts) {
-    byte[][] moreStarts = Arrays.copyOf(starts, starts.length + parts);
-    int[] moreCounts = Arrays.copyOf(counts, counts.length + parts);
-    System.arraycopy(starts, part, moreStarts, part + parts, starts.length - part);
-    System.arraycopy(counts, part, moreCounts, part + parts, counts.length - part);
-    Arrays.fill(moreCounts, part, part + parts, partKeys);
-    moreCounts[part + parts] -= parts * partKeys;
+    byte[][] newStarts = Arrays.copyOf(starts, starts.length + parts);
+    int[] newCounts = Arrays.copyOf(counts, counts.length + parts);
+    System.arraycopy(starts, part, newStarts, part + parts, starts.length - part);
+    System.arraycopy(counts, part, newCounts, part + parts, counts.length - part);
+    Arrays.fill(newCounts, part, part + parts, partKeys);
+    newCounts[part + parts] -= parts * partKeys;
     try (VersionCursor cursor = keys.range(starts[part], endOf(part), Long.MAX_VALUE)) {
       for (int i = 0; i <= parts * partKeys; i++) {
         if (!cursor.next()) {
@@ -300,11 +298,11 @@ final class KeyCounts {
           return cleared();
         }
         if (i > 0 && i % partKeys == 0) {
-          moreStarts[part + i / partKeys] = Buffers.toArray(cursor.key().duplicate());
+          newStarts[part + i / partKeys] = Buffers.toArray(cursor.key().duplicate());
         }
       }
     }
-    return new KeyCounts(minPartKeys, moreStarts, moreCounts, countedEnd);
+    return new KeyCounts(minPartKeys, newStarts, newCounts, countedEnd);
   }
 
   /** Tracks the keys that a batch creates and deletes. */
@@ -362,7 +360,7 @@ final class KeyCounts {
       int emptiedRunLength = 0;
       for (int i = 0; i < edited.length; i++) {
         emptiedRunLength = edited[i] == 0 && base.counts[i] > 0 ? emptiedRunLength + 1 : 0;
-        if (i == 0 || edited[i] > 0 || (keepEmptyParts && emptiedRunLength % STEP_PARTS == 0)) {
+        if (i == 0 || edited[i] > 0 || (keepEmptyParts && emptiedRunLength % PARTS_PER_STEP == 0)) {
           starts[kept] = base.starts[i];
           edited[kept++] = edited[i];
         }

@@ -26,13 +26,13 @@ final class KeyFilter {
   private static final int KEYS_PER_MISS = 32;
 
   /** Limits a step to a few milliseconds. */
-  private static final int STEP_KEYS = 4_096;
+  private static final int MAX_STEP_KEYS = 4_096;
 
   /**
    * Limits the bytes per step. A store may read values along with their keys, so large values mean
    * fewer keys per step.
    */
-  private static final long STEP_BYTES = 4 << 20;
+  private static final long MAX_STEP_BYTES = 4 << 20;
 
   /** Sizes a new filter. The false positive rate reaches 2% once the key count has tripled. */
   private static final int BITS_PER_KEY = 32;
@@ -121,7 +121,7 @@ final class KeyFilter {
       scannedEnd = from;
     }
     long bytesPerKey = 1 + keys.state().logicalBytes() / Math.max(1, keyCount);
-    long maxStepKeys = Math.max(1, Math.min(STEP_KEYS, STEP_BYTES / bytesPerKey));
+    long maxStepKeys = Math.max(1, Math.min(MAX_STEP_KEYS, MAX_STEP_BYTES / bytesPerKey));
     long left = Math.min(maxStepKeys, misses * KEYS_PER_MISS);
     misses = 0;
     try (VersionCursor cursor = keys.range(from, null, keys.state().revision())) {

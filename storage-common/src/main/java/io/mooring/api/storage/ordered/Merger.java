@@ -39,14 +39,14 @@ final class Merger {
    * Number of checkpoints recorded while the history grows by the overlay's byte limit. With fewer
    * checkpoints, startup replays more changes that are already merged.
    */
-  private static final int CHECKPOINTS = 64;
+  private static final int CHECKPOINTS_PER_OVERLAY = 64;
 
   /**
    * Limits the history that startup may have to replay to 3/2 of the overlay's byte limit. A pass
    * over an overlay full of random keys spans almost twice the limit. A smaller value keeps the
    * overlay emptier, so each change costs more page writes.
    */
-  private static final int REPLAY_HALVES = 3;
+  private static final int MAX_REPLAY_HALF_OVERLAYS = 3;
 
   /**
    * While older changes are waiting, a pass is restarted once the history has grown by 3 times the
@@ -101,7 +101,7 @@ final class Merger {
     this.meta = meta;
     this.codec = codec;
     this.overlay = overlay;
-    unmerged = new UnmergedTracker(meta, profile.overlayBytes() / CHECKPOINTS);
+    unmerged = new UnmergedTracker(meta, profile.overlayBytes() / CHECKPOINTS_PER_OVERLAY);
     for (TreeCursor<Row> all = overlay.get().cursor(); all.next(); ) {
       track(all.value());
       unmerged.addRecovered(all.value().main);
@@ -175,7 +175,7 @@ final class Merger {
 
   /** Records the position of the pass if the history has grown enough since the last checkpoint. */
   private void addCheckpoint() {
-    long span = profile.overlayBytes() / CHECKPOINTS;
+    long span = profile.overlayBytes() / CHECKPOINTS_PER_OVERLAY;
     if (meta.historyWeight - meta.checkpoints.lastWeight(meta.passWeight) > span) {
       meta.checkpoints.add(meta.passPosition, meta.historyThrough, meta.historyWeight);
     }
@@ -187,7 +187,7 @@ final class Merger {
    *
    * @param newChanges the number of changes that the transaction appends to the history
    */
-  int quota(int newChanges) {
+  int rowsToMerge(int newChanges) {
     int size = unmergedRows;
     if (isEager()) {
       return size;
@@ -198,8 +198,8 @@ final class Merger {
       boolean overByteLimit = unmergedBytes > profile.overlayBytes();
       return newChanges + Math.min(newChanges, overByteLimit ? newChanges : excess);
     }
-    long replay = meta.historyWeight - meta.mergedWeight;
-    return replay > profile.overlayBytes() / 2 * REPLAY_HALVES ? newChanges : 0;
+    long replayBytes = meta.historyWeight - meta.mergedWeight;
+    return replayBytes > profile.overlayBytes() / 2 * MAX_REPLAY_HALF_OVERLAYS ? newChanges : 0;
   }
 
   /**

@@ -37,7 +37,7 @@ final class MetadataCache {
   /** The array header of a bucket, plus the reference to the array. */
   private static final int BUCKET_OVERHEAD_BYTES = 24;
 
-  private static final int BYTES_PER_SLOT = 32;
+  private static final int BUCKET_BYTES_PER_SLOT = 32;
 
   private static final int SLOT_BYTES = 2;
 
@@ -216,7 +216,7 @@ final class MetadataCache {
         return;
       }
       if (bucket.length < MAX_BUCKET_BYTES) {
-        bucket = doubled(bucket);
+        bucket = grow(bucket);
         buckets[index] = bucket;
       } else {
         removeSlot(bucket, 0, slotsEnd(bucket));
@@ -224,7 +224,7 @@ final class MetadataCache {
     }
   }
 
-  private byte[] doubled(byte[] bucket) {
+  private byte[] grow(byte[] bucket) {
     byte[] larger = new byte[2 * bucket.length];
     int slotsEnd = slotsEnd(bucket);
     System.arraycopy(bucket, 0, larger, 0, slotsEnd);
@@ -242,7 +242,7 @@ final class MetadataCache {
   }
 
   private static int slotsEnd(byte[] bucket) {
-    return bucket.length / BYTES_PER_SLOT * SLOT_BYTES;
+    return bucket.length / BUCKET_BYTES_PER_SLOT * SLOT_BYTES;
   }
 
   private static int lengthAt(byte[] bucket, int slot) {

@@ -60,7 +60,7 @@ public final class OrderedEngine implements MvccEngine {
    * Number of changes between count checkpoints. Scanning them costs about as much as scanning the
    * two ends of a counted range.
    */
-  private final int checkpointChanges;
+  private final int changesPerCheckpoint;
 
   private final AtomicInteger openSnapshots = new AtomicInteger();
   private final AtomicBoolean failed = new AtomicBoolean();
@@ -119,7 +119,7 @@ public final class OrderedEngine implements MvccEngine {
     this.config = config;
     this.store = store;
     transactionBytes = profile.transactionBytes();
-    checkpointChanges = 2 * profile.partKeys();
+    changesPerCheckpoint = 2 * profile.partKeys();
     // A default-sized backlog implies a large heap, which can afford a higher limit.
     maxExcessBytes =
         config.maxBacklogBytes() < EngineConfig.DEFAULT_MAX_BACKLOG_BYTES
@@ -210,7 +210,7 @@ public final class OrderedEngine implements MvccEngine {
       LongSupplier clock) {
     try {
       StoreRecovery recovery =
-          StoreRecovery.of(
+          StoreRecovery.recover(
               store, config.directory().toString(), profile.slabBytes(), profile.partKeys());
       OrderedEngine engine =
           new OrderedEngine(name, config, profile, layout, store, recovery, ownThread, clock);
@@ -358,7 +358,7 @@ public final class OrderedEngine implements MvccEngine {
       try (Snapshot snapshot = snapshot()) {
         heap = heap.with(heap.counts().advance(snapshot));
       }
-    } else if (committedChanges - heap.checkpoints().newestChanges() >= checkpointChanges) {
+    } else if (committedChanges - heap.checkpoints().newestChanges() >= changesPerCheckpoint) {
       var newest = new CountCheckpoints.Checkpoint(lastChangeMain, committedChanges, heap.counts());
       heap = heap.with(heap.checkpoints().with(newest, heap.state().compactRevision()));
     }
@@ -668,7 +668,7 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /** Whether the store is closed, in which case even open snapshots are unusable. */
-  boolean storeClosed() {
+  boolean isStoreClosed() {
     return storeClosed;
   }
 }

@@ -107,7 +107,7 @@ final class OrderedSnapshot extends StoreReader implements Snapshot {
   }
 
   private void checkOpen() {
-    if (closed || engine.storeClosed()) {
+    if (closed || engine.isStoreClosed()) {
       throw engine.closedException();
     }
   }

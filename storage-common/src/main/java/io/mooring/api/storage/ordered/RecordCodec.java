@@ -48,11 +48,11 @@ final class RecordCodec {
   private static final int SUB_OFFSET = CREATE_OFFSET + Long.BYTES;
 
   /** Maximum size of a record, excluding its key, payload and links. */
-  private static final int FIXED_BYTES_MAX = 4 + 1 + 8 + 4 + 7 * ByteCursor.MAX_VARINT_BYTES;
+  private static final int MAX_FIXED_BYTES = 4 + 1 + 8 + 4 + 7 * ByteCursor.MAX_VARINT_BYTES;
 
-  private static final int LINK_FIELDS_MAX = 40;
-  private static final int ANCESTOR_BYTES_MAX = 30;
-  private static final int SMALLEST_BUFFER_BYTES = 4096;
+  private static final int MAX_LINK_HEADER_BYTES = 40;
+  private static final int MAX_ANCESTOR_BYTES = 30;
+  private static final int MIN_BUFFER_BYTES = 4096;
 
   private final String storeName;
   private final CRC32C crc = new CRC32C();
@@ -102,7 +102,7 @@ final class RecordCodec {
     boolean large = payload.length > LARGE_PAYLOAD_BYTES;
     Links links = row.links();
     int keyLength = keyInside ? row.key.length : 0;
-    head.beginWriting(FIXED_BYTES_MAX + maxBytesOf(links) + keyLength).position = FORM_OFFSET;
+    head.beginWriting(MAX_FIXED_BYTES + maxBytesOf(links) + keyLength).position = FORM_OFFSET;
     head.putByte((row.leaseId != 0 ? FORM_LEASE : 0) | (large ? FORM_LARGE : 0));
     head.putLong(row.main);
     head.putLong(row.createRevision);
@@ -131,7 +131,7 @@ final class RecordCodec {
   ByteBuffer encodeReference(Row row) {
     SlabAllocator.Slab slab = row.slab;
     int maxMetadataBytes = slab == null ? maxBytesOf(row.links()) : keyLengthAt(row);
-    head.beginWriting(FIXED_BYTES_MAX + maxMetadataBytes).position = FORM_OFFSET;
+    head.beginWriting(MAX_FIXED_BYTES + maxMetadataBytes).position = FORM_OFFSET;
     head.putByte(FORM_REFERENCE | (row.leaseId != 0 ? FORM_LEASE : 0));
     head.putVarint(row.main);
     head.putVarint(row.main - row.createRevision);
@@ -263,7 +263,7 @@ final class RecordCodec {
   }
 
   private static int maxBytesOf(Links links) {
-    return LINK_FIELDS_MAX + links.ancestors.length / 2 * ANCESTOR_BYTES_MAX;
+    return MAX_LINK_HEADER_BYTES + links.ancestors.length / 2 * MAX_ANCESTOR_BYTES;
   }
 
   /**
@@ -289,28 +289,28 @@ final class RecordCodec {
       slot.reference = (form & FORM_REFERENCE) != 0;
       if (slot.reference) {
         decodeOffset = start + MAIN_OFFSET;
-        slot.main = varint(record);
-        slot.createRevision = slot.main - varint(record);
+        slot.main = readVarint(record);
+        slot.createRevision = slot.main - readVarint(record);
       } else {
         slot.main = record.getLong(start + MAIN_OFFSET);
         slot.createRevision = record.getLong(start + CREATE_OFFSET);
         decodeOffset = start + SUB_OFFSET;
       }
-      slot.sub = (int) varint(record);
-      slot.version = varint(record);
+      slot.sub = (int) readVarint(record);
+      slot.version = readVarint(record);
       slot.leaseId = 0;
       if ((form & FORM_LEASE) != 0) {
         slot.leaseId = record.getLong(decodeOffset);
         decodeOffset += Long.BYTES;
       }
-      slot.linksLength = (int) varint(record);
+      slot.linksLength = (int) readVarint(record);
       slot.linksOffset = decodeOffset;
       slot.linksPending = true;
       decodeOffset += slot.linksLength;
-      int keyLength = (int) varint(record);
+      int keyLength = (int) readVarint(record);
       int keyOffset = decodeOffset;
       decodeOffset += keyLength;
-      slot.payloadLength = (int) varint(record);
+      slot.payloadLength = (int) readVarint(record);
       slot.payloadCrc = VersionSlot.NO_PAYLOAD_CRC;
       if ((form & FORM_LARGE) != 0) {
         slot.payloadCrc = record.getInt(decodeOffset) & 0xffffffffL;
@@ -333,7 +333,7 @@ final class RecordCodec {
   }
 
   /** Reads the varint at {@link #decodeOffset} and advances past it. */
-  private long varint(ByteBuffer from) {
+  private long readVarint(ByteBuffer from) {
     int offset = decodeOffset;
     byte first = from.get(offset);
     if (first >= 0) {
@@ -422,15 +422,15 @@ final class RecordCodec {
    */
   ByteBuffer buffer(int bytes) {
     if (out.capacity() < bytes) {
-      int doubled = Math.max(SMALLEST_BUFFER_BYTES, out.capacity() * 2);
+      int doubled = Math.max(MIN_BUFFER_BYTES, out.capacity() * 2);
       out = ByteBuffer.allocateDirect(Math.max(bytes, doubled));
     }
     return out.clear();
   }
 
-  EngineException corrupt(String how, @Nullable Throwable cause) {
+  EngineException corrupt(String detail, @Nullable Throwable cause) {
     return new EngineException(
-        EngineException.Kind.CORRUPT, "a record in " + storeName + " " + how, cause);
+        EngineException.Kind.CORRUPT, "a record in " + storeName + " " + detail, cause);
   }
 
   private static long getVarint(ByteBuffer from) {

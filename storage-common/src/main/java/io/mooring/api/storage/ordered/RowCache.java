@@ -27,7 +27,7 @@ final class RowCache {
   private static final int BYTES_PER_SLOT = 128;
 
   /** Maximum number of slots that one offer may evict to make room. */
-  private static final int EVICTION_SLOTS = 64;
+  private static final int MAX_EVICTED_SLOTS = 64;
 
   /** Larger rows are not cached, because they would evict too many others. */
   static final int MAX_ROW_BYTES = 16 << 10;
@@ -109,7 +109,7 @@ final class RowCache {
       return;
     }
     for (int i = 0; usedBytes.get() + bytes > maxBytes; i++) {
-      if (i == EVICTION_SLOTS) {
+      if (i == MAX_EVICTED_SLOTS) {
         return;
       }
       evict((slot + i) & mask);

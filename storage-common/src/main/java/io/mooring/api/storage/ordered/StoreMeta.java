@@ -30,8 +30,8 @@ final class StoreMeta {
   static final byte[] KEY = "state".getBytes(StandardCharsets.US_ASCII);
 
   private static final int RECORD_WEIGHT = 256;
-  private static final int NUMBERS = 20;
-  private static final int FIXED_BYTES = Integer.BYTES * 2 + NUMBERS * Long.BYTES;
+  private static final int LONG_FIELD_COUNT = 20;
+  private static final int FIXED_BYTES = Integer.BYTES * 2 + LONG_FIELD_COUNT * Long.BYTES;
 
   long appliedIndex;
   long appliedTerm;

@@ -116,7 +116,7 @@ abstract class StoreReader implements VersionReader {
           return newest.tombstone() ? null : newest.toVersion(withPayload);
         }
         lookupSlot.load(newest);
-        return foundVersion(key, atRevision, withPayload);
+        return resolveVersion(key, atRevision, withPayload);
       }
       Row cached = cached(key, withPayload);
       if (cached != null && cached.main <= atRevision && (!withPayload || cached.hasPayload())) {
@@ -124,7 +124,7 @@ abstract class StoreReader implements VersionReader {
       }
       return highestTombstoneMain() <= atRevision && isKnownAbsent(key)
           ? null
-          : storedVersion(key, atRevision, withPayload);
+          : readStoredVersion(key, atRevision, withPayload);
     } catch (EngineException e) {
       throw engine.reportFailure(e);
     }
@@ -134,12 +134,12 @@ abstract class StoreReader implements VersionReader {
    * Reads a version from the store and times the read. The timing includes copying the value,
    * because a memory-mapped store accesses the disk only then.
    */
-  private @Nullable Version storedVersion(byte[] key, long atRevision, boolean withPayload) {
+  private @Nullable Version readStoredVersion(byte[] key, long atRevision, boolean withPayload) {
     ColdDetector detector = engine.coldDetector();
     long beganNs = detector.nowNs();
     Version version =
         loadStored(key, atRevision, withPayload, lookupSlot)
-            ? foundVersion(key, atRevision, withPayload)
+            ? resolveVersion(key, atRevision, withPayload)
             : null;
     detector.record(
         beganNs, version == null || lookupSlot.reference ? 0 : lookupSlot.payloadLength);
@@ -156,10 +156,10 @@ abstract class StoreReader implements VersionReader {
     lookupSlot.version = change.version;
     lookupSlot.copyLinks(change.links());
     lookupSlot.linksPending = false;
-    return foundVersion(key, atRevision, true);
+    return resolveVersion(key, atRevision, true);
   }
 
-  private @Nullable Version foundVersion(byte[] key, long atRevision, boolean withPayload) {
+  private @Nullable Version resolveVersion(byte[] key, long atRevision, boolean withPayload) {
     return resolve(key, atRevision, lookupSlot)
         ? lookupSlot.toVersion(key.clone(), withPayload, codec)
         : null;

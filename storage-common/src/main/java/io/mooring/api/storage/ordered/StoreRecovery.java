@@ -28,7 +28,7 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
    * @param slabBytes the size of each slab
    * @param partKeys see {@link OrderedProfile#partKeys}
    */
-  static StoreRecovery of(OrderedStore store, String storeName, int slabBytes, int partKeys) {
+  static StoreRecovery recover(OrderedStore store, String storeName, int slabBytes, int partKeys) {
     try (StoreView view = store.view()) {
       StoreMeta meta = StoreMeta.read(view, storeName);
       SlabAllocator slabs = new SlabAllocator(slabBytes);

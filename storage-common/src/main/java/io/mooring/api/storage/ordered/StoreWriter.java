@@ -32,7 +32,7 @@ final class StoreWriter {
    * After one second without a commit, all waiting rows are merged, so that the next startup has
    * nothing to replay.
    */
-  private static final long IDLE_NS = 1_000_000_000;
+  private static final long IDLE_THRESHOLD_NS = 1_000_000_000;
 
   /**
    * An idle store is also flushed, so that startup does not have to replay the Raft log. The flush
@@ -50,7 +50,7 @@ final class StoreWriter {
   private static final int MIN_MERGE_ROWS = 256;
 
   /** How often to check whether a pin still blocks compaction. */
-  private static final long PIN_WAIT_NS = 1_000_000_000;
+  private static final long PIN_POLL_INTERVAL_NS = 1_000_000_000;
 
   private final OrderedEngine engine;
   private final EngineConfig config;
@@ -74,14 +74,14 @@ final class StoreWriter {
   private long sequence;
   private long flushedSequence;
 
-  /** Whether there has been no commit for {@link #IDLE_NS}. */
+  /** Whether there has been no commit for {@link #IDLE_THRESHOLD_NS}. */
   private boolean idle;
 
   /** The history weight when the store was opened or last flushed while idle. */
   private long idleFlushWeight;
 
   /**
-   * The {@link Backlog#settleRequest} being served, or 0 for none. {@code settleMain} is the
+   * The {@link Backlog#pendingSettleRequest} being served, or 0 for none. {@code settleMain} is the
    * history's last revision when the writer picked up that request.
    */
   private long settleRequest;
@@ -192,8 +192,8 @@ final class StoreWriter {
     taken.clear();
     boolean flushSoon = backlog.take(transactionRows, profile.transactionBytes(), waitNs, taken);
     idle = taken.isEmpty() && (idle || waitNs > 0);
-    boolean awaited = backlog.mergeAwaited();
-    boolean catchUp = (idle && merger.hasUnmerged()) || (awaited && isOverlayFull());
+    boolean mergeAwaited = backlog.isMergeAwaited();
+    boolean catchUp = (idle && merger.hasUnmerged()) || (mergeAwaited && isOverlayFull());
     catchUp |= serveSettleRequest();
     if (compactor.phase() == Compactor.Phase.IDLE) {
       long target = compactTarget();
@@ -210,7 +210,7 @@ final class StoreWriter {
     if (!taken.isEmpty() || compacting || catchUp) {
       runTransaction(compacting, catchUp);
     }
-    if (awaited && !isOverlayFull()) {
+    if (mergeAwaited && !isOverlayFull()) {
       backlog.markMerged();
     }
     if (flushSoon && sequence > flushedSequence) {
@@ -221,16 +221,16 @@ final class StoreWriter {
       return 0;
     }
     if (merger.hasUnmerged()) {
-      return idle ? 0 : IDLE_NS;
+      return idle ? 0 : IDLE_THRESHOLD_NS;
     }
     if (meta.historyWeight - idleFlushWeight > config.maxBacklogBytes() / IDLE_FLUSH_DIVISOR) {
       if (!idle) {
-        return IDLE_NS;
+        return IDLE_THRESHOLD_NS;
       }
       idleFlushWeight = meta.historyWeight;
       store.startFlush();
     }
-    return meta.compactRevision > meta.historyFrom ? PIN_WAIT_NS : Long.MAX_VALUE;
+    return meta.compactRevision > meta.historyFrom ? PIN_POLL_INTERVAL_NS : Long.MAX_VALUE;
   }
 
   /**
@@ -241,7 +241,7 @@ final class StoreWriter {
    */
   private boolean serveSettleRequest() {
     if (settleRequest == 0) {
-      settleRequest = backlog.settleRequest();
+      settleRequest = backlog.pendingSettleRequest();
       settleMain = meta.historyThrough;
       if (settleRequest == 0) {
         return false;
@@ -291,7 +291,7 @@ final class StoreWriter {
       if (!meta.pruning && layout.shouldPrune(meta, meta.writtenBytes - writtenBytesAtOpen)) {
         compactor.switchToPruning();
       }
-      int rows = Math.max(merger.quota(changes), catchUp ? CATCH_UP_ROWS : 0);
+      int rows = Math.max(merger.rowsToMerge(changes), catchUp ? CATCH_UP_ROWS : 0);
       merger.merge(txn, rows <= MIN_MERGE_ROWS ? rows : Math.min(rows, mergeRowsWithinSpace()));
       meta.write(txn, codec);
       // Publish these bounds before committing, so that a reader who can see the transaction also

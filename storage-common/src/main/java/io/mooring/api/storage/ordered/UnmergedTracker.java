@@ -105,8 +105,8 @@ final class UnmergedTracker {
     while (first < end && waiting[first] == 0) {
       first++;
     }
-    boolean none = first == end;
-    meta.mergedThrough = none ? meta.historyThrough : firstMain[first] - 1;
-    meta.mergedWeight = none ? meta.historyWeight : weightBefore[first];
+    boolean allMerged = first == end;
+    meta.mergedThrough = allMerged ? meta.historyThrough : firstMain[first] - 1;
+    meta.mergedWeight = allMerged ? meta.historyWeight : weightBefore[first];
   }
 }

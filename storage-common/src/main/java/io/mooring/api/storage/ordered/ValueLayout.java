@@ -34,13 +34,13 @@ public final class ValueLayout {
    * In a smaller store, each merge pass already writes many changes per page, so separate values
    * would gain little.
    */
-  private static final long AUTO_KEYS = 200_000;
+  private static final long AUTO_SEPARATE_MIN_KEYS = 200_000;
 
   /**
    * In a smaller store, the versions that truncation copies fit in a few pages, so pruning would
    * gain little.
    */
-  private static final long AUTO_PRUNING_KEYS = 20_000;
+  private static final long AUTO_PRUNING_MIN_KEYS = 20_000;
 
   /**
    * Truncation scans all retained history, so {@code auto} switches to pruning once a store reaches
@@ -52,7 +52,7 @@ public final class ValueLayout {
   private static final int LARGE_PAYLOAD_BYTES = 2 << 10;
 
   /** Separating a smaller payload saves too little to justify the second lookup. */
-  private static final int SEPARATE_PAYLOAD_BYTES = 96;
+  private static final int MIN_SEPARATE_PAYLOAD_BYTES = 96;
 
   private final long pruningKeys;
   private final long pruningBytes;
@@ -109,13 +109,13 @@ public final class ValueLayout {
   public static ValueLayout of(EngineConfig config, int largePayloadBytes) {
     return switch (config.option(OPTION).orElse("auto")) {
       case "inline" -> INLINE;
-      case "separate" -> separateFrom(0, SEPARATE_PAYLOAD_BYTES);
+      case "separate" -> separateFrom(0, MIN_SEPARATE_PAYLOAD_BYTES);
       default ->
           new ValueLayout(
-              AUTO_PRUNING_KEYS,
+              AUTO_PRUNING_MIN_KEYS,
               AUTO_PRUNING_BYTES,
-              AUTO_KEYS,
-              SEPARATE_PAYLOAD_BYTES,
+              AUTO_SEPARATE_MIN_KEYS,
+              MIN_SEPARATE_PAYLOAD_BYTES,
               largePayloadBytes);
     };
   }

@@ -12,7 +12,7 @@ import java.util.List;
 public final class TreeBuilder<V> {
 
   /** Entries per new node. The spare capacity keeps the first inserts from splitting every node. */
-  private static final int FILL = TreeNode.MAX_MERGED_ENTRIES;
+  private static final int ENTRIES_PER_NODE = TreeNode.MAX_MERGED_ENTRIES;
 
   /** No editor ever gets this token, so the nodes never change after the build. */
   private final Object token = new Object();
@@ -25,7 +25,7 @@ public final class TreeBuilder<V> {
    * afterward.
    */
   public void add(byte[] key, V value) {
-    if (leaf.count == FILL) {
+    if (leaf.count == ENTRIES_PER_NODE) {
       leaves.add(leaf);
       leaf = new Leaf(token);
     }
@@ -41,17 +41,17 @@ public final class TreeBuilder<V> {
     List<TreeNode> level = leaves;
     int height = 1;
     while (level.size() > 1) {
-      level = branches(level);
+      level = buildParentLevel(level);
       height++;
     }
     return new PersistentTree<>(level.get(0), height);
   }
 
-  private List<TreeNode> branches(List<TreeNode> children) {
+  private List<TreeNode> buildParentLevel(List<TreeNode> children) {
     List<TreeNode> level = new ArrayList<>();
     Branch branch = new Branch(token);
     for (TreeNode child : children) {
-      if (branch.count == FILL) {
+      if (branch.count == ENTRIES_PER_NODE) {
         level.add(branch);
         branch = new Branch(token);
       }

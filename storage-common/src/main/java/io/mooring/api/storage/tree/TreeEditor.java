@@ -63,12 +63,12 @@ public final class TreeEditor<V> implements TreeReader<V> {
     root = put(root, key, value);
     TreeNode right = splitRight;
     if (right != null) {
-      Branch grown = new Branch(token);
-      grown.size = root.size() + right.size();
-      grown.insert(0, root.keys[0], root);
-      grown.insert(1, splitKey, right);
+      Branch newRoot = new Branch(token);
+      newRoot.size = root.size() + right.size();
+      newRoot.insert(0, root.keys[0], root);
+      newRoot.insert(1, splitKey, right);
       splitRight = null;
-      root = grown;
+      root = newRoot;
       height++;
     }
     return takePrevious();
@@ -116,9 +116,9 @@ public final class TreeEditor<V> implements TreeReader<V> {
 
   private TreeNode put(TreeNode node, byte[] key, V value) {
     if (node instanceof Leaf leaf) {
-      return putIntoLeaf(leaf.ownedBy(token), key, value);
+      return putIntoLeaf(leaf.editableBy(token), key, value);
     }
-    Branch branch = ((Branch) node).ownedBy(token);
+    Branch branch = ((Branch) node).editableBy(token);
     int at = branch.childFor(key);
     branch.children[at] = put(branch.child(at), key, value);
     if (previous == null) {
@@ -205,11 +205,11 @@ public final class TreeEditor<V> implements TreeReader<V> {
 
   private TreeNode remove(TreeNode node, byte[] key, Consumer<Leaf> remover) {
     if (node instanceof Leaf shared) {
-      Leaf leaf = shared.ownedBy(token);
+      Leaf leaf = shared.editableBy(token);
       remover.accept(leaf);
       return leaf;
     }
-    Branch branch = ((Branch) node).ownedBy(token);
+    Branch branch = ((Branch) node).editableBy(token);
     int at = branch.childFor(key);
     long sizeBefore = branch.child(at).size();
     TreeNode child = remove(branch.child(at), key, remover);
@@ -243,11 +243,11 @@ public final class TreeEditor<V> implements TreeReader<V> {
     TreeNode left = parent.child(at);
     TreeNode right = parent.child(at + 1);
     if (left instanceof Leaf leftLeaf) {
-      Leaf merged = leftLeaf.ownedBy(token);
+      Leaf merged = leftLeaf.editableBy(token);
       merged.append((Leaf) right, 0, right.count);
       parent.children[at] = merged;
     } else {
-      Branch merged = ((Branch) left).ownedBy(token);
+      Branch merged = ((Branch) left).editableBy(token);
       merged.append((Branch) right, 0, right.count, parent.keys[at + 1]);
       parent.children[at] = merged;
     }

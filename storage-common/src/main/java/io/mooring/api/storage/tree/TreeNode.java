@@ -63,14 +63,14 @@ abstract class TreeNode {
 
   /** Returns the index of a key, or {@code -(insertion point) - 1} if the key is absent. */
   final int find(byte[] key) {
-    int low = firstCompared();
+    int low = firstComparedIndex();
     int high = count;
-    int byPrefix = comparePrefix(key);
-    if (byPrefix != 0) {
-      return -(byPrefix < 0 ? low : high) - 1;
+    int prefixOrder = comparePrefix(key);
+    if (prefixOrder != 0) {
+      return -(prefixOrder < 0 ? low : high) - 1;
     }
     int head = head(key);
-    int at = firstHeadFrom(head, low, high);
+    int at = lowerBoundOfHead(head, low, high);
     int order = at < count && heads[at] == head ? Arrays.compareUnsigned(keys[at], key) : 1;
     if (order < 0) {
       return findAmongEqualHeads(key, head, at + 1);
@@ -99,7 +99,7 @@ abstract class TreeNode {
    * Returns the index of the first head at or above {@code head}. The search is branchless, because
    * the CPU would mispredict half of the branches that depend on the heads.
    */
-  private int firstHeadFrom(int head, int from, int to) {
+  private int lowerBoundOfHead(int head, int from, int to) {
     int low = from;
     for (int size = to - from; size > 0; size >>>= 1) {
       int allOnesIfBelow = (int) (((long) heads[low + (size >>> 1)] - head) >> 63);
@@ -108,7 +108,7 @@ abstract class TreeNode {
     return low;
   }
 
-  private int firstCompared() {
+  private int firstComparedIndex() {
     return this instanceof Branch ? 1 : 0;
   }
 
@@ -127,7 +127,7 @@ abstract class TreeNode {
 
   /** Recomputes the prefix and heads. Must be called after modifying {@link #keys} directly. */
   final void reindex() {
-    int first = firstCompared();
+    int first = firstComparedIndex();
     if (first < count) {
       int common = Arrays.mismatch(keys[first], keys[count - 1]);
       prefix =
@@ -152,7 +152,7 @@ abstract class TreeNode {
     System.arraycopy(heads, index, heads, index + 1, count - index);
     keys[index] = key;
     count++;
-    if (count > firstCompared() + 1 && comparePrefix(key) == 0) {
+    if (count > firstComparedIndex() + 1 && comparePrefix(key) == 0) {
       heads[index] = head(key);
     } else {
       reindex();
@@ -184,11 +184,11 @@ abstract class TreeNode {
       return count;
     }
 
-    Leaf ownedBy(Object editor) {
-      if (owner == editor) {
+    Leaf editableBy(Object token) {
+      if (owner == token) {
         return this;
       }
-      Leaf copy = new Leaf(editor);
+      Leaf copy = new Leaf(token);
       copy.copyKeys(this);
       System.arraycopy(values, 0, copy.values, 0, count);
       return copy;
@@ -258,11 +258,11 @@ abstract class TreeNode {
       return found >= 0 ? found : -found - 2;
     }
 
-    Branch ownedBy(Object editor) {
-      if (owner == editor) {
+    Branch editableBy(Object token) {
+      if (owner == token) {
         return this;
       }
-      Branch copy = new Branch(editor);
+      Branch copy = new Branch(token);
       copy.copyKeys(this);
       System.arraycopy(children, 0, copy.children, 0, count);
       copy.size = size;

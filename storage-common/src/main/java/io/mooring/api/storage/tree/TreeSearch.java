@@ -27,7 +27,7 @@ final class TreeSearch {
     TreeNode node = root;
     while (node instanceof Branch branch) {
       int at = branch.childFor(key);
-      below += sizeOfFirst(branch, at);
+      below += entriesBeforeChild(branch, at);
       node = branch.child(at);
     }
     return below + node.lowerBound(key);
@@ -60,7 +60,7 @@ final class TreeSearch {
    * Returns the number of entries in a branch's first {@code end} children. It sums whichever side
    * is shorter, so it visits at most half of the children.
    */
-  private static long sizeOfFirst(Branch branch, int end) {
+  private static long entriesBeforeChild(Branch branch, int end) {
     long sum = 0;
     if (end * 2 <= branch.count) {
       for (int i = 0; i < end; i++) {

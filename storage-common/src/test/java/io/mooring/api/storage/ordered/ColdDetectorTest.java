@@ -1,7 +1,7 @@
 package io.mooring.api.storage.ordered;
 
-import static io.mooring.api.storage.ordered.ColdDetector.COLD_NS;
-import static io.mooring.api.storage.ordered.ColdDetector.SLOW_READS;
+import static io.mooring.api.storage.ordered.ColdDetector.COLD_PERIOD_NS;
+import static io.mooring.api.storage.ordered.ColdDetector.SLOW_READS_UNTIL_COLD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.EngineConfig;
@@ -36,14 +36,14 @@ class ColdDetectorTest {
 
   @Test
   void aStoreIsColdUntilASecondAfterItsSlowReads() {
-    read(SLOW_READS - 1, DISK_NS, 0);
+    read(SLOW_READS_UNTIL_COLD - 1, DISK_NS, 0);
     assertThat(detector.isCold()).isFalse();
     read(1, DISK_NS, 0);
     assertThat(detector.isCold()).isTrue();
 
-    nowNs += COLD_NS / 2;
-    read(SLOW_READS, DISK_NS, 0);
-    nowNs += COLD_NS - 1;
+    nowNs += COLD_PERIOD_NS / 2;
+    read(SLOW_READS_UNTIL_COLD, DISK_NS, 0);
+    nowNs += COLD_PERIOD_NS - 1;
     assertThat(detector.isCold()).isTrue();
     nowNs++;
     assertThat(detector.isCold()).isFalse();
@@ -71,9 +71,9 @@ class ColdDetectorTest {
 
   @Test
   void largeValuesMayTakeLonger() {
-    read(SLOW_READS, 1_000_000, 1 << 20);
+    read(SLOW_READS_UNTIL_COLD, 1_000_000, 1 << 20);
     assertThat(detector.isCold()).isFalse();
-    read(SLOW_READS, 10_000_000, 1 << 20);
+    read(SLOW_READS_UNTIL_COLD, 10_000_000, 1 << 20);
     assertThat(detector.isCold()).isTrue();
   }
 
@@ -98,7 +98,7 @@ class ColdDetectorTest {
             false,
             () -> nowNs += DISK_NS)) {
       WriteBatch batch = engine.begin();
-      for (int i = 0; i < SLOW_READS; i++) {
+      for (int i = 0; i < SLOW_READS_UNTIL_COLD; i++) {
         batch.put(new Revision(2, i), key(i), 2, 1, 0, new byte[1]);
       }
       batch.commit(1, 1, 2, -1);
@@ -118,7 +118,7 @@ class ColdDetectorTest {
     WriteBatch batch = engine.begin();
     try (Snapshot snapshot = engine.snapshot()) {
       VersionReader reader = byBatch ? batch : snapshot;
-      for (int i = 0; i < SLOW_READS; i++) {
+      for (int i = 0; i < SLOW_READS_UNTIL_COLD; i++) {
         assertThat(reader.get(key(i), Long.MAX_VALUE, true)).isNotNull();
       }
     }

@@ -80,7 +80,7 @@ class MergerTest {
     append(eager, change("b", 3));
     append(eager, change("c", 4));
     change("a", 5);
-    eager.merge(latest, eager.quota(3));
+    eager.merge(latest, eager.rowsToMerge(3));
     assertThat(latest.keys).containsExactly("b", "c");
     assertThat(eager.takeSuperseded()).containsExactly(replaced);
     assertThat(eager.hasUnmerged()).isFalse();
@@ -92,9 +92,9 @@ class MergerTest {
     long bytes = profile(1_000).overlayBytes();
     append(lazy, change("a", 2));
     meta.historyWeight = bytes * 3 / 2;
-    assertThat(lazy.quota(7)).isZero();
+    assertThat(lazy.rowsToMerge(7)).isZero();
     meta.historyWeight++;
-    assertThat(lazy.quota(7)).isEqualTo(7);
+    assertThat(lazy.rowsToMerge(7)).isEqualTo(7);
   }
 
   /** Records the keys that are put into latest, in order. */

@@ -109,7 +109,7 @@ class OrderedEngineFaultsTest {
     put("a", "1");
     engine.sync();
     reopen(HeapHarness.eager());
-    store.damage(Space.LATEST, OrderedEngineFaultsTest::flipLast);
+    store.corrupt(Space.LATEST, OrderedEngineFaultsTest::flipLast);
     try (Snapshot snapshot = engine.snapshot()) {
       assertThatThrownBy(() -> snapshot.get("a".getBytes(UTF_8), Long.MAX_VALUE, true))
           .isInstanceOfSatisfying(
@@ -128,8 +128,8 @@ class OrderedEngineFaultsTest {
     batch.commit(++index, 1, main, -1);
     engine.sync();
     reopen(HeapHarness.eager());
-    store.damage(Space.HISTORY, OrderedEngineFaultsTest::flipLast);
-    store.damage(Space.TABLE, OrderedEngineFaultsTest::flipLast);
+    store.corrupt(Space.HISTORY, OrderedEngineFaultsTest::flipLast);
+    store.corrupt(Space.TABLE, OrderedEngineFaultsTest::flipLast);
     try (Snapshot snapshot = engine.snapshot()) {
       assertThatThrownBy(() -> snapshot.changes(1, main).next())
           .isInstanceOf(EngineException.class);
@@ -138,7 +138,7 @@ class OrderedEngineFaultsTest {
     }
     engine.close();
     store = new HeapStore(disk, false);
-    store.damage(Space.META, OrderedEngineFaultsTest::flipLast);
+    store.corrupt(Space.META, OrderedEngineFaultsTest::flipLast);
     assertThatThrownBy(() -> open(HeapHarness.eager(), 1 << 20, 100))
         .isInstanceOf(EngineException.class);
   }
@@ -148,7 +148,7 @@ class OrderedEngineFaultsTest {
     put("a", "1");
     engine.close();
     store = new HeapStore(disk, false);
-    store.damage(Space.META, value -> ByteBuffer.wrap(value).put(4, (byte) 1).array());
+    store.corrupt(Space.META, value -> ByteBuffer.wrap(value).put(4, (byte) 1).array());
     assertThatThrownBy(() -> open(HeapHarness.eager(), 1 << 20, 100))
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CORRUPT));
@@ -161,7 +161,7 @@ class OrderedEngineFaultsTest {
     put("a", "1");
     engine.close();
     store = new HeapStore(disk, false);
-    store.damage(
+    store.corrupt(
         Space.META,
         value -> {
           ByteBuffer.wrap(value).putInt(4, format);
@@ -276,7 +276,7 @@ class OrderedEngineFaultsTest {
 
   private long replayedByAStart() {
     try (HeapStore copy = new HeapStore(disk, false)) {
-      return StoreRecovery.of(copy, "copy", 4096, 4).heap().overlay().size();
+      return StoreRecovery.recover(copy, "copy", 4096, 4).heap().overlay().size();
     }
   }
 }

@@ -165,7 +165,7 @@ class OrderedRecoveryTest {
 
   private void check(HeapStore.Disk left) {
     HeapStore store = new HeapStore(left, false);
-    StoreRecovery recovery = StoreRecovery.of(store, WHERE, 4 << 10, 4);
+    StoreRecovery recovery = StoreRecovery.recover(store, WHERE, 4 << 10, 4);
     RecordCodec codec = new RecordCodec(WHERE);
     VersionSlot slot = new VersionSlot();
     Map<byte[], Newest> wanted = new TreeMap<>(Arrays::compareUnsigned);

@@ -21,10 +21,10 @@ final class AnnouncementInvariants {
   private static final int PROBE_INTERVAL = 16;
 
   private final RaftInvariants raft;
-  private final Map<Long, Term> terms = new HashMap<>();
+  private final Map<Long, TermState> terms = new HashMap<>();
 
   /** What the leader of one term has sent and received. */
-  private static final class Term {
+  private static final class TermState {
     final Map<Long, Entry> commands = new HashMap<>();
     long lastConfigChangeIndex;
     long announcedIndex;
@@ -43,17 +43,17 @@ final class AnnouncementInvariants {
     this.raft = raft;
   }
 
-  private Term term(long number) {
-    return terms.computeIfAbsent(number, key -> new Term());
+  private TermState termState(long number) {
+    return terms.computeIfAbsent(number, key -> new TermState());
   }
 
   /** Returns the highest index that the leader of a term has announced to anyone. */
   long announcedIndex(long term) {
-    return term(term).announcedIndex;
+    return termState(term).announcedIndex;
   }
 
   void onSend(Incarnation leader, Message.AppendEntries append) {
-    Term term = term(append.term());
+    TermState term = termState(append.term());
     for (Entry entry : append.entries()) {
       if (entry.kind() == Entry.Kind.CONFIG) {
         term.lastConfigChangeIndex = Math.max(term.lastConfigChangeIndex, entry.index());
@@ -75,7 +75,7 @@ final class AnnouncementInvariants {
     }
   }
 
-  private void checkConditions(Incarnation leader, Message.AppendEntries append, Term term) {
+  private void checkConditions(Incarnation leader, Message.AppendEntries append, TermState term) {
     long index = append.announcedIndex();
     that(
         raft.wasAppendedInTerm(append.commitIndex(), append.term()),
@@ -107,7 +107,7 @@ final class AnnouncementInvariants {
   /** Observes a message that has just been added to a member's inbox. */
   void onArrival(Incarnation incarnation, Message message) {
     if (message instanceof Message.AppendEntries append) {
-      term(append.term()).received.merge(append.to(), append.announcedIndex(), Math::max);
+      termState(append.term()).received.merge(append.to(), append.announcedIndex(), Math::max);
     } else if (message instanceof Message.Appended ack) {
       recordSupport(incarnation, ack, ack.acceptsAnnouncements());
     } else if (message instanceof Message.ReadIndex read) {
@@ -116,7 +116,7 @@ final class AnnouncementInvariants {
   }
 
   private void recordSupport(Incarnation leader, Message message, boolean accepts) {
-    Map<Long, Boolean> declined = term(message.term()).declined;
+    Map<Long, Boolean> declined = termState(message.term()).declined;
     if (accepts) {
       declined.remove(message.from());
     } else if (declined.putIfAbsent(message.from(), false) == null) {
@@ -130,7 +130,7 @@ final class AnnouncementInvariants {
     follower.world.count("commit by a follower");
     long index = status.commitIndex();
     that(
-        index <= term(status.term()).received.getOrDefault(follower.member.id, 0L),
+        index <= termState(status.term()).received.getOrDefault(follower.member.id, 0L),
         () -> "R34 " + follower.member + " commits what its leader has not announced: " + status);
     that(
         isDurable(follower, index, status.term()),

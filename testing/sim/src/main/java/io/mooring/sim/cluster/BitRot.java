@@ -61,7 +61,12 @@ final class BitRot {
     }
     that(
         synced.equals(new Persisted(log.hardState(), log.last())),
-        "S5 a flipped bit at offset " + at + " of " + name + " silently truncates the Raft log of " + member);
+        "S5 a flipped bit at offset "
+            + at
+            + " of "
+            + name
+            + " silently truncates the Raft log of "
+            + member);
     log.close(false);
     return false;
   }

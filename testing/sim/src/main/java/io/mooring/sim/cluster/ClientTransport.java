@@ -72,7 +72,7 @@ final class ClientTransport {
     send(
         to,
         (incarnation, context) ->
-            handler.apply(incarnation, context).map(payload -> parsed(payload, parser)),
+            handler.apply(incarnation, context).map(payload -> parse(payload, parser)),
         done);
   }
 
@@ -82,23 +82,24 @@ final class ClientTransport {
       BiFunction<Incarnation, CallContext, Future<R>> handler,
       Consumer<CallResult<R>> done) {
     openCalls++;
-    Once<R> once = new Once<>(done);
-    loop.timer(TIMEOUT_NS, () -> once.settle(new CallResult<>(Outcome.UNKNOWN, null)));
+    PendingCall<R> pending = new PendingCall<>(done);
+    loop.timer(TIMEOUT_NS, () -> pending.complete(new CallResult<>(Outcome.UNKNOWN, null)));
     deliver(
         () -> {
           Incarnation incarnation = to.incarnation();
           if (incarnation == null || !incarnation.serving) {
-            once.settle(new CallResult<>(Outcome.FAILED, null)); // the member is down or not ready
+            pending.complete(
+                new CallResult<>(Outcome.FAILED, null)); // the member is down or not ready
             return;
           }
-          incarnation.clientLoop.execute(() -> serve(incarnation, handler, once));
+          incarnation.clientLoop.execute(() -> serve(incarnation, handler, pending));
         });
   }
 
   private <R> void serve(
       Incarnation incarnation,
       BiFunction<Incarnation, CallContext, Future<R>> handler,
-      Once<R> once) {
+      PendingCall<R> pending) {
     long deadlineNs = incarnation.clientLoop.nowNs() + TIMEOUT_NS;
     CallContext context =
         new CallContext(incarnation.clientLoop, deadlineNs, PermissionClient.ROOT, false);
@@ -109,14 +110,14 @@ final class ClientTransport {
                 result -> {
                   if (incarnation.flaw != Flaw.NONE) {
                     // Corrupt data can be served until it is detected.
-                    deliver(() -> once.settle(new CallResult<>(Outcome.UNKNOWN, null)));
+                    deliver(() -> pending.complete(new CallResult<>(Outcome.UNKNOWN, null)));
                     return;
                   }
                   CallResult<R> response =
                       result.succeeded()
                           ? new CallResult<>(Outcome.DONE, result.result())
                           : new CallResult<>(outcome(result.cause()), null);
-                  deliver(() -> once.settle(response));
+                  deliver(() -> pending.complete(response));
                 }));
   }
 
@@ -126,7 +127,7 @@ final class ClientTransport {
     }
   }
 
-  private static <R extends MessageLite> R parsed(ReplyBuffer payload, Parser<R> parser) {
+  private static <R extends MessageLite> R parse(ReplyBuffer payload, Parser<R> parser) {
     try {
       byte[] bytes = payload.bytes().toByteArray();
       payload.close();
@@ -158,17 +159,17 @@ final class ClientTransport {
     };
   }
 
-  private final class Once<R> {
+  private final class PendingCall<R> {
     private final Consumer<CallResult<R>> done;
-    private boolean settled;
+    private boolean completed;
 
-    Once(Consumer<CallResult<R>> done) {
+    PendingCall(Consumer<CallResult<R>> done) {
       this.done = done;
     }
 
-    void settle(CallResult<R> response) {
-      if (!settled) {
-        settled = true;
+    void complete(CallResult<R> response) {
+      if (!completed) {
+        completed = true;
         openCalls--;
         done.accept(response);
       }

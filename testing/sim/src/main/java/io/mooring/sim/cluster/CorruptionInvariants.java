@@ -13,7 +13,7 @@ import java.util.Set;
 final class CorruptionInvariants {
 
   private final World world;
-  private final Set<Long> rejectedSnapshots = new HashSet<>();
+  private final Set<Long> membersNeedingSnapshot = new HashSet<>();
   private boolean alarmHasCause;
 
   CorruptionInvariants(World world) {
@@ -39,13 +39,13 @@ final class CorruptionInvariants {
    * Records that a member can no longer compute its own state, and is being denied a Raft snapshot
    * for now.
    */
-  void needsSnapshot(long memberId) {
-    rejectedSnapshots.add(memberId);
+  void onSnapshotNeeded(long memberId) {
+    membersNeedingSnapshot.add(memberId);
   }
 
   /** Records that a member has caught up and that a majority has confirmed its state. */
-  void confirmed(long memberId) {
-    rejectedSnapshots.remove(memberId);
+  void onConfirmed(long memberId) {
+    membersNeedingSnapshot.remove(memberId);
   }
 
   /**
@@ -64,8 +64,8 @@ final class CorruptionInvariants {
                       voters.contains(member.id)
                           && !member.hasFlaw()
                           && member.corruptionMarker == null
-                          && !rejectedSnapshots.contains(member.id)
-                          && !member.engines.isInherited())
+                          && !membersNeedingSnapshot.contains(member.id)
+                          && !member.engines.hasUnconfirmedSnapshot())
               .count();
       alarmHasCause |= 2 * healthyVoters <= voters.size();
     }

@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
 final class EngineStorage implements EngineDirectories {
 
   private final Path root;
-  private final Map<Path, MvccEngine> open = new LinkedHashMap<>();
+  private final Map<Path, MvccEngine> openEngines = new LinkedHashMap<>();
   private Path live;
   private @Nullable Path next;
   private @Nullable EntryId completedEntry;
   private int directoryCount;
   private final EngineKind kind;
-  private final BooleanSupplier full;
+  private final BooleanSupplier diskFull;
 
   /** The durable data of ordered engines, by directory. */
   private final Map<Path, HeapStore.Disk> disks = new HashMap<>();
@@ -56,7 +56,7 @@ final class EngineStorage implements EngineDirectories {
    * The index of the last received Raft snapshot, or 0 if there is none or a state comparison has
    * confirmed it.
    */
-  private long inheritedIndex;
+  private long unconfirmedSnapshotIndex;
 
   /** Stands in for the {@code DISPUTED} file. */
   HashMismatch hashMismatch = HashMismatch.NONE;
@@ -65,12 +65,12 @@ final class EngineStorage implements EngineDirectories {
    * Creates the storage with one empty engine directory.
    *
    * @param kind the engine that the directories use
-   * @param full returns whether the disk is currently full
+   * @param diskFull returns whether the disk is currently full
    */
-  EngineStorage(Path root, EngineKind kind, BooleanSupplier full) {
+  EngineStorage(Path root, EngineKind kind, BooleanSupplier diskFull) {
     this.kind = kind;
     this.root = root;
-    this.full = full;
+    this.diskFull = diskFull;
     this.live = createDirectory("engine");
   }
 
@@ -86,7 +86,7 @@ final class EngineStorage implements EngineDirectories {
             ? new MemoryEngineProvider().open(config)
             : OrderedEngine.openWithoutThread(
                 kind.name(), config, EngineKind.PROFILE, layout, newStore(directory));
-    open.put(directory, engine);
+    openEngines.put(directory, engine);
     return engine;
   }
 
@@ -124,14 +124,14 @@ final class EngineStorage implements EngineDirectories {
     flaw = Flaw.LOST_DATA;
   }
 
-  boolean isInherited() {
-    return inheritedIndex != 0;
+  boolean hasUnconfirmedSnapshot() {
+    return unconfirmedSnapshotIndex != 0;
   }
 
   /** Records that a state comparison has confirmed the state at {@code index}. */
   void confirm(long index) {
-    if (index >= inheritedIndex) {
-      inheritedIndex = 0;
+    if (index >= unconfirmedSnapshotIndex) {
+      unconfirmedSnapshotIndex = 0;
     }
   }
 
@@ -141,7 +141,7 @@ final class EngineStorage implements EngineDirectories {
 
   /** Lets the ordered engines write out some of their committed data. */
   void write() {
-    for (MvccEngine engine : open.values()) {
+    for (MvccEngine engine : openEngines.values()) {
       if (engine instanceof OrderedEngine ordered) {
         ordered.write();
       }
@@ -159,13 +159,13 @@ final class EngineStorage implements EngineDirectories {
     live = copy(source, source.live);
     next = source.next == null ? null : copy(source, source.next);
     completedEntry = source.completedEntry;
-    inheritedIndex = source.inheritedIndex;
+    unconfirmedSnapshotIndex = source.unconfirmedSnapshotIndex;
     hashMismatch = source.hashMismatch;
   }
 
   /** Closes all engines and deletes their directories, except for the live directory. */
   void closeAll() {
-    Map.copyOf(open)
+    Map.copyOf(openEngines)
         .forEach(
             (directory, engine) -> {
               engine.close();
@@ -173,7 +173,7 @@ final class EngineStorage implements EngineDirectories {
                 remove(directory);
               }
             });
-    open.clear();
+    openEngines.clear();
   }
 
   /** Completes or rolls back an engine switch that a crash interrupted. */
@@ -201,8 +201,8 @@ final class EngineStorage implements EngineDirectories {
   @Override
   public void markComplete(EntryId last) {
     completedEntry = last;
-    inheritedIndex = last.index();
-    List<Path> all = List.copyOf(open.keySet());
+    unconfirmedSnapshotIndex = last.index();
+    List<Path> all = List.copyOf(openEngines.keySet());
     next = all.get(all.size() - 1);
   }
 
@@ -216,12 +216,12 @@ final class EngineStorage implements EngineDirectories {
 
   @Override
   public long freeBytes() {
-    return full.getAsBoolean() ? 0 : Long.MAX_VALUE;
+    return diskFull.getAsBoolean() ? 0 : Long.MAX_VALUE;
   }
 
   @Override
   public void remove(Path directory) {
-    open.remove(directory);
+    openEngines.remove(directory);
     disks.remove(directory);
     stores.remove(directory);
     delete(directory);

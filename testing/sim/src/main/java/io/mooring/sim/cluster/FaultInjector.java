@@ -17,10 +17,10 @@ final class FaultInjector {
   /** Models a machine that is migrated or suspended, and whose clock has jumped when it resumes. */
   private static final long LONG_PAUSE_NS = 60 * Settings.SECOND;
 
-  private static final long DOWN_NS = 8 * Settings.SECOND;
+  private static final long MAX_DOWNTIME_NS = 8 * Settings.SECOND;
 
   /** Long enough for an election, if the other members can hold one. */
-  private static final long DEPOSE_NS = 2_500 * Settings.MS;
+  private static final long DEPOSE_TIMEOUT_NS = 2_500 * Settings.MS;
 
   /**
    * Dropping appends leaves announced entries uncommitted. Dropping acknowledgements lets followers
@@ -48,8 +48,8 @@ final class FaultInjector {
    */
   void start() {
     if (world.settings.partitions() && random.nextInt(3) == 0) {
-      loop.timer(DEPOSE_NS, this::depose);
-      loop.timer(2 * DEPOSE_NS, this::scheduleNextFault);
+      loop.timer(DEPOSE_TIMEOUT_NS, this::depose);
+      loop.timer(2 * DEPOSE_TIMEOUT_NS, this::scheduleNextFault);
     } else {
       scheduleNextFault();
     }
@@ -78,7 +78,7 @@ final class FaultInjector {
   /** Stops injecting new faults and heals the network. */
   void stopNewFaults() {
     stopped = true;
-    world.network.calm();
+    world.network.endFaults();
     world.transport.lossless = true;
   }
 
@@ -165,7 +165,7 @@ final class FaultInjector {
       default -> {
         Incarnation incarnation = victim.incarnation();
         if (settings.pauses() && incarnation != null) {
-          world.fault("pause");
+          world.countFault("pause");
           incarnation.clientLoop.pause(
               random.nextLong(PAUSE_NS)); // overflows its watch event queue
         }
@@ -175,7 +175,7 @@ final class FaultInjector {
       if (!member.isUp() && !member.restartScheduled) {
         member.restartScheduled = true;
         loop.timer(
-            random.nextLong(random.nextBoolean() ? DOWN_NS : PAUSE_NS),
+            random.nextLong(random.nextBoolean() ? MAX_DOWNTIME_NS : PAUSE_NS),
             () -> restartIfDown(member));
       }
     }
@@ -205,7 +205,7 @@ final class FaultInjector {
   }
 
   private void partition() {
-    world.fault("partition");
+    world.countFault("partition");
     world.members().stream()
         .filter(SimulatedMember::isUp)
         .forEach(member -> world.count("partition with " + describeState(member)));
@@ -219,7 +219,7 @@ final class FaultInjector {
   }
 
   private void dropOneMessageKind() {
-    world.fault("one kind of message lost");
+    world.countFault("one kind of message lost");
     world.network.drop(DROPPED_KINDS.get(random.nextInt(DROPPED_KINDS.size())));
     loop.timer(random.nextLong(2 * Settings.SECOND), world.network::heal);
   }
@@ -242,7 +242,7 @@ final class FaultInjector {
       return;
     }
     boolean pausesAllLoops = random.nextBoolean();
-    world.fault("pause");
+    world.countFault("pause");
     world.count((pausesAllLoops ? "pause of " : "one loop paused of ") + describeState(victim));
     List<SimLoop> loops = incarnation.loops();
     boolean isLongPause = pausesAllLoops && random.nextInt(10) == 0;
@@ -250,7 +250,7 @@ final class FaultInjector {
         1 + random.nextLong(isLongPause ? LONG_PAUSE_NS : (10 * Settings.MS) << random.nextInt(10));
     SimLoop pausedLoop = pausesAllLoops ? null : loops.get(random.nextInt(loops.size()));
     String what = pausedLoop == null ? "member %d" : "loop " + pausedLoop + " of member %d";
-    world.trace.note(what + " pauses for %d ms", victim.id, durationNs / Settings.MS);
+    world.trace.recordEvent(what + " pauses for %d ms", victim.id, durationNs / Settings.MS);
     incarnation.pause(pausedLoop, durationNs);
   }
 
@@ -263,13 +263,14 @@ final class FaultInjector {
     if (incarnation == null) {
       return;
     }
-    world.fault("hung disk");
+    world.countFault("hung disk");
     world.count("hung disk of " + describeState(victim));
     long durationNs =
         1 + random.nextLong(random.nextInt(10) == 0 ? LONG_PAUSE_NS : 8 * Settings.SECOND);
     boolean isEngineDisk = random.nextInt(3) == 0;
     String what = isEngineDisk ? "engine disk" : "log disk";
-    world.trace.note(what + " of member %d hangs for %d ms", victim.id, durationNs / Settings.MS);
+    world.trace.recordEvent(
+        what + " of member %d hangs for %d ms", victim.id, durationNs / Settings.MS);
     if (isEngineDisk) {
       incarnation.hangEngine(durationNs);
     } else {
@@ -283,12 +284,12 @@ final class FaultInjector {
     if (incarnation == null) {
       return;
     }
-    world.fault("slow disk");
+    world.countFault("slow disk");
     long writeNs = 1 + random.nextLong(2 * Settings.SECOND);
     long durationNs = random.nextLong(8 * Settings.SECOND);
-    world.trace.note(
+    world.trace.recordEvent(
         "each write to the disk of member %d takes %d ms", victim.id, writeNs / Settings.MS);
-    incarnation.slowDisk(writeNs);
+    incarnation.slowDownDisk(writeNs);
     loop.timer(
         durationNs,
         () -> {
@@ -303,8 +304,8 @@ final class FaultInjector {
     if (victim.diskFull) {
       return;
     }
-    world.fault("full disk");
-    world.trace.note("disk of member %d is full", victim.id);
+    world.countFault("full disk");
+    world.trace.recordEvent("disk of member %d is full", victim.id);
     victim.diskFull = true;
     victim.disk.capacityBytes =
         victim.disk.usedBytes() + random.nextLong(2 * world.settings.segmentBytes());
@@ -313,7 +314,7 @@ final class FaultInjector {
 
   private void freeDisk(SimulatedMember victim) {
     if (victim.diskFull) {
-      world.trace.note("disk of member %d has room again", victim.id);
+      world.trace.recordEvent("disk of member %d has room again", victim.id);
       victim.diskFull = false;
       victim.disk.capacityBytes = Long.MAX_VALUE;
     }
@@ -328,8 +329,8 @@ final class FaultInjector {
   private void depose() {
     SimulatedMember leader = leader();
     if (leader != null) {
-      world.fault("partition");
-      keepIsolated(leader, world.reference.last().term(), world.nowNs() + DEPOSE_NS);
+      world.countFault("partition");
+      keepIsolated(leader, world.reference.last().term(), world.nowNs() + DEPOSE_TIMEOUT_NS);
     }
   }
 
@@ -347,9 +348,9 @@ final class FaultInjector {
 
   /** Sometimes restarts a member right after it has sent a vote, before its next write. */
   void onSend(Incarnation incarnation, Message message) {
-    boolean votes =
+    boolean grantsVote =
         message instanceof Message.VoteReply reply && reply.granted() && !reply.isPreVote();
-    if (votes && world.settings.crashes() && random.nextInt(5) == 0) {
+    if (grantsVote && world.settings.crashes() && random.nextInt(5) == 0) {
       loop.execute(
           () -> {
             if (!stopped && incarnation.member.incarnation() == incarnation) {
@@ -383,7 +384,7 @@ final class FaultInjector {
         random.nextLong(2 * Settings.SECOND),
         () -> {
           world.count("old snapshot");
-          var ignored = incarnation.raft.received(incarnation.peerLoop, snapshot);
+          var ignored = incarnation.raft.receive(incarnation.peerLoop, snapshot);
         });
   }
 

@@ -73,7 +73,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("NullAway.Init") // open() sets the fields
 final class Incarnation {
 
-  static final long CLUSTER = 11;
+  static final long CLUSTER_ID = 11;
 
   private static final long MAX_SCRUB_INTERVAL_NS = 10 * Settings.SECOND;
 
@@ -119,11 +119,11 @@ final class Incarnation {
   private ReplicaTasks tasks;
   ApplyDriver apply;
   RaftDriver raft;
-  LeaseExpiry leases;
+  LeaseExpiry leaseExpiry;
   WatchHub hub;
   Proposer proposer;
   KvService kv;
-  LeaseService lease;
+  LeaseService leaseService;
   private ServiceFactory services;
   private boolean verified;
 
@@ -151,25 +151,25 @@ final class Incarnation {
     this.world = member.world;
     this.clockOriginNs = member.nextClockOriginNs();
     this.previousRelease = world.settings.switches().mixedReleases() && member.random.nextBoolean();
-    raftLoop = loop("raft");
-    logLoop = loop("log");
-    filesLoop = loop("files");
-    applyLoop = loop("apply");
-    deleteLoop = loop("delete");
-    transferLoop = loop("transfer");
-    backgroundLoop = loop("background");
-    readerLoop = loop("reader");
-    engineLoop = loop("engine");
-    peerLoop = loop("peer");
-    clientLoop = loop("client");
-    verifyLoop = loop("verify");
+    raftLoop = createLoop("raft");
+    logLoop = createLoop("log");
+    filesLoop = createLoop("files");
+    applyLoop = createLoop("apply");
+    deleteLoop = createLoop("delete");
+    transferLoop = createLoop("transfer");
+    backgroundLoop = createLoop("background");
+    readerLoop = createLoop("reader");
+    engineLoop = createLoop("engine");
+    peerLoop = createLoop("peer");
+    clientLoop = createLoop("client");
+    verifyLoop = createLoop("verify");
     capacity = new SimulatedCapacity(this, filesLoop);
     readers = new SimulatedReaders(readerLoop, member.random);
   }
 
   /** Opens the member's files and joins the cluster. May throw a simulated disk crash. */
   void open() {
-    world.trace.note(
+    world.trace.recordEvent(
         previousRelease ? "member %d starts with the previous release" : "member %d starts",
         member.id);
     if (previousRelease) {
@@ -186,19 +186,19 @@ final class Incarnation {
     world.invariants.checkRecoveredState(this);
 
     SimulatedPeers peers = new SimulatedPeers(this);
-    replica = restored.join(raftLoop, peers);
+    replica = restored.buildReplica(raftLoop, peers);
     raft = replica.raft();
 
-    tasks = replica.tasks(backgroundLoop, null, () -> world.operator.onRemovalDetected(this));
-    leases = tasks.leases();
+    tasks = replica.buildTasks(backgroundLoop, null, () -> world.operator.onRemovalDetected(this));
+    leaseExpiry = tasks.leases();
     enableGuard();
     createServices(peers);
 
     tasks.start();
     raft.start(clientLoop, this::onCommitted).onSuccess(this::startServing);
     replica.start(initialMembers);
-    syncLater();
-    writeLater();
+    scheduleSync();
+    scheduleEngineWrite();
   }
 
   private Environment environment(MvccEngine engine) {
@@ -207,11 +207,12 @@ final class Incarnation {
     return new Environment(
         new Environment.Threads(this::loopOf, noPrefetch, this::readRange, readers),
         Clock.of(backgroundLoop),
-        new Environment.Memory(ledger, capacity.revisionBytes(), () -> ClusterCapacity.UNLIMITED),
+        new Environment.Memory(
+            ledger, capacity.maxRevisionHeapBytes(), () -> ClusterCapacity.UNLIMITED),
         storage,
         storage,
         new HealthWarnings(),
-        this::fatal);
+        this::onFatalError);
   }
 
   private Loop loopOf(Environment.LoopRole role) {
@@ -251,7 +252,7 @@ final class Incarnation {
     try {
       boolean exists = SegmentLog.exists(member.disk);
       if (exists) {
-        member.engines.recoverInterruptedSwitch(SegmentLog.lastRestartPoint(member.disk, config));
+        member.engines.recoverInterruptedSwitch(SegmentLog.lastResetPoint(member.disk, config));
       }
       flaw = member.engines.flaw;
       MvccEngine engine = member.engines.open(member.engines.live(), new Listener(), pins);
@@ -261,7 +262,7 @@ final class Incarnation {
               ? SegmentLog.open(member.disk, config, filesLoop, engine.state().appliedIndex())
               : SegmentLog.create(member.disk, config, filesLoop);
       Recovery.check(log, engine.state());
-      if (member.joining == null) {
+      if (member.joinConfiguration == null) {
         Command bootstrap =
             member.bootstrapCommand == null ? bootstrapCommand() : member.bootstrapCommand;
         InitialEntries.bootstrap(log, bootstrap);
@@ -275,12 +276,12 @@ final class Incarnation {
   }
 
   private Command bootstrapCommand() {
-    FoundCluster.Builder found = FoundCluster.newBuilder();
+    FoundCluster.Builder bootstrap = FoundCluster.newBuilder();
     for (long id = 1; id <= world.settings.voters(); id++) {
       var initialMember = io.mooring.api.etcdserverpb.Member.newBuilder().setID(id);
-      found.addMembers(initialMember.addPeerURLs(World.peerUrl(id)));
+      bootstrap.addMembers(initialMember.addPeerURLs(World.peerUrl(id)));
     }
-    return Command.newBuilder().setFoundCluster(found).build();
+    return Command.newBuilder().setFoundCluster(bootstrap).build();
   }
 
   /**
@@ -343,7 +344,7 @@ final class Incarnation {
                 Resources.PROCESS, core, epoch, 1 << 20, 100 * Settings.MS, Settings.SECOND))
         .with(DriverConfig::maxWaiting, 10_000)
         .with(DriverConfig::retainedEntries, settings.retainedEntries())
-        .with(DriverConfig::maxRetainedLogBytes, settings.heldLogBytes())
+        .with(DriverConfig::maxRetainedLogBytes, settings.maxRetainedLogBytes())
         .build();
   }
 
@@ -353,7 +354,7 @@ final class Incarnation {
         new ServiceFactory(
             new ServiceFactory.Settings(
                 info(), ServiceLimits.DEFAULT, Settings.SECOND, 2, member.random::nextLong),
-            new ServiceFactory.Cluster(raft, replica.admission(), otherLeader, leases),
+            new ServiceFactory.Cluster(raft, replica.admission(), otherLeader, leaseExpiry),
             new ServiceFactory.Store(apply::view, apply::addEventSink, pins, readers),
             new ServiceFactory.Memory(
                 replyMemory,
@@ -366,15 +367,15 @@ final class Incarnation {
             // Faults cause thousands of slow requests, and test logs have no size limit.
             new ServiceStats(new SlowRequestLog(Long.MAX_VALUE, Long.MAX_VALUE)),
             /* auditLog= */ null);
-    ServiceFactory.Core core = services.core(clientLoop);
+    ServiceFactory.Core core = services.createCore(clientLoop);
     proposer = core.proposer();
     kv = core.kv();
-    lease = core.lease();
+    leaseService = core.lease();
   }
 
   /** Leaves the versions empty, because no simulated client asks for them. */
   private MemberInfo info() {
-    return new MemberInfo(CLUSTER, member.id, "", "", "", member.engine.name());
+    return new MemberInfo(CLUSTER_ID, member.id, "", "", "", member.engine.name());
   }
 
   /**
@@ -386,7 +387,7 @@ final class Incarnation {
     if (guard != Settings.Guard.OFF) {
       boolean guardsAllLeases = guard == Settings.Guard.ALL_LEASES;
       List<GuardedPrefix> prefixes =
-          guardsAllLeases ? List.of() : List.of(SimulatedInstances.SERVICES);
+          guardsAllLeases ? List.of() : List.of(SimulatedInstances.GUARDED_PREFIX);
       tasks.enableGuard(
           guardsAllLeases ? 15 : 0, 2, prefixes, (store, key) -> SimulatedInstances.kindOf(key));
     }
@@ -398,38 +399,38 @@ final class Incarnation {
             WatchLimits.of(Resources.PROCESS, ledger, 1 << 20, 5 * Settings.SECOND))
         .with(WatchLimits::maxQueuedBatches, 4)
         .with(WatchLimits::maxQueuedBytes, 20_000)
-        .with(WatchLimits::recentRevisions, 20)
-        .with(WatchLimits::recentBytes, 10_000)
-        .with(WatchLimits::liveFanOut, 2)
+        .with(WatchLimits::maxRecentRevisions, 20)
+        .with(WatchLimits::maxRecentBytes, 10_000)
+        .with(WatchLimits::maxLiveFanOut, 2)
         .with(WatchLimits::deliveriesPerTurn, 3)
-        .with(WatchLimits::sliceRevisions, 5)
-        .with(WatchLimits::sliceBytes, 2_000)
-        .with(WatchLimits::sliceRows, 50)
-        .with(WatchLimits::revisionBytes, 300)
+        .with(WatchLimits::maxSliceRevisions, 5)
+        .with(WatchLimits::maxSliceBytes, 2_000)
+        .with(WatchLimits::maxSliceRows, 50)
+        .with(WatchLimits::maxRevisionBytes, 300)
         .with(WatchLimits::maxPendingEvents, 20)
         .with(WatchLimits::maxSlicesInFlight, 1)
         .build();
   }
 
   private void startServing(View view) {
-    world.trace.note("member %d serves, applied %d", member.id, view.appliedIndex());
+    world.trace.recordEvent("member %d serves, applied %d", member.id, view.appliedIndex());
     serving = true;
     hub = services.startHub(clientLoop);
     tasks.serve();
-    capacity.report();
+    capacity.startReporting();
     replica.scrubber().start(verified, () -> world.count("store verified"));
-    scrubLater();
+    scheduleScrub();
     world.injector.onServing(this);
   }
 
   /** Verifies the store every few seconds instead of once a day. */
-  private void scrubLater() {
+  private void scheduleScrub() {
     peerLoop.timer(
         member.random.nextLong(MAX_SCRUB_INTERVAL_NS),
         () -> {
           if (!world.injector.isStopped()) {
             replica.scrubber().verifySoon();
-            scrubLater();
+            scheduleScrub();
           }
         });
   }
@@ -442,29 +443,29 @@ final class Incarnation {
   }
 
   /** Syncs the engine at random times, because a real engine decides for itself when to sync. */
-  private void syncLater() {
+  private void scheduleSync() {
     applyLoop.timer(
         world.settings.syncNs() / 2 + member.random.nextLong(world.settings.syncNs()),
         () -> {
           if (!stopping) {
             try {
               apply.view().engine().sync();
-              syncLater();
+              scheduleSync();
             } catch (EngineException e) {
-              fatal("sync", e);
+              onFatalError("sync", e);
             }
           }
         });
   }
 
   /** Runs the ordered engines' background work at random times. */
-  private void writeLater() {
+  private void scheduleEngineWrite() {
     if (member.engine != EngineKind.MEMORY) {
       engineLoop.timer(
           member.random.nextLong(200 * Settings.MS),
           () -> {
             member.engines.write();
-            writeLater();
+            scheduleEngineWrite();
           });
     }
   }
@@ -517,7 +518,7 @@ final class Incarnation {
 
   /** Checks a view that the state machine has published. */
   void onApplied(View view) {
-    world.trace.detail(
+    world.trace.recordDetail(
         "member %d applied %d, revision %d", member.id, view.appliedIndex(), view.revision());
     checkState(view);
     if (view.engine() instanceof RangeTombstoneEngine) {
@@ -533,12 +534,12 @@ final class Incarnation {
 
   // Failures and shutdown.
 
-  private void fatal(String where, Throwable cause) {
+  private void onFatalError(String where, Throwable cause) {
     if (engineFails && cause instanceof EngineException && Corruption.provenBy(cause) == null) {
       engineLoop.resume();
       engineLoop.execute(this::crashAfterEngineFault);
     } else {
-      world.fatal(member, where, cause);
+      world.onFatalError(member, where, cause);
     }
   }
 
@@ -549,13 +550,13 @@ final class Incarnation {
   private boolean handleCorruptionFailure(String where, RuntimeException failure) {
     boolean explained = flaw == Flaw.LOST_DATA && !(failure instanceof LogException);
     if (explained) {
-      fatal(where, failure);
+      onFatalError(where, failure);
     }
     return explained;
   }
 
   private void crashAfterEngineFault() {
-    world.fault("engine failed");
+    world.countFault("engine failed");
     world.crash(member, member.random.nextBoolean());
   }
 
@@ -619,7 +620,7 @@ final class Incarnation {
   }
 
   /** Makes each subsequent Raft log write take {@code writeNs}. */
-  void slowDisk(long writeNs) {
+  void slowDownDisk(long writeNs) {
     logLoop.slowDown(() -> writeNs);
   }
 
@@ -630,9 +631,9 @@ final class Incarnation {
   }
 
   /** Pauses the given event loop, or all loops if it is null. */
-  void pause(@Nullable SimLoop one, long durationNs) {
-    if (one != null) {
-      one.pause(durationNs);
+  void pause(@Nullable SimLoop onlyLoop, long durationNs) {
+    if (onlyLoop != null) {
+      onlyLoop.pause(durationNs);
     } else {
       loops.forEach(loop -> loop.pause(durationNs));
     }
@@ -642,7 +643,7 @@ final class Incarnation {
     return loops;
   }
 
-  private SimLoop loop(String name) {
+  private SimLoop createLoop(String name) {
     SimLoop loop = world.scheduler.loop(name + "-" + member.id, member.driftPpm, clockOriginNs);
     loop.onFailure(failure -> handleCorruptionFailure(name, failure));
     loops.add(loop);
@@ -665,13 +666,13 @@ final class Incarnation {
     @Override
     public void reclaimed(long revision) {
       if (apply != null) {
-        apply.reclaimed(revision);
+        apply.onReclaimed(revision);
       }
     }
 
     @Override
     public void failed(EngineException cause) {
-      fatal("engine", cause);
+      onFatalError("engine", cause);
     }
   }
 }

@@ -36,18 +36,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class KvClient {
 
-  private static final int OLD_REVISIONS = 200;
+  private static final int MAX_REVISIONS_BACK = 200;
 
   private final World world;
   private final int id;
   private final Random random;
   private final KeySpace keys;
   private final boolean readOnly;
-  private final long pauseNs;
+  private final long maxPauseNs;
   private final List<Operation> history = new ArrayList<>();
 
   /** Mod revision of each register as this client last saw it. */
-  private final Map<String, Long> lastMod = new HashMap<>();
+  private final Map<String, Long> lastModRevisions = new HashMap<>();
 
   private SimulatedMember server;
   private long lastRevision = 1;
@@ -67,7 +67,7 @@ final class KvClient {
     this.random = new Random(world.random.nextLong());
     this.keys = keys;
     this.server = world.anyMember();
-    this.pauseNs = 1 + world.random.nextLong(100 * Settings.MS);
+    this.maxPauseNs = 1 + world.random.nextLong(100 * Settings.MS);
   }
 
   List<Operation> history() {
@@ -76,14 +76,14 @@ final class KvClient {
 
   /** Starts the client, which then sends requests until it is stopped. */
   void start() {
-    world.transport.loop.timer(random.nextInt(1_000_000), this::next);
+    world.transport.loop.timer(random.nextInt(1_000_000), this::sendNext);
   }
 
   void stop() {
     stopped = true;
   }
 
-  private void next() {
+  private void sendNext() {
     if (stopped) {
       return;
     }
@@ -127,7 +127,7 @@ final class KvClient {
     } else {
       server = world.anyMember();
     }
-    world.transport.loop.timer(1 + (long) (random.nextDouble() * pauseNs), this::next);
+    world.transport.loop.timer(1 + (long) (random.nextDouble() * maxPauseNs), this::sendNext);
   }
 
   private void trackRevisions(Operation operation) {
@@ -139,28 +139,30 @@ final class KvClient {
       return;
     }
     if (operation.kind() == Kind.DELETE) {
-      lastMod.put(operation.object(), 0L);
-    } else if (operation.changed()) {
-      lastMod.put(operation.object(), operation.revision());
+      lastModRevisions.put(operation.object(), 0L);
+    } else if (operation.changedStore()) {
+      lastModRevisions.put(operation.object(), operation.revision());
     } else if (operation.observed() != null) {
       List<Version> seen = operation.observed();
-      lastMod.put(operation.object(), seen.isEmpty() ? 0 : seen.get(0).modRevision());
+      lastModRevisions.put(operation.object(), seen.isEmpty() ? 0 : seen.get(0).modRevision());
     }
   }
 
   private void get(Mode mode) {
-    String register = keys.register(random);
+    String register = keys.randomRegister(random);
     read(register, mode, revision -> WorkloadRequests.get(register, mode, revision));
   }
 
   private void list(Mode mode) {
-    String list = keys.generation(keys.list(random));
+    String list = keys.generation(keys.randomList(random));
     read(list, mode, revision -> WorkloadRequests.list(list, mode, revision));
   }
 
   private void read(String object, Mode mode, Function<Long, RangeRequest> request) {
     long revision =
-        mode == Mode.AT_REVISION ? Math.max(1, lastRevision - random.nextInt(OLD_REVISIONS)) : 0;
+        mode == Mode.AT_REVISION
+            ? Math.max(1, lastRevision - random.nextInt(MAX_REVISIONS_BACK))
+            : 0;
     RangeRequest range = request.apply(revision);
     new Call<RangeResponse>(object, Kind.GET, mode, null, 0)
         .send(
@@ -173,25 +175,25 @@ final class KvClient {
   }
 
   private void put() {
-    boolean previous = random.nextInt(3) == 0;
-    String value = value();
+    boolean withPrevKv = random.nextInt(3) == 0;
+    String value = nextValue();
     Call<PutResponse> call =
-        new Call<>(keys.register(random), Kind.PUT, Mode.LINEARIZABLE, value, 0);
-    PutRequest request = WorkloadRequests.put(call.object, value, previous);
+        new Call<>(keys.randomRegister(random), Kind.PUT, Mode.LINEARIZABLE, value, 0);
+    PutRequest request = WorkloadRequests.put(call.object, value, withPrevKv);
     call.send(
         (incarnation, context) -> incarnation.kv.put(context, request),
         PutResponse.parser(),
-        (same, response) -> {
+        (sentCall, response) -> {
           List<Version> before =
               WorkloadRequests.versions(
                   response.hasPrevKv() ? List.of(response.getPrevKv()) : List.of());
-          return same.done(previous ? before : null, response.getHeader().getRevision());
+          return sentCall.done(withPrevKv ? before : null, response.getHeader().getRevision());
         });
   }
 
   private void delete() {
     Call<DeleteRangeResponse> call =
-        new Call<>(keys.register(random), Kind.DELETE, Mode.LINEARIZABLE, null, 0);
+        new Call<>(keys.randomRegister(random), Kind.DELETE, Mode.LINEARIZABLE, null, 0);
     DeleteRangeRequest request =
         random.nextInt(8) == 0
             ? WorkloadRequests.deleteAsRange(call.object)
@@ -199,16 +201,16 @@ final class KvClient {
     call.send(
         (incarnation, context) -> incarnation.kv.deleteRange(context, request),
         DeleteRangeResponse.parser(),
-        (same, response) ->
-            same.done(
+        (sentCall, response) ->
+            sentCall.done(
                 WorkloadRequests.versions(response.getPrevKvsList()),
                 response.getHeader().getRevision()));
   }
 
   private void compareAndSet() {
-    String register = keys.register(random);
-    long expected = lastMod.getOrDefault(register, 0L);
-    String value = value();
+    String register = keys.randomRegister(random);
+    long expected = lastModRevisions.getOrDefault(register, 0L);
+    String value = nextValue();
     TxnRequest request = WorkloadRequests.compareAndSet(register, expected, value);
     new Call<TxnResponse>(register, Kind.CAS, Mode.LINEARIZABLE, value, expected)
         .send(
@@ -225,24 +227,24 @@ final class KvClient {
   }
 
   private void append() {
-    int list = keys.list(random);
+    int list = keys.randomList(random);
     boolean read = random.nextInt(3) == 0;
-    String value = value();
+    String value = nextValue();
     Call<TxnResponse> call =
-        new Call<>(keys.append(list), Kind.APPEND, Mode.LINEARIZABLE, value, 0);
+        new Call<>(keys.generationForAppend(list), Kind.APPEND, Mode.LINEARIZABLE, value, 0);
     TxnRequest request = WorkloadRequests.append(call.object, KeySpace.twin(list), value, read);
     call.send(
         (incarnation, context) -> incarnation.kv.txn(context, request),
         TxnResponse.parser(),
-        (same, response) ->
-            same.done(
+        (sentCall, response) ->
+            sentCall.done(
                 read
                     ? WorkloadRequests.versions(response.getResponses(2).getResponseRange())
                     : null,
                 response.getHeader().getRevision()));
   }
 
-  private String value() {
+  private String nextValue() {
     return "c" + id + "-" + written++;
   }
 
@@ -271,27 +273,27 @@ final class KvClient {
           server,
           handler,
           parser,
-          (CallResult<R> answer) ->
+          (CallResult<R> result) ->
               onCompleted(
-                  answer.ok()
-                      ? toOperation.apply(this, answer.get())
-                      : withoutResponse(answer.outcome())));
+                  result.ok()
+                      ? toOperation.apply(this, result.get())
+                      : withoutResponse(result.outcome())));
     }
 
     Operation done(@Nullable List<Version> observed, long revision) {
-      return with(Outcome.DONE, world.nowNs(), observed, revision);
+      return newOperation(Outcome.DONE, world.nowNs(), observed, revision);
     }
 
     Operation rejected(List<Version> observed, long revision) {
-      return with(Outcome.REFUSED, world.nowNs(), observed, revision);
+      return newOperation(Outcome.REFUSED, world.nowNs(), observed, revision);
     }
 
     Operation withoutResponse(Outcome outcome) {
       long end = outcome == Outcome.UNKNOWN ? Operation.NEVER : world.nowNs();
-      return with(outcome, end, null, 0);
+      return newOperation(outcome, end, null, 0);
     }
 
-    private Operation with(
+    private Operation newOperation(
         Outcome outcome, long endNs, @Nullable List<Version> observed, long revision) {
       return new Operation(
           id, object, kind, mode, value, expectedMod, callNs, endNs, outcome, observed, revision);

@@ -38,8 +38,8 @@ final class LaggingDelete {
 
   /** Hangs the member's engine, and meanwhile writes the keys through another member. */
   void start() {
-    world.fault("hung disk");
-    world.trace.note(
+    world.countFault("hung disk");
+    world.trace.recordEvent(
         "engine disk of member %d hangs for %d ms", lagging.member.id, LAG_NS / Settings.MS);
     lagging.hangEngine(LAG_NS);
     world.members().stream()
@@ -68,7 +68,7 @@ final class LaggingDelete {
     DeleteRangeRequest request =
         DeleteRangeRequest.newBuilder()
             .setKey(KeySpace.bytes(prefix))
-            .setRangeEnd(KeySpace.endOf(prefix))
+            .setRangeEnd(KeySpace.prefixEnd(prefix))
             .build();
     world.count("delete at a lagging member");
     world.transport.call(

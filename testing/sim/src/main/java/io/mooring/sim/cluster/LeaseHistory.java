@@ -55,7 +55,7 @@ final class LeaseHistory {
     long sentNs = world.nowNs();
     world.transport.call(
         world.anyMember(),
-        (incarnation, context) -> incarnation.lease.grant(context, request),
+        (incarnation, context) -> incarnation.leaseService.grant(context, request),
         LeaseGrantResponse.parser(),
         response -> {
           if (response.ok()) {
@@ -68,8 +68,8 @@ final class LeaseHistory {
   }
 
   /** Returns whether all leases have expired or been revoked. */
-  boolean allGone() {
-    return leases.stream().allMatch(lease -> lease.goneNs() != null);
+  boolean allEnded() {
+    return leases.stream().allMatch(lease -> lease.endedNs() != null);
   }
 
   /**
@@ -81,10 +81,10 @@ final class LeaseHistory {
   long checkEndedLeases() {
     long expired = 0;
     for (GrantedLease lease : leases) {
-      Long goneNs = lease.goneNs();
-      if (goneNs != null) {
+      Long endedNs = lease.endedNs();
+      if (endedNs != null) {
         expired += lease.revoked ? 0 : 1;
-        lease.renewals.forEach(renewal -> lease.checkEnd(renewal, goneNs));
+        lease.renewals.forEach(renewal -> lease.checkEnd(renewal, endedNs));
       }
     }
     return expired;
@@ -97,7 +97,7 @@ final class LeaseHistory {
   long earliestEndNs(long leaseId) {
     return leases.stream()
         .filter(lease -> lease.id == leaseId)
-        .mapToLong(lease -> lease.guaranteedNs)
+        .mapToLong(lease -> lease.guaranteedUntilNs)
         .findFirst()
         .orElse(0);
   }
@@ -106,7 +106,7 @@ final class LeaseHistory {
    * Returns the earliest time at which a lease may expire after a renewal, assuming the fastest
    * clock.
    */
-  private long guaranteedNs(Renewal renewal) {
+  private long guaranteedUntilNs(Renewal renewal) {
     long ttlNs = renewal.ttlSeconds * Settings.SECOND;
     return renewal.sentNs + ttlNs - ttlNs / 1_000_000 * world.settings.driftPpm();
   }
@@ -116,7 +116,7 @@ final class LeaseHistory {
 
     final long id;
     private final List<Renewal> renewals = new ArrayList<>();
-    private long guaranteedNs;
+    private long guaranteedUntilNs;
     private int attached;
     private boolean revoked;
 
@@ -125,8 +125,8 @@ final class LeaseHistory {
     }
 
     /** Returns when the lease expired or was revoked, or null if it still exists. */
-    @Nullable Long goneNs() {
-      return world.reference.leaseGoneNs(id);
+    @Nullable Long endedNs() {
+      return world.reference.leaseEndedNs(id);
     }
 
     /** Returns when the last acknowledged renewal was sent; 0 if the lease was never renewed. */
@@ -155,7 +155,7 @@ final class LeaseHistory {
           (incarnation, context) -> {
             OneReply reply = new OneReply();
             incarnation
-                .lease
+                .leaseService
                 .keepAlive(context, reply)
                 .onRequest(LeaseKeepAliveRequest.newBuilder().setID(id).build());
             return reply.promise.future();
@@ -174,22 +174,22 @@ final class LeaseHistory {
       LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
       world.transport.call(
           world.anyMember(),
-          (incarnation, context) -> incarnation.lease.revoke(context, request),
+          (incarnation, context) -> incarnation.leaseService.revoke(context, request),
           LeaseRevokeResponse.parser(),
           response -> done.run());
     }
 
     /** Retries revoking the lease until it is gone. */
-    void revokeUntilGone() {
-      if (goneNs() == null) {
-        revoke(() -> world.transport.loop.timer(100 * Settings.MS, this::revokeUntilGone));
+    void revokeWithRetries() {
+      if (endedNs() == null) {
+        revoke(() -> world.transport.loop.timer(100 * Settings.MS, this::revokeWithRetries));
       }
     }
 
     private void recordRenewal(long sentNs, long ttlSeconds) {
       Renewal renewal = new Renewal(sentNs, ttlSeconds);
       renewals.add(renewal);
-      guaranteedNs = Math.max(guaranteedNs, guaranteedNs(renewal));
+      guaranteedUntilNs = Math.max(guaranteedUntilNs, guaranteedUntilNs(renewal));
       checkReplicatedTtl();
     }
 
@@ -201,7 +201,8 @@ final class LeaseHistory {
     private void checkReplicatedTtl() {
       Lease stored = world.reference.lease(id);
       if (stored != null) {
-        long missingNs = guaranteedNs - world.nowNs() - stored.effectiveSeconds() * Settings.SECOND;
+        long missingNs =
+            guaranteedUntilNs - world.nowNs() - stored.effectiveSeconds() * Settings.SECOND;
         that(
             missingNs <= 0,
             () ->
@@ -210,11 +211,11 @@ final class LeaseHistory {
       }
     }
 
-    private void checkEnd(Renewal renewal, long goneNs) {
-      long livedNs = goneNs - renewal.sentNs;
+    private void checkEnd(Renewal renewal, long endedNs) {
+      long livedNs = endedNs - renewal.sentNs;
       that(livedNs >= 0, () -> "P20 lease " + id + " was renewed after its end: " + renewal);
       that(
-          revoked || goneNs >= guaranteedNs(renewal),
+          revoked || endedNs >= guaranteedUntilNs(renewal),
           () -> "P18 lease " + id + " lived " + livedNs + " ns after " + renewal);
     }
   }
@@ -251,7 +252,7 @@ final class LeaseHistory {
     }
 
     @Override
-    public boolean full() {
+    public boolean isFull() {
       return false;
     }
 

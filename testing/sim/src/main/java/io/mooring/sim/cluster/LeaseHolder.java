@@ -68,14 +68,14 @@ final class LeaseHolder {
    * Deletes the keys of all leases, so that a lease can be revoked while this delete is in progress
    * (L1).
    */
-  private void deleteAllKeys(Runnable sent) {
+  private void deleteAllKeys(Runnable afterSend) {
     DeleteRangeRequest request =
         DeleteRangeRequest.newBuilder()
             .setKey(KeySpace.bytes(PREFIX))
-            .setRangeEnd(KeySpace.endOf(PREFIX))
+            .setRangeEnd(KeySpace.prefixEnd(PREFIX))
             .setPrevKv(true)
             .build();
-    long committed = world.reference.revision();
+    long committedRevision = world.reference.revision();
     AtomicBoolean limited = new AtomicBoolean();
     world.transport.call(
         world.anyMember(),
@@ -86,19 +86,21 @@ final class LeaseHolder {
         DeleteRangeResponse.parser(),
         response -> {
           if (response.ok() && limited.get()) {
-            checkDeleteFitInHeap(response.get(), committed);
+            checkDeleteFitsInHeap(response.get(), committedRevision);
           }
         });
-    world.transport.loop.timer(world.settings.delayNs(), sent);
+    world.transport.loop.timer(world.settings.delayNs(), afterSend);
   }
 
   /**
    * Checks that a member with a small heap admitted the delete only if it fit. However far a member
    * lags, it must count the keys that were committed before the request.
    */
-  private void checkDeleteFitInHeap(DeleteRangeResponse deleted, long committed) {
+  private void checkDeleteFitsInHeap(DeleteRangeResponse deleted, long committedRevision) {
     long keys =
-        deleted.getPrevKvsList().stream().filter(old -> old.getModRevision() <= committed).count();
+        deleted.getPrevKvsList().stream()
+            .filter(old -> old.getModRevision() <= committedRevision)
+            .count();
     ReferenceStore.that(
         keys <= SimulatedCapacity.SMALL_HEAP_KEYS,
         "M16 a small heap admitted the delete of " + keys + " keys");

@@ -16,7 +16,7 @@ final class LongLeaseHolder {
   private static final int LEASES = 12;
   private static final int TTL_SECONDS = 30;
 
-  private static final long PAUSE_NS = 2 * Settings.SECOND;
+  private static final long MAX_PAUSE_NS = 2 * Settings.SECOND;
 
   private final World world;
   private final SplittableRandom random;
@@ -30,11 +30,11 @@ final class LongLeaseHolder {
 
   void start() {
     world.transport.loop.timer(
-        random.nextLong(PAUSE_NS),
+        random.nextLong(MAX_PAUSE_NS),
         () -> {
           if (!stopped) {
             for (int i = leases.size(); i < LEASES; i++) {
-              world.leases.grant(TTL_SECONDS, this::keep);
+              world.leases.grant(TTL_SECONDS, this::onGranted);
             }
             renewSome();
             start();
@@ -45,13 +45,13 @@ final class LongLeaseHolder {
   /** Revokes the leases, because waiting for them to expire would take too long. */
   void stop() {
     stopped = true;
-    leases.forEach(GrantedLease::revokeUntilGone);
+    leases.forEach(GrantedLease::revokeWithRetries);
   }
 
-  private void keep(GrantedLease lease) {
+  private void onGranted(GrantedLease lease) {
     leases.add(lease);
     if (stopped) {
-      lease.revokeUntilGone();
+      lease.revokeWithRetries();
     }
   }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Operator {
 
-  private static final long PAUSE_NS = 2 * Settings.SECOND;
+  private static final long MAX_PAUSE_NS = 2 * Settings.SECOND;
   private static final int MAX_MEMBERS = 7;
 
   private final World world;
@@ -32,7 +32,7 @@ final class Operator {
   private long nextId;
 
   /** For each removed member, the applied index at which this class first saw the removal. */
-  private final Map<Long, Long> removedAt = new HashMap<>();
+  private final Map<Long, Long> removalIndexes = new HashMap<>();
 
   Operator(World world) {
     this.world = world;
@@ -42,7 +42,7 @@ final class Operator {
 
   void start() {
     world.transport.loop.timer(
-        random.nextLong(PAUSE_NS),
+        random.nextLong(MAX_PAUSE_NS),
         () -> {
           reconcileMembers();
           if (!stopped) {
@@ -74,7 +74,7 @@ final class Operator {
     if (incarnation == null || !incarnation.serving) {
       return;
     }
-    world.trace.note("member %d stops", member.id);
+    world.trace.recordEvent("member %d stops", member.id);
     incarnation
         .stop(incarnation.peerLoop)
         .onSuccess(closed -> world.transport.loop.execute(() -> startAgain(incarnation)));
@@ -208,8 +208,8 @@ final class Operator {
     }
     for (SimulatedMember member : world.members()) {
       if (view.members().wasRemoved(member.id)) {
-        removedAt.putIfAbsent(member.id, view.appliedIndex());
-        if (isDurableOnOthers(removedAt.get(member.id), member)) {
+        removalIndexes.putIfAbsent(member.id, view.appliedIndex());
+        if (isDurableOnOthers(removalIndexes.get(member.id), member)) {
           world.delete(member);
         }
       }
@@ -223,7 +223,7 @@ final class Operator {
    */
   private boolean isDurableOnOthers(long index, SimulatedMember removed) {
     return world.members().stream()
-        .filter(member -> member != removed && !removedAt.containsKey(member.id))
+        .filter(member -> member != removed && !removalIndexes.containsKey(member.id))
         .allMatch(
             member -> {
               Incarnation incarnation = member.incarnation();

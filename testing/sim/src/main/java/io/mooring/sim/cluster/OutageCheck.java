@@ -2,8 +2,8 @@ package io.mooring.sim.cluster;
 
 import static io.mooring.sim.cluster.ReferenceStore.that;
 import static io.mooring.sim.cluster.SimulatedInstances.INSTANCES;
-import static io.mooring.sim.cluster.SimulatedInstances.RENEWAL_NS;
-import static io.mooring.sim.cluster.SimulatedInstances.SERVICE;
+import static io.mooring.sim.cluster.SimulatedInstances.RENEWAL_INTERVAL_NS;
+import static io.mooring.sim.cluster.SimulatedInstances.SERVICE_PREFIX;
 import static io.mooring.sim.cluster.SimulatedInstances.TTL_NS;
 import static io.mooring.sim.cluster.SimulatedInstances.TTL_SECONDS;
 
@@ -26,7 +26,7 @@ final class OutageCheck {
   private static final long MAX_DEFERRAL_NS = 5 * TTL_NS;
 
   /** The longest grace period, plus 10% for a slow clock. */
-  private static final long GRACE_NS = 330 * Settings.SECOND;
+  private static final long MAX_GRACE_PERIOD_NS = 330 * Settings.SECOND;
 
   /** Allows for an election, slow disks and clocks, and the last renewal's time in transit. */
   private static final long SLACK_NS = 5 * Settings.SECOND;
@@ -68,18 +68,18 @@ final class OutageCheck {
     for (int i = 0; i < INSTANCES; i++) {
       world.leases.grant(TTL_SECONDS, this::register);
     }
-    world.run(RENEWAL_NS);
+    world.run(RENEWAL_INTERVAL_NS);
     if (instances.size() < INSTANCES) {
       return; // the cluster can't respond within a renewal interval, so the leases just expire
     }
     renewRegularly();
     term = world.reference.last().term();
     runAndCheck(TTL_NS + 2 * Settings.SECOND);
-    if (instances.stream().anyMatch(each -> each.lease.goneNs() == null)) {
+    if (instances.stream().anyMatch(each -> each.lease.endedNs() == null)) {
       world.count("leases held");
       disturbDeferral();
     }
-    while (instances.stream().anyMatch(each -> each.lease.goneNs() == null)) {
+    while (instances.stream().anyMatch(each -> each.lease.endedNs() == null)) {
       runAndCheck(Settings.SECOND);
     }
   }
@@ -87,24 +87,24 @@ final class OutageCheck {
   private void register(GrantedLease lease) {
     boolean relayed = instances.size() % 2 == 0 || instances.size() == INSTANCES - 1;
     instances.add(new Instance(lease, relayed, world.nowNs()));
-    lease.attach((relayed ? SimulatedInstances.RELAYED : SERVICE) + lease.id);
+    lease.attach((relayed ? SimulatedInstances.RELAYED_PREFIX : SERVICE_PREFIX) + lease.id);
   }
 
   private void renewRegularly() {
-    Instance locker = instances.get(0);
-    String lock = "lock/" + Long.toHexString(locker.lease.id);
-    locker.lease.attach(lock);
+    Instance lockHolder = instances.get(0);
+    String lock = "lock/" + Long.toHexString(lockHolder.lease.id);
+    lockHolder.lease.attach(lock);
     for (int i = 0; i < 3; i++) {
       instances.subList(0, INSTANCES - 1).forEach(this::renew);
       if (i == 0) {
         renewOnce(instances.get(INSTANCES - 1));
       }
-      world.run(RENEWAL_NS);
+      world.run(RENEWAL_INTERVAL_NS);
     }
     instances.subList(0, INSTANCES - 1).forEach(this::renew);
     if (world.reference.changes().stream().anyMatch(change -> change.key().equals(lock))) {
-      locker.exemptionReason = "it has a lock";
-      locker.relayed = false;
+      lockHolder.exemptionReason = "it has a lock";
+      lockHolder.relayed = false;
     }
   }
 
@@ -146,11 +146,11 @@ final class OutageCheck {
 
   private void check(Instance instance) {
     long lateNs = world.nowNs() - instance.startedNs - TTL_NS;
-    boolean hasGrace = instance.relayed && instance.inherited;
-    boolean mayBeDeferred = hasGrace || instance.exemptionReason.isEmpty();
-    long maxDelayNs = hasGrace ? GRACE_NS : MAX_DEFERRAL_NS;
+    boolean hasGracePeriod = instance.relayed && instance.inherited;
+    boolean mayBeDeferred = hasGracePeriod || instance.exemptionReason.isEmpty();
+    long maxDelayNs = hasGracePeriod ? MAX_GRACE_PERIOD_NS : MAX_DEFERRAL_NS;
     that(
-        instance.lease.goneNs() != null || lateNs <= (mayBeDeferred ? maxDelayNs : 0) + SLACK_NS,
+        instance.lease.endedNs() != null || lateNs <= (mayBeDeferred ? maxDelayNs : 0) + SLACK_NS,
         () ->
             "L11 lease %s exists %s ms after its TTL, although %s"
                 .formatted(

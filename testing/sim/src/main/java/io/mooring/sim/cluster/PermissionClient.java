@@ -41,7 +41,7 @@ final class PermissionClient {
   /** The name of both the guest and its role. */
   private static final String GUEST = "guest";
 
-  private static final long PAUSE_NS = 500 * Settings.MS;
+  private static final long MAX_PAUSE_NS = 500 * Settings.MS;
 
   private final World world;
   private final SplittableRandom random;
@@ -74,16 +74,16 @@ final class PermissionClient {
 
   private void scheduleNextRound() {
     world.transport.loop.timer(
-        random.nextLong(PAUSE_NS),
+        random.nextLong(MAX_PAUSE_NS),
         () -> {
           if (stopped) {
             return;
           }
           AuthTable auth = world.reference.auth();
           if (auth.enabled()) {
-            round(KeySpace.bytes("guest/" + rounds++));
+            runRound(KeySpace.bytes("guest/" + rounds++));
           } else {
-            change(nextStep(auth), () -> {});
+            sendChange(nextStep(auth), () -> {});
           }
           scheduleNextRound();
         });
@@ -108,7 +108,7 @@ final class PermissionClient {
     return step.setEnable(AuthEnableRequest.getDefaultInstance());
   }
 
-  private void round(ByteString key) {
+  private void runRound(ByteString key) {
     Permission read = Permission.newBuilder().setPermType(Permission.Type.READ).setKey(key).build();
     AuthCommand.Builder grant =
         AuthCommand.newBuilder()
@@ -118,12 +118,12 @@ final class PermissionClient {
         AuthCommand.newBuilder()
             .setRoleRevokePermission(
                 AuthRoleRevokePermissionRequest.newBuilder().setRole(GUEST).setKey(key));
-    Runnable revokeAndCheck = () -> change(revoke, () -> checkReadAccess(key, false, () -> {}));
-    change(grant, () -> checkReadAccess(key, true, revokeAndCheck));
+    Runnable revokeAndCheck = () -> sendChange(revoke, () -> checkReadAccess(key, false, () -> {}));
+    sendChange(grant, () -> checkReadAccess(key, true, revokeAndCheck));
   }
 
   /** Sends a change to a random member, and runs {@code next} if it is acknowledged. */
-  private void change(AuthCommand.Builder change, Runnable next) {
+  private void sendChange(AuthCommand.Builder change, Runnable next) {
     world.transport.send(
         world.anyMember(),
         (incarnation, context) ->

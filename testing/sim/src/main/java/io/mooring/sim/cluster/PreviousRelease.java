@@ -33,8 +33,9 @@ final class PreviousRelease {
     if (message instanceof Message.ReadIndex read) {
       return new Message.ReadIndex(from, to, term, read.context(), false);
     }
-    if (message instanceof Message.Heartbeat beat) {
-      return new Message.Heartbeat(from, to, term, beat.commitIndex(), beat.round(), false);
+    if (message instanceof Message.Heartbeat heartbeat) {
+      return new Message.Heartbeat(
+          from, to, term, heartbeat.commitIndex(), heartbeat.round(), false);
     }
     if (message instanceof Message.AppendEntries append) {
       return new Message.AppendEntries(

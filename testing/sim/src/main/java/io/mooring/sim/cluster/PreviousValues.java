@@ -46,6 +46,6 @@ final class PreviousValues {
     for (ReportedPrevious each : reported) {
       report.check(expected.contains(each), "P15 not the previous value: %s", each);
     }
-    report.checked("previous values", reported.size());
+    report.addChecked("previous values", reported.size());
   }
 }

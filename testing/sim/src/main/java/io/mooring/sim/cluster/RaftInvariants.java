@@ -61,7 +61,7 @@ final class RaftInvariants {
   private final Map<Round, Long> visibleAtRequest = new HashMap<>();
 
   /** The ReadIndex requests that came from the {@link PreviousRelease}. */
-  private final Set<Round> needsCommittedIndex = new HashSet<>();
+  private final Set<Round> requestsFromPreviousRelease = new HashSet<>();
 
   private final Set<Long> termsOfPreviousRelease = new HashSet<>();
 
@@ -98,10 +98,10 @@ final class RaftInvariants {
     }
     member.sentTerm = Math.max(member.sentTerm, message.term());
     if (message instanceof Message.VoteRequest request) {
-      votes(member, request.term(), member.id, durable);
+      recordVote(member, request.term(), member.id, durable);
       lastEntryByCandidate.put(new EntryId(request.term(), member.id), request.last());
     } else if (message instanceof Message.VoteReply reply && reply.granted()) {
-      votes(member, reply.term(), reply.to(), durable);
+      recordVote(member, reply.term(), reply.to(), durable);
       checkCandidateLog(incarnation, reply);
     } else if (message instanceof Message.Appended ack) {
       checkAcknowledgement(incarnation, ack);
@@ -123,7 +123,7 @@ final class RaftInvariants {
           request,
           Math.max(world.reference.last().index(), announcements.announcedIndex(read.term())));
       if (incarnation.previousRelease) {
-        needsCommittedIndex.add(request);
+        requestsFromPreviousRelease.add(request);
       }
     } else if (message instanceof Message.ReadIndexReply reply) {
       checkReadIndexReply(incarnation, reply);
@@ -161,7 +161,7 @@ final class RaftInvariants {
     that(
         reply.index() >= visibleAtRequest.getOrDefault(request, 0L),
         () -> "R13 " + reply + " is stale");
-    if (needsCommittedIndex.contains(request)) {
+    if (requestsFromPreviousRelease.contains(request)) {
       incarnation.raftLoop.execute( // the status is published at the end of this turn
           () ->
               that(
@@ -187,7 +187,7 @@ final class RaftInvariants {
     long id = leader.member.id;
     return leaderOfTerm.getOrDefault(term, id) == id
         && hasMajority(
-            world.reference.voters(fromIndex, leader.apply.view().appliedIndex()),
+            world.reference.voterSets(fromIndex, leader.apply.view().appliedIndex()),
             voter -> voter == id || voter == requester || hasResponded(voter, term, sinceNs));
   }
 
@@ -202,7 +202,7 @@ final class RaftInvariants {
         || message instanceof Message.Appended;
   }
 
-  private void votes(SimulatedMember voter, long term, long candidate, HardState durable) {
+  private void recordVote(SimulatedMember voter, long term, long candidate, HardState durable) {
     that(
         voter.votedTerm != term || voter.votedFor == candidate,
         () -> "R3 " + voter + " voted twice in term " + term);
@@ -259,7 +259,7 @@ final class RaftInvariants {
       return;
     }
     world.count("leader");
-    world.trace.note("member %s leads in term %s", member.id, term);
+    world.trace.recordEvent("member %s leads in term %s", member.id, term);
     Incarnation incarnation = java.util.Objects.requireNonNull(member.incarnation());
     if (incarnation.previousRelease) {
       termsOfPreviousRelease.add(term);
@@ -287,7 +287,7 @@ final class RaftInvariants {
     long knownIndex =
         coreApplied.getOrDefault(incarnation.member, incarnation.raft.coreAppliedIndex());
     Collection<List<Long>> voterSets =
-        world.reference.voters(knownIndex, incarnation.apply.view().appliedIndex());
+        world.reference.voterSets(knownIndex, incarnation.apply.view().appliedIndex());
     that(
         hasMajority(voterSets, supports),
         () ->
@@ -329,7 +329,9 @@ final class RaftInvariants {
   private boolean checkLogMatching(Entry entry) {
     int hash = Arrays.hashCode(entry.data()) * 31 + entry.kind().id();
     Integer existing = entryHashes.putIfAbsent(EntryId.of(entry), hash);
-    that(existing == null || existing == hash, () -> "R5 two different entries have the ID " + EntryId.of(entry));
+    that(
+        existing == null || existing == hash,
+        () -> "R5 two different entries have the ID " + EntryId.of(entry));
     return existing == null;
   }
 
@@ -355,7 +357,9 @@ final class RaftInvariants {
       that(
           current.commitIndex() >= old.commitIndex(),
           () -> "R9 the commit index of " + member + " fell");
-      that(current.appliedIndex() >= old.appliedIndex(), () -> "R9 " + member + " decreased its applied index");
+      that(
+          current.appliedIndex() >= old.appliedIndex(),
+          () -> "R9 " + member + " decreased its applied index");
       that(
           current.appliedIndex() <= current.commitIndex(),
           () -> "R9 " + member + " applied beyond its commit index");
@@ -448,7 +452,7 @@ final class RaftInvariants {
     return recoveries;
   }
 
-  int terms() {
+  int termCount() {
     return leaderOfTerm.size();
   }
 }

@@ -20,15 +20,15 @@ final class RecordedChanges implements Effects {
 
   private final List<Change> changes = new ArrayList<>();
 
-  private final Map<Long, Long> leaseGoneNs = new HashMap<>();
+  private final Map<Long, Long> leaseEndedNs = new HashMap<>();
   private final LongSupplier clock;
 
   RecordedChanges(LongSupplier clock) {
     this.clock = clock;
   }
 
-  @Nullable Long leaseGoneNs(long leaseId) {
-    return leaseGoneNs.get(leaseId);
+  @Nullable Long leaseEndedNs(long leaseId) {
+    return leaseEndedNs.get(leaseId);
   }
 
   List<Change> changes() {
@@ -63,13 +63,13 @@ final class RecordedChanges implements Effects {
   }
 
   @Override
-  public void leaseGranted(long leaseId, long ttlSeconds) {}
+  public void onLeaseGranted(long leaseId, long ttlSeconds) {}
 
   @Override
-  public void leaseRevoked(long leaseId) {
-    leaseGoneNs.put(leaseId, clock.getAsLong());
+  public void onLeaseRevoked(long leaseId) {
+    leaseEndedNs.put(leaseId, clock.getAsLong());
   }
 
   @Override
-  public void leaseCheckpointed(long leaseId, long remainingSeconds) {}
+  public void onLeaseCheckpointed(long leaseId, long remainingSeconds) {}
 }

@@ -51,7 +51,7 @@ final class ReferenceStore implements AutoCloseable {
   private final List<Long> revisions = new ArrayList<>();
 
   /** Each voter set, keyed by the log index at which it took effect. */
-  private final TreeMap<Long, List<Long>> voters = new TreeMap<>(Map.of(0L, List.of()));
+  private final TreeMap<Long, List<Long>> voterSets = new TreeMap<>(Map.of(0L, List.of()));
 
   private long hashesCompared;
   private long outcomesCompared;
@@ -109,8 +109,8 @@ final class ReferenceStore implements AutoCloseable {
     }
     revisions.add(machine.revision());
     List<Long> currentVoters = machine.membership().voters();
-    if (!currentVoters.equals(voters.lastEntry().getValue())) {
-      voters.put(index, currentVoters);
+    if (!currentVoters.equals(voterSets.lastEntry().getValue())) {
+      voterSets.put(index, currentVoters);
     }
     return true;
   }
@@ -126,8 +126,7 @@ final class ReferenceStore implements AutoCloseable {
     try (Snapshot snapshot = view.engine().snapshot()) {
       long index = snapshot.state().appliedIndex();
       that(
-          index <= entries.size(),
-          () -> "R9 member " + memberId + " applied an uncommitted entry");
+          index <= entries.size(), () -> "R9 member " + memberId + " applied an uncommitted entry");
       that(
           hasStateAt(index, view, snapshot),
           () -> "P25 member " + memberId + " has a state hash mismatch at index " + index);
@@ -213,8 +212,8 @@ final class ReferenceStore implements AutoCloseable {
    * Returns every voter set that was in effect at some index from {@code fromIndex} to {@code
    * toIndex}, inclusive.
    */
-  Collection<List<Long>> voters(long fromIndex, long toIndex) {
-    return voters.subMap(voters.floorKey(fromIndex), true, toIndex, true).values();
+  Collection<List<Long>> voterSets(long fromIndex, long toIndex) {
+    return voterSets.subMap(voterSets.floorKey(fromIndex), true, toIndex, true).values();
   }
 
   /** Returns the committed membership. */
@@ -234,7 +233,7 @@ final class ReferenceStore implements AutoCloseable {
   }
 
   /** Returns whether a change after the compact revision has replaced or deleted a key. */
-  boolean hasHistoryToDrop() {
+  boolean hasCompactableHistory() {
     Set<String> live = new HashSet<>();
     for (Change change : changes()) {
       boolean existed =
@@ -292,8 +291,8 @@ final class ReferenceStore implements AutoCloseable {
   }
 
   /** Returns when a lease expired or was revoked, or null if neither has happened. */
-  @Nullable Long leaseGoneNs(long leaseId) {
-    return recorded.leaseGoneNs(leaseId);
+  @Nullable Long leaseEndedNs(long leaseId) {
+    return recorded.leaseEndedNs(leaseId);
   }
 
   long revision() {

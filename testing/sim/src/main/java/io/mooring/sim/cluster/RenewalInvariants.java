@@ -33,7 +33,7 @@ final class RenewalInvariants {
         new Arrival(
             leader.world.nowNs(), leader.raft.status().term(), leader.raft.coreAppliedIndex());
     return leader
-        .leases
+        .leaseExpiry
         .renewForwarded(leader.peerLoop, renewals.ids, renewals.followerId, renewals.term)
         .onSuccess(
             leader.world.failRunOnException(
@@ -72,12 +72,12 @@ final class RenewalInvariants {
     }
     for (int i = 0; i < ttls.length; i++) {
       long id = renewals.ids[i];
-      Long goneNs = leader.world.reference.leaseGoneNs(id);
+      Long endedNs = leader.world.reference.leaseEndedNs(id);
       that(
-          ttls[i] != 0 || goneNs != null,
+          ttls[i] != 0 || endedNs != null,
           () -> "L6 " + leader.member + " returns a TTL of 0 for the live lease " + id);
       that(
-          ttls[i] <= 0 || goneNs == null || goneNs >= renewals.sentNs,
+          ttls[i] <= 0 || endedNs == null || endedNs >= renewals.sentNs,
           () -> "P20 " + leader.member + " renews the revoked lease " + id);
     }
   }

@@ -1,7 +1,7 @@
 package io.mooring.sim.cluster;
 
-import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.api.internalpb.RepairResponse;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.damage.Corruption;
 import io.mooring.damage.HashMismatch;
@@ -46,7 +46,7 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
 
   /** Starts the repair. May throw a simulated disk crash. */
   void start() {
-    world.trace.note("member %d begins a repair", member.id);
+    world.trace.recordEvent("member %d begins a repair", member.id);
     if (kind == Corruption.Kind.LOG) {
       search(RepairRequest.newBuilder().setNeed(RepairRequest.Need.QUORUM).build())
           .onSuccess(proven -> member.leaving = true);
@@ -54,7 +54,7 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
     }
     LogConfig config = member.logConfig();
     try {
-      member.engines.recoverInterruptedSwitch(SegmentLog.lastRestartPoint(member.disk, config));
+      member.engines.recoverInterruptedSwitch(SegmentLog.lastResetPoint(member.disk, config));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -64,8 +64,8 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
             kind,
             member.engines,
             anchor -> SegmentLog.open(member.disk, config, transferLoop, anchor));
-    repair.checkLog().onComplete(request -> fetch(repair, request), this::failed);
-    repair.installed().onComplete(last -> transferLoop.execute(this::finish), this::failed);
+    repair.checkLog().onComplete(request -> fetch(repair, request), this::onFailed);
+    repair.installed().onComplete(last -> transferLoop.execute(this::finish), this::onFailed);
   }
 
   private void fetch(StoreRepair repair, RepairRequest request) {
@@ -83,7 +83,7 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
   }
 
   private boolean install(StoreRepair repair, EntryId last) {
-    world.trace.note("member %d has fetched the store of index %d", member.id, last.index());
+    world.trace.recordEvent("member %d has fetched the store of index %d", member.id, last.index());
     world.injector.onStoreSwitch(member);
     return repair.install(last);
   }
@@ -91,7 +91,7 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
   private Future<Void> search(RepairRequest request) {
     return new RepairSearch(peerLoop, this, request, Settings.SECOND)
         .start()
-        .onFailure(this::failed);
+        .onFailure(this::onFailed);
   }
 
   private void finish() {
@@ -105,11 +105,11 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
     world.start(member);
   }
 
-  private void failed(Throwable cause) {
+  private void onFailed(Throwable cause) {
     if (cause instanceof LogException logFailure && !logFailure.isCorruption()) {
       world.onLogFailure(logFailure);
     } else {
-      world.fatal(member, "its repair", cause);
+      world.onFatalError(member, "its repair", cause);
     }
   }
 
@@ -119,13 +119,13 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
   }
 
   @Override
-  public Future<List<Long>> members(long timeoutNs) {
+  public Future<List<Long>> fetchMemberIds(long timeoutNs) {
     return Future.succeededFuture(
         world.members().stream().filter(other -> other != member).map(other -> other.id).toList());
   }
 
   @Override
-  public Future<RepairAnswer> ask(long to, RepairRequest request, long timeoutNs) {
+  public Future<RepairResponse> requestRepair(long to, RepairRequest request, long timeoutNs) {
     RepairRequest withGreeting = request.toBuilder().setGreeting(member.greeting()).build();
     return world.network.call(
         member,

@@ -86,7 +86,7 @@ record Settings(
    * Returns how much of the Raft log a leader retains for other members; 0 if they always need a
    * Raft snapshot.
    */
-  long heldLogBytes() {
+  long maxRetainedLogBytes() {
     return retainedBytes < 5_000 ? 0 : 30 * retainedBytes;
   }
 

@@ -39,7 +39,7 @@ final class SimulatedCapacity {
   }
 
   /** Returns how much heap the changes of one revision may use. */
-  long revisionBytes() {
+  long maxRevisionHeapBytes() {
     return smallHeap ? SMALL_HEAP_BYTES : ClusterCapacity.UNLIMITED;
   }
 
@@ -58,7 +58,7 @@ final class SimulatedCapacity {
   }
 
   /** Periodically reports this member's capacity to a random member, as pings do. */
-  void report() {
+  void startReporting() {
     World world = incarnation.world;
     SimulatedMember member = incarnation.member;
     long to = world.anyMember().id;
@@ -75,6 +75,6 @@ final class SimulatedCapacity {
                 return Future.succeededFuture();
               });
     }
-    loop.timer(200 * Settings.MS, this::report);
+    loop.timer(200 * Settings.MS, this::startReporting);
   }
 }

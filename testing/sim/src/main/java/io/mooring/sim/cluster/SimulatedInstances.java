@@ -16,19 +16,20 @@ import java.util.SplittableRandom;
  */
 final class SimulatedInstances {
 
-  static final String SERVICE = "services/pay/";
-  static final GuardedPrefix SERVICES = new GuardedPrefix(KeySpace.bytes("services/"), true, 30);
+  static final String SERVICE_PREFIX = "services/pay/";
+  static final GuardedPrefix GUARDED_PREFIX =
+      new GuardedPrefix(KeySpace.bytes("services/"), true, 30);
 
   /**
    * Key prefix of the instances whose heartbeats are relayed by a member. They get a grace period
    * after an outage.
    */
-  static final String RELAYED = SERVICE + "relayed-";
+  static final String RELAYED_PREFIX = SERVICE_PREFIX + "relayed-";
 
   static final int INSTANCES = 8;
   static final int TTL_SECONDS = 3;
   static final long TTL_NS = TTL_SECONDS * Settings.SECOND;
-  static final long RENEWAL_NS = TTL_NS / 3;
+  static final long RENEWAL_INTERVAL_NS = TTL_NS / 3;
 
   private final World world;
   private final SplittableRandom random;
@@ -41,41 +42,41 @@ final class SimulatedInstances {
   }
 
   static Kind kindOf(ByteString key) {
-    return key.startsWith(KeySpace.bytes(RELAYED)) ? Kind.RELAYED_LEASE : Kind.LEASE;
+    return key.startsWith(KeySpace.bytes(RELAYED_PREFIX)) ? Kind.RELAYED_LEASE : Kind.LEASE;
   }
 
   void start() {
     if (world.settings.guard() != Settings.Guard.OFF) {
-      world.transport.loop.timer(RENEWAL_NS, this::renewAll);
+      world.transport.loop.timer(RENEWAL_INTERVAL_NS, this::renewAll);
     }
   }
 
   /** Revokes the leases. */
   void stop() {
     stopped = true;
-    instances.forEach(GrantedLease::revokeUntilGone);
+    instances.forEach(GrantedLease::revokeWithRetries);
   }
 
   private void renewAll() {
     if (stopped) {
       return;
     }
-    instances.removeIf(lease -> lease.goneNs() != null);
+    instances.removeIf(lease -> lease.endedNs() != null);
     instances.forEach(lease -> lease.renew(world.anyMember()));
     for (int i = instances.size(); i < INSTANCES; i++) {
       world.leases.grant(TTL_SECONDS, this::register);
     }
     boolean outage = random.nextInt(6) == 0;
     world.transport.loop.timer(
-        outage ? TTL_NS + random.nextLong(TTL_NS) : RENEWAL_NS, this::renewAll);
+        outage ? TTL_NS + random.nextLong(TTL_NS) : RENEWAL_INTERVAL_NS, this::renewAll);
   }
 
   private void register(GrantedLease lease) {
     instances.add(lease);
     if (stopped) {
-      lease.revokeUntilGone();
+      lease.revokeWithRetries();
     } else {
-      lease.attach((instances.size() % 2 == 0 ? SERVICE : RELAYED) + lease.id);
+      lease.attach((instances.size() % 2 == 0 ? SERVICE_PREFIX : RELAYED_PREFIX) + lease.id);
     }
   }
 }

@@ -28,7 +28,7 @@ final class SimulatedMember {
   final long driftPpm;
 
   /** The cluster's configuration when this member joined; null for an initial member. */
-  final @Nullable Configuration joining;
+  final @Nullable Configuration joinConfiguration;
 
   /**
    * The bootstrap entry of an initial member whose cluster does not use the IDs 1 to n; otherwise
@@ -94,11 +94,11 @@ final class SimulatedMember {
   /** Whether the member was permanently removed from the cluster. */
   boolean deleted;
 
-  SimulatedMember(World world, long id, Path root, @Nullable Configuration joining) {
+  SimulatedMember(World world, long id, Path root, @Nullable Configuration joinConfiguration) {
     this.world = world;
     this.id = id;
     this.random = world.random.split();
-    this.joining = joining;
+    this.joinConfiguration = joinConfiguration;
     EngineKind[] kinds = EngineKind.values();
     EngineKind configuredEngine = world.settings.engine();
     this.engine = configuredEngine == null ? kinds[random.nextInt(kinds.length)] : configuredEngine;
@@ -111,7 +111,7 @@ final class SimulatedMember {
 
   LogConfig logConfig() {
     long bytes = world.settings.segmentBytes();
-    return new LogConfig(Incarnation.CLUSTER, id, bytes, bytes, random.split()::nextLong);
+    return new LogConfig(Incarnation.CLUSTER_ID, id, bytes, bytes, random.split()::nextLong);
   }
 
   /**
@@ -220,7 +220,7 @@ final class SimulatedMember {
     if (repair != null) {
       world.count("crash during a repair");
     }
-    world.trace.note(powerLoss ? "member %d loses its power" : "member %d is killed", id);
+    world.trace.recordEvent(powerLoss ? "member %d loses its power" : "member %d is killed", id);
     endProcess();
     engines.crash();
     disk = powerLoss ? disk.crash() : disk.kill();

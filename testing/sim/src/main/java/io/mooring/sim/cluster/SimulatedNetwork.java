@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 final class SimulatedNetwork {
 
   /** The trace text for each kind of message. */
-  private static final List<String> TEXTS =
+  private static final List<String> TRACE_FORMATS =
       Stream.of(Message.Kind.values())
           .map(kind -> kind.name().toLowerCase(Locale.ROOT).replace('_', ' '))
           .map(name -> name + " from member %d to %d in term %d")
@@ -39,13 +39,13 @@ final class SimulatedNetwork {
   private final World world;
   private final SplittableRandom random;
   private final SimLoop networkLoop;
-  private final Set<Link> cut = new HashSet<>();
+  private final Set<Link> cutLinks = new HashSet<>();
   private final Map<Link, Long> lastArrivalNs = new HashMap<>();
   private final List<SimulatedTransfer> transfers = new ArrayList<>();
 
-  private final Set<Message.Kind> dropped = EnumSet.noneOf(Message.Kind.class);
+  private final Set<Message.Kind> droppedKinds = EnumSet.noneOf(Message.Kind.class);
 
-  private boolean calm;
+  private boolean faultsEnded;
 
   /** Whether the receiver of a link accepts its sender. */
   Predicate<Link> accepts = link -> true;
@@ -60,12 +60,12 @@ final class SimulatedNetwork {
   }
 
   void send(Message message) {
-    if (dropped.contains(message.kind())) {
+    if (droppedKinds.contains(message.kind())) {
       return;
     }
     if (chance(world.settings.lossPercent())) {
-      world.fault("lost");
-      unreachable(message);
+      world.countFault("lost");
+      maybeReportUnreachable(message);
       return;
     }
     deliverLater(maybeStripEntries(message));
@@ -73,7 +73,7 @@ final class SimulatedNetwork {
     // never resends a proposal, because it would be written twice.
     boolean mayDuplicate = message.kind() != Message.Kind.PROPOSE;
     if (mayDuplicate && chance(world.settings.doublePercent())) {
-      world.fault("doubled");
+      world.countFault("doubled");
       deliverLater(message);
     }
   }
@@ -103,12 +103,12 @@ final class SimulatedNetwork {
     return message;
   }
 
-  private boolean chance(int chance) {
-    return !calm && random.nextInt(100) < chance;
+  private boolean chance(int percent) {
+    return !faultsEnded && random.nextInt(100) < percent;
   }
 
   private void deliverLater(Message sent) {
-    Message message = world.settings.encodes() ? transcoded(sent) : sent;
+    Message message = world.settings.encodes() ? roundTrip(sent) : sent;
     Link link = new Link(message.from(), message.to());
     long arrivesNs = world.nowNs() + 1 + random.nextLong(world.settings.delayNs());
     if (!world.settings.reorders()) {
@@ -119,7 +119,7 @@ final class SimulatedNetwork {
   }
 
   /** Round-trips a message through the codec of the {@code peer} package. */
-  private static Message transcoded(Message sent) {
+  private static Message roundTrip(Message sent) {
     try {
       byte[] bytes = MessageCodec.encode(sent).toByteArray();
       Message arrived = MessageCodec.decode(PeerMessage.parseFrom(bytes));
@@ -135,26 +135,27 @@ final class SimulatedNetwork {
   private void arrive(Link link, Message message) {
     SimulatedMember to = world.member(link.to());
     Incarnation incarnation = to == null ? null : to.incarnation();
-    if (incarnation == null || cut.contains(link) || !accepts.test(link)) {
-      unreachable(message);
+    if (incarnation == null || cutLinks.contains(link) || !accepts.test(link)) {
+      maybeReportUnreachable(message);
       return;
     }
     // As in the peer package, a member ignores messages from removed members (R17).
     if (incarnation.apply.view().members().wasRemoved(link.from())) {
       return;
     }
-    world.trace.detail(TEXTS.get(message.kind().ordinal()), link.from(), link.to(), message.term());
-    Message read = PreviousRelease.filter(incarnation, message);
-    if (incarnation.raft.received(List.of(read), read.sizeBytes())) {
-      world.invariants.onArrival(incarnation, read);
+    world.trace.recordDetail(
+        TRACE_FORMATS.get(message.kind().ordinal()), link.from(), link.to(), message.term());
+    Message filtered = PreviousRelease.filter(incarnation, message);
+    if (incarnation.raft.receive(List.of(filtered), filtered.sizeBytes())) {
+      world.invariants.onArrival(incarnation, filtered);
     }
   }
 
-  private void unreachable(Message message) {
+  private void maybeReportUnreachable(Message message) {
     SimulatedMember from = world.member(message.from());
     Incarnation incarnation = from == null ? null : from.incarnation();
     if (incarnation != null && incarnation.raft != null && random.nextInt(4) == 0) {
-      incarnation.raft.unreachable(message.to());
+      incarnation.raft.reportUnreachable(message.to());
     }
   }
 
@@ -202,7 +203,7 @@ final class SimulatedNetwork {
       networkLoop.timer(
           1 + random.nextLong(world.settings.delayNs()),
           () -> {
-            if (!cut.contains(link)) {
+            if (!cutLinks.contains(link)) {
               task.run();
             }
           });
@@ -229,7 +230,7 @@ final class SimulatedNetwork {
           // A simulated snapshot has few chunks, so message loss alone would hardly ever interrupt
           // it.
           boolean reset = world.settings.partitions() && connection.isResumable() && chance(25);
-          if (reset || cut.contains(link) || chance(world.settings.lossPercent() / 4)) {
+          if (reset || cutLinks.contains(link) || chance(world.settings.lossPercent() / 4)) {
             connection.onConnectionBroken();
           } else {
             end.execute(task);
@@ -252,7 +253,7 @@ final class SimulatedNetwork {
 
   /** Randomly decides whether a receiver's disk is too full for a Raft snapshot. */
   boolean diskIsFull() {
-    boolean full = !calm && random.nextInt(10) == 0;
+    boolean full = !faultsEnded && random.nextInt(10) == 0;
     if (full) {
       world.count("no room for a state");
     }
@@ -260,7 +261,7 @@ final class SimulatedNetwork {
   }
 
   boolean shouldCorruptChunk() {
-    return !calm && random.nextInt(200) == 0;
+    return !faultsEnded && random.nextInt(200) == 0;
   }
 
   void onTransferEnded(SimulatedTransfer connection) {
@@ -277,15 +278,16 @@ final class SimulatedNetwork {
           // About the time that a few connection attempts take.
           networkLoop.timer(
               10 * Settings.MS + random.nextLong(20 * Settings.MS),
-              () -> seemsDown(other, incarnation, member));
+              () -> reportPeerDown(other, incarnation, member));
         }
       }
     }
   }
 
-  private static void seemsDown(SimulatedMember at, Incarnation incarnation, SimulatedMember dead) {
-    if (at.incarnation() == incarnation && incarnation.raft != null) {
-      incarnation.raft.seemsDown(dead.id);
+  private static void reportPeerDown(
+      SimulatedMember observer, Incarnation incarnation, SimulatedMember dead) {
+    if (observer.incarnation() == incarnation && incarnation.raft != null) {
+      incarnation.raft.reportSeemsDown(dead.id);
     }
   }
 
@@ -308,10 +310,10 @@ final class SimulatedNetwork {
   // Faults.
 
   /** Partitions one member from all others. */
-  void isolate(SimulatedMember one) {
+  void isolate(SimulatedMember member) {
     for (SimulatedMember other : world.members()) {
-      if (other != one) {
-        cut(one, other, false);
+      if (other != member) {
+        cut(member, other, false);
       }
     }
   }
@@ -339,37 +341,37 @@ final class SimulatedNetwork {
   }
 
   private void cut(SimulatedMember from, SimulatedMember to, boolean oneWay) {
-    world.trace.note(
+    world.trace.recordEvent(
         oneWay ? "link from %d to %d is cut" : "link between %d and %d is cut", from.id, to.id);
-    cut.add(new Link(from.id, to.id));
+    cutLinks.add(new Link(from.id, to.id));
     if (!oneWay) {
-      cut.add(new Link(to.id, from.id));
+      cutLinks.add(new Link(to.id, from.id));
     }
   }
 
   /** Drops every message of one kind until {@link #heal} is called. */
   void drop(Message.Kind kind) {
-    world.trace.note("all " + kind + " messages are lost");
-    dropped.add(kind);
+    world.trace.recordEvent("all " + kind + " messages are lost");
+    droppedKinds.add(kind);
   }
 
   void heal() {
-    world.trace.note("all links work again");
-    cut.clear();
-    dropped.clear();
+    world.trace.recordEvent("all links work again");
+    cutLinks.clear();
+    droppedKinds.clear();
   }
 
   /**
    * Permanently ends all network faults: no more messages are lost or duplicated, and all links are
    * restored.
    */
-  void calm() {
-    calm = true;
-    cut.clear();
-    dropped.clear();
+  void endFaults() {
+    faultsEnded = true;
+    cutLinks.clear();
+    droppedKinds.clear();
   }
 
   boolean isCut(long from, long to) {
-    return cut.contains(new Link(from, to)) || cut.contains(new Link(to, from));
+    return cutLinks.contains(new Link(from, to)) || cutLinks.contains(new Link(to, from));
   }
 }

@@ -3,8 +3,8 @@ package io.mooring.sim.cluster;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
-import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.internalpb.CompareRequest;
+import io.mooring.api.internalpb.CompareResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
@@ -78,10 +78,10 @@ final class SimulatedPeers implements Peers, LeaderClient {
   }
 
   @Override
-  public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
+  public Future<Boolean> receive(Loop caller, Message.InstallSnapshot snapshot) {
     return incarnation
         .raft
-        .received(caller, snapshot)
+        .receive(caller, snapshot)
         .onSuccess(
             installed -> {
               if (installed) {
@@ -91,7 +91,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
   }
 
   @Override
-  public Future<CompareAnswer> compare(long to, CompareRequest request, long timeoutNs) {
+  public Future<CompareResponse> compare(long to, CompareRequest request, long timeoutNs) {
     CompareRequest withGreeting = request.toBuilder().setGreeting(member.greeting()).build();
     return world.network.call(
         member,
@@ -190,16 +190,17 @@ final class SimulatedPeers implements Peers, LeaderClient {
     public Future<Outgoing> open(Loop caller) {
       Future<Outgoing> opened = source.open(caller);
       if (incarnation.replica.comparison().hasMismatch()) {
-        ReferenceStore.that(opened.failed(), member + " sends a Raft snapshot despite a state hash mismatch");
+        ReferenceStore.that(
+            opened.failed(), member + " sends a Raft snapshot despite a state hash mismatch");
         world.count("snapshot refused in a dispute");
-        world.corruption.needsSnapshot(to);
+        world.corruption.onSnapshotNeeded(to);
       }
       return opened;
     }
 
     @Override
-    public void rejected() {
-      source.rejected();
+    public void onRejected() {
+      source.onRejected();
     }
   }
 

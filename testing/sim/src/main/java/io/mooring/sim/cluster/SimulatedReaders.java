@@ -11,7 +11,7 @@ final class SimulatedReaders implements ReaderPool.Reporting {
 
   private final Loop loop;
   private final RandomGenerator random;
-  private BiConsumer<MvccEngine, Throwable> failures = (engine, cause) -> {};
+  private BiConsumer<MvccEngine, Throwable> failureHandler = (engine, cause) -> {};
 
   SimulatedReaders(Loop loop, RandomGenerator random) {
     this.loop = loop;
@@ -29,11 +29,11 @@ final class SimulatedReaders implements ReaderPool.Reporting {
 
   @Override
   public void reportFailuresTo(BiConsumer<MvccEngine, Throwable> receiver) {
-    failures = receiver;
+    failureHandler = receiver;
   }
 
   @Override
   public void reportFailure(MvccEngine engine, Throwable cause) {
-    failures.accept(engine, cause);
+    failureHandler.accept(engine, cause);
   }
 }

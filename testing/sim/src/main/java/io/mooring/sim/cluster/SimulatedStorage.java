@@ -25,7 +25,7 @@ record SimulatedStorage(
 
   @Override
   public @Nullable Configuration joining() {
-    return incarnation.member.joining;
+    return incarnation.member.joinConfiguration;
   }
 
   @Override
@@ -51,13 +51,13 @@ record SimulatedStorage(
 
   @Override
   public boolean isInherited() {
-    return incarnation.member.engines.isInherited();
+    return incarnation.member.engines.hasUnconfirmedSnapshot();
   }
 
   @Override
   public void confirm(long index) {
     incarnation.world.count("state confirmed");
-    incarnation.world.corruption.confirmed(incarnation.member.id);
+    incarnation.world.corruption.onConfirmed(incarnation.member.id);
     incarnation.member.engines.confirm(index);
   }
 

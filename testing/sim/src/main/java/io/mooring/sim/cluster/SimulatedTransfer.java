@@ -18,7 +18,7 @@ final class SimulatedTransfer {
   static final long REPAIR_TERM = 0;
 
   private static final int MAX_RESUMES = 5;
-  private static final long RESUME_NS = 500 * Settings.MS;
+  private static final long RESUME_DELAY_NS = 500 * Settings.MS;
 
   private final SimulatedNetwork network;
   private final Incarnation from;
@@ -55,20 +55,20 @@ final class SimulatedTransfer {
         () -> source.open(from.peerLoop).onSuccess(this::connect).onFailure(cause -> finish()));
   }
 
-  private void connect(SnapshotSource.Outgoing state) {
+  private void connect(SnapshotSource.Outgoing snapshot) {
     SimulatedMember receiver = network.world().member(toId);
     Receiver destination = receiver == null ? null : receiver.receiver(term);
     if (ended || destination == null) {
-      state.close();
+      snapshot.close();
       finish();
       return;
     }
-    outgoing = state;
+    outgoing = snapshot;
     to = destination;
     Message.InstallSnapshot message =
-        new Message.InstallSnapshot(from.member.id, toId, term, state.metadata());
+        new Message.InstallSnapshot(from.member.id, toId, term, snapshot.metadata());
     SnapshotSink.Header header =
-        new SnapshotSink.Header(message, state.minBytes(), id, window.rewind());
+        new SnapshotSink.Header(message, snapshot.minBytes(), id, window.rewind());
     toReceiver(destination, () -> arrive(destination, header));
   }
 
@@ -97,9 +97,9 @@ final class SimulatedTransfer {
   }
 
   private void sendNextChunk() {
-    SnapshotSource.Outgoing state = outgoing;
+    SnapshotSource.Outgoing snapshot = outgoing;
     Receiver destination = to;
-    if (ended || state == null || destination == null) {
+    if (ended || snapshot == null || destination == null) {
       return;
     }
     byte[] unsent = window.poll();
@@ -108,7 +108,7 @@ final class SimulatedTransfer {
       toReceiver(destination, () -> receiveChunk(destination, sent));
       return;
     }
-    state
+    snapshot
         .next()
         .onFailure(cause -> finish())
         .onSuccess(
@@ -123,7 +123,7 @@ final class SimulatedTransfer {
   }
 
   private byte[] corrupt(byte[] chunk) {
-    network.world().fault("damaged chunk");
+    network.world().countFault("damaged chunk");
     byte[] corrupt = chunk.clone();
     corrupt[corrupt.length / 2] ^= 4;
     return corrupt;
@@ -134,10 +134,10 @@ final class SimulatedTransfer {
     if (ended || sink == null) {
       return;
     }
-    sink.chunk(chunk)
+    sink.loadChunk(chunk)
         .onFailure(
             cause -> {
-              source.rejected();
+              source.onRejected();
               finish();
             })
         .onSuccess(
@@ -157,12 +157,12 @@ final class SimulatedTransfer {
                         });
               } else {
                 loadedChunks++;
-                toSender(this::acknowledged);
+                toSender(this::onAcknowledged);
               }
             });
   }
 
-  private void acknowledged() {
+  private void onAcknowledged() {
     window.acknowledge(loadedChunks);
     sendNextChunk();
   }
@@ -172,15 +172,15 @@ final class SimulatedTransfer {
    * third and fifth break.
    */
   void onConnectionBroken() {
-    SnapshotSource.Outgoing state = outgoing;
-    if (ended || state == null || !window.isResumable() || ++resumes > MAX_RESUMES) {
+    SnapshotSource.Outgoing snapshot = outgoing;
+    if (ended || snapshot == null || !window.isResumable() || ++resumes > MAX_RESUMES) {
       finish();
       return;
     }
     if (resumes % 2 == 1) {
       suspendReceiver();
     }
-    from.peerLoop.timer(RESUME_NS, () -> connect(state));
+    from.peerLoop.timer(RESUME_DELAY_NS, () -> connect(snapshot));
   }
 
   boolean isResumable() {
@@ -213,7 +213,7 @@ final class SimulatedTransfer {
     if (!ended) {
       cancel();
       if (term != REPAIR_TERM) {
-        from.peerLoop.execute(() -> from.raft.snapshotSent(toId));
+        from.peerLoop.execute(() -> from.raft.reportSnapshotSent(toId));
       }
     }
   }
@@ -225,9 +225,9 @@ final class SimulatedTransfer {
     }
     ended = true;
     network.onTransferEnded(this);
-    SnapshotSource.Outgoing state = outgoing;
-    if (state != null) {
-      state.close();
+    SnapshotSource.Outgoing snapshot = outgoing;
+    if (snapshot != null) {
+      snapshot.close();
     }
     suspendReceiver();
   }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Simulation {
 
-  private static final int INTERRUPTED = 130;
+  private static final int INTERRUPTED_EXIT_CODE = 130;
 
   private final PrintStream out;
   private final long lengthSeconds;
@@ -82,7 +82,7 @@ public final class Simulation {
         SimulationRun.Result result =
             SimulationRun.runSeed(
                 seed, lengthSeconds * Settings.SECOND, engine, directory, () -> interrupted);
-        out.println(line(seed, result));
+        out.println(summaryLine(seed, result));
         simulatedNs += result.simulatedNs();
         done++;
       }
@@ -100,11 +100,11 @@ public final class Simulation {
         done,
         simulatedNs / 60e9,
         (System.nanoTime() - beganNs) / 60e9);
-    return interrupted ? INTERRUPTED : 0;
+    return interrupted ? INTERRUPTED_EXIT_CODE : 0;
   }
 
   /** Returns the summary line for a run that passed. */
-  private static String line(long seed, SimulationRun.Result result) {
+  private static String summaryLine(long seed, SimulationRun.Result result) {
     Report report = result.report();
     String faults =
         result.faults().entrySet().stream()

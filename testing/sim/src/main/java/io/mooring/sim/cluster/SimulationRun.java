@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulationRun {
 
   /** Time limit for each step of the recovery after the faults have ended. */
-  private static final long CONVERGE_NS = 60 * Settings.SECOND;
+  private static final long CONVERGENCE_TIMEOUT_NS = 60 * Settings.SECOND;
 
   /** How long clients continue after the faults have ended. */
   static final long FAULT_FREE_WORKLOAD_NS = 5 * Settings.SECOND;
@@ -194,7 +194,7 @@ final class SimulationRun {
     world.clients.forEach(KvClient::stop);
     awaitQuiescence();
     if (world.reference.noSpace()
-        && world.reference.hasHistoryToDrop()
+        && world.reference.hasCompactableHistory()
         && world.settings.switches().compactionBySpace()) {
       world.count("alarm outlasts history");
     }
@@ -208,7 +208,7 @@ final class SimulationRun {
     }
     // Time does not advance between this wait and the history check, which reports a watcher that
     // still lags as a P11 violation.
-    world.runUntil(CONVERGE_NS, this::watchersCaughtUp);
+    world.runUntil(CONVERGENCE_TIMEOUT_NS, this::watchersCaughtUp);
     for (SimulatedMember member : world.members()) {
       Incarnation incarnation = incarnationOf(member);
       world.reference.checkContent(member.id, incarnation.apply.view());
@@ -224,11 +224,11 @@ final class SimulationRun {
    * one of them may grant a lease.
    */
   private void awaitQuiescence() {
-    world.await("every call ends", CONVERGE_NS, world.transport::isIdle);
-    world.await("members come and go", CONVERGE_NS, world.operator::isReconciled);
-    world.await("leases end", CONVERGE_NS, world.leases::allGone);
-    world.await("NOSPACE ends", CONVERGE_NS, this::isWritableOrFull);
-    world.await("members agree", CONVERGE_NS, this::hasConverged);
+    world.await("every call ends", CONVERGENCE_TIMEOUT_NS, world.transport::isIdle);
+    world.await("members come and go", CONVERGENCE_TIMEOUT_NS, world.operator::isReconciled);
+    world.await("leases end", CONVERGENCE_TIMEOUT_NS, world.leases::allEnded);
+    world.await("NOSPACE ends", CONVERGENCE_TIMEOUT_NS, this::isWritableOrFull);
+    world.await("members agree", CONVERGENCE_TIMEOUT_NS, this::hasConverged);
   }
 
   /**
@@ -243,7 +243,7 @@ final class SimulationRun {
     }
     boolean canShrink =
         switches.compactionBySpace()
-            && world.reference.hasHistoryToDrop()
+            && world.reference.hasCompactableHistory()
             && world.reference.liveBytes() < switches.quotaBytes() / 2;
     return switches.quotaBytes() > 0 && !canShrink;
   }
@@ -281,11 +281,11 @@ final class SimulationRun {
     Report report = HistoryChecker.check(history, log, List.of(), List.of());
     world.watchers.forEach(watcher -> watcher.check(log, report));
     checkAppendsAreAtomic(log, report);
-    report.checked("ended leases", world.leases.checkEndedLeases());
-    report.checked("hashes compared", world.reference.hashesCompared());
-    report.checked("outcomes compared", world.reference.outcomesCompared());
-    report.checked("recoveries", world.invariants.recoveries());
-    report.checked("terms", world.invariants.terms());
+    report.addChecked("ended leases", world.leases.checkEndedLeases());
+    report.addChecked("hashes compared", world.reference.hashesCompared());
+    report.addChecked("outcomes compared", world.reference.outcomesCompared());
+    report.addChecked("recoveries", world.invariants.recoveries());
+    report.addChecked("terms", world.invariants.termCount());
     that(report.problems().isEmpty(), String.join("\n", report.problems()));
     checkReport = report;
   }
@@ -331,7 +331,7 @@ final class SimulationRun {
     }
     world.await(
         "members serve again",
-        CONVERGE_NS,
+        CONVERGENCE_TIMEOUT_NS,
         () ->
             world.members().stream()
                 .map(SimulatedMember::incarnation)

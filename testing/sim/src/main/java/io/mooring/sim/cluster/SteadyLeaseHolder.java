@@ -15,7 +15,7 @@ import java.util.List;
 final class SteadyLeaseHolder {
 
   private static final int TTL_SECONDS = 2;
-  private static final long RENEWAL_NS = 400 * Settings.MS;
+  private static final long RENEWAL_INTERVAL_NS = 400 * Settings.MS;
 
   private final World world;
   private final List<GrantedLease> leases = new ArrayList<>();
@@ -34,7 +34,7 @@ final class SteadyLeaseHolder {
       world.leases.grant(TTL_SECONDS, leases::add);
     }
     leases.forEach(lease -> world.members().forEach(lease::renew));
-    world.transport.loop.timer(RENEWAL_NS, this::start);
+    world.transport.loop.timer(RENEWAL_INTERVAL_NS, this::start);
   }
 
   /** Lets the leases expire. */
@@ -47,11 +47,11 @@ final class SteadyLeaseHolder {
    * the last fault has succeeded.
    */
   private boolean hasEnded(GrantedLease lease) {
-    boolean unexplained = lease.lastRenewedNs() > world.injector.faultFreeSinceNs();
-    if (unexplained) {
+    boolean renewedAfterFaults = lease.lastRenewedNs() > world.injector.faultFreeSinceNs();
+    if (renewedAfterFaults) {
       world.count("lease renewed without faults");
-      that(lease.goneNs() == null, "P18 lease " + lease.id + " has ended although it is renewed");
+      that(lease.endedNs() == null, "P18 lease " + lease.id + " has ended although it is renewed");
     }
-    return lease.goneNs() != null;
+    return lease.endedNs() != null;
   }
 }

@@ -19,7 +19,7 @@ final class Trace {
   private static final int KEPT_EVENTS = 150;
   private static final int KEPT_RESPONSES = 100;
   private static final int KEPT_DETAILS = 100;
-  private static final int MAX_LENGTH = 300;
+  private static final int MAX_LINE_LENGTH = 300;
   private static final long PRIME = 0x9E3779B97F4A7C15L;
 
   private final LongSupplier clock;
@@ -33,7 +33,7 @@ final class Trace {
     @Override
     public String toString() {
       String line = String.format(Locale.ROOT, "%12.3f ms  %s", nowNs / 1e6, text.get());
-      return line.length() > MAX_LENGTH ? line.substring(0, MAX_LENGTH) + " ..." : line;
+      return line.length() > MAX_LINE_LENGTH ? line.substring(0, MAX_LINE_LENGTH) + " ..." : line;
     }
   }
 
@@ -49,29 +49,30 @@ final class Trace {
   /**
    * Records an event.
    *
-   * @param what a constant format string with one {@code %d} per number
+   * @param format a constant format string with one {@code %d} per number
    */
-  void note(String what, long... numbers) {
-    add(tail, KEPT_EVENTS, () -> text(what, numbers), what, numbers);
+  void recordEvent(String format, long... numbers) {
+    add(tail, KEPT_EVENTS, () -> text(format, numbers), format, numbers);
   }
 
   /** Records a response to a client. Its text is built only if it is printed. */
-  void recordResponse(Supplier<String> text, String what, long... numbers) {
-    add(responses, KEPT_RESPONSES, text, what, numbers);
+  void recordResponse(Supplier<String> text, String format, long... numbers) {
+    add(responses, KEPT_RESPONSES, text, format, numbers);
   }
 
   /** Records a frequent event. */
-  void detail(String what, long... numbers) {
-    add(details, KEPT_DETAILS, () -> text(what, numbers), what, numbers);
+  void recordDetail(String format, long... numbers) {
+    add(details, KEPT_DETAILS, () -> text(format, numbers), format, numbers);
   }
 
-  private void add(Deque<Event> to, int kept, Supplier<String> text, String what, long... numbers) {
+  private void add(
+      Deque<Event> to, int capacity, Supplier<String> text, String format, long... numbers) {
     long nowNs = clock.getAsLong();
-    hash = mix(mix(hash, nowNs), what.hashCode());
+    hash = mix(mix(hash, nowNs), format.hashCode());
     for (long number : numbers) {
       hash = mix(hash, number);
     }
-    if (to.size() == kept) {
+    if (to.size() == capacity) {
       to.removeFirst();
     }
     to.addLast(new Event(events++, nowNs, text));
@@ -95,12 +96,12 @@ final class Trace {
         .collect(Collectors.joining("\n"));
   }
 
-  private static String text(String what, long... numbers) {
+  private static String text(String format, long... numbers) {
     Object[] boxed = new Object[numbers.length];
     for (int i = 0; i < numbers.length; i++) {
       boxed[i] = numbers[i];
     }
-    return String.format(Locale.ROOT, what, boxed);
+    return String.format(Locale.ROOT, format, boxed);
   }
 
   private static long mix(long hash, long value) {

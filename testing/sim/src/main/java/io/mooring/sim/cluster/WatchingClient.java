@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WatchingClient {
 
-  private static final int CAPACITY = 3;
+  private static final int MAX_QUEUED_RESPONSES = 3;
 
   /** No run reaches this revision, so a watcher that starts there must never get an event. */
   private static final long FAR_REVISION = 1L << 40;
@@ -38,7 +38,7 @@ final class WatchingClient {
   private final SplittableRandom random;
   private final List<RecordedWatch> endedRecordings = new ArrayList<>();
   private final List<Long> endedRecordingRevisions = new ArrayList<>();
-  private final PreviousValues previous = new PreviousValues();
+  private final PreviousValues previousValues = new PreviousValues();
   private RecordedWatch recording;
   private long lastRevision;
   private @Nullable Stream stream;
@@ -87,7 +87,7 @@ final class WatchingClient {
       stream = newStream;
       incarnation.clientLoop.execute(newStream::open);
     } else if (currentStream != null && random.nextBoolean()) {
-      currentStream.askForProgress();
+      currentStream.requestProgress();
     }
   }
 
@@ -128,7 +128,7 @@ final class WatchingClient {
     if (response.getCreated()) {
       return;
     }
-    response.getEventsList().forEach(previous::record);
+    response.getEventsList().forEach(previousValues::record);
     List<Change> changes = response.getEventsList().stream().map(Change::of).toList();
     recording
         .responses()
@@ -136,7 +136,8 @@ final class WatchingClient {
             new RecordedWatch.Response(world.nowNs(), response.getHeader().getRevision(), changes));
     if (!changes.isEmpty()) {
       lastRevision = changes.get(changes.size() - 1).revision();
-      world.trace.detail("a watcher got revision %d, %d changes", lastRevision, changes.size());
+      world.trace.recordDetail(
+          "a watcher got revision %d, %d changes", lastRevision, changes.size());
     }
   }
 
@@ -160,8 +161,8 @@ final class WatchingClient {
       WatchCheck.check(endedRecordings.get(i), log, endedRecordingRevisions.get(i), report);
     }
     WatchCheck.check(recording, log, log.lastRevision(), report);
-    previous.check(log, report);
-    report.checked("compacted followers", compactions);
+    previousValues.check(log, report);
+    report.addChecked("compacted followers", compactions);
   }
 
   /** One watch stream. It runs on its member's client loop and buffers a few responses. */
@@ -170,7 +171,7 @@ final class WatchingClient {
     private final ArrayDeque<WatchResponse> queued = new ArrayDeque<>();
     private @Nullable WatchSession session;
     private boolean wasFull;
-    private boolean taking;
+    private boolean takeScheduled;
     private boolean closed;
 
     Stream(Incarnation incarnation) {
@@ -195,7 +196,7 @@ final class WatchingClient {
       opened.create(
           new WatchSpec(
               0,
-              KeyRange.of(key, KeySpace.endOf(prefix)),
+              KeyRange.of(key, KeySpace.prefixEnd(prefix)),
               startRevision,
               false,
               false,
@@ -204,7 +205,7 @@ final class WatchingClient {
               false));
     }
 
-    void askForProgress() {
+    void requestProgress() {
       incarnation.clientLoop.execute(
           () -> {
             if (session != null && !closed) {
@@ -221,8 +222,8 @@ final class WatchingClient {
     }
 
     @Override
-    public boolean full() {
-      boolean full = queued.size() >= CAPACITY;
+    public boolean isFull() {
+      boolean full = queued.size() >= MAX_QUEUED_RESPONSES;
       wasFull |= full;
       return full;
     }
@@ -238,15 +239,15 @@ final class WatchingClient {
     }
 
     private void takeLater() {
-      if (!taking) {
-        taking = true;
-        long slowNs = random.nextInt(30) == 0 ? Settings.SECOND : 5 * Settings.MS;
-        incarnation.clientLoop.timer(1 + random.nextLong(slowNs), this::take);
+      if (!takeScheduled) {
+        takeScheduled = true;
+        long maxDelayNs = random.nextInt(30) == 0 ? Settings.SECOND : 5 * Settings.MS;
+        incarnation.clientLoop.timer(1 + random.nextLong(maxDelayNs), this::take);
       }
     }
 
     private void take() {
-      taking = false;
+      takeScheduled = false;
       WatchResponse response = queued.poll();
       if (response == null) {
         return;

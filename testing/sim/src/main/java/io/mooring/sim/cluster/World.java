@@ -63,7 +63,7 @@ final class World implements AutoCloseable {
   private final List<SimulatedMember> exiting = new ArrayList<>();
 
   private int directoryCount;
-  private @Nullable AssertionError fault;
+  private @Nullable AssertionError failure;
 
   /**
    * Creates a cluster whose members have not started yet.
@@ -141,7 +141,7 @@ final class World implements AutoCloseable {
   }
 
   /** Counts a fault for the run's report. */
-  void fault(String kind) {
+  void countFault(String kind) {
     count(kind);
     faults.merge(kind, 1, Integer::sum);
   }
@@ -163,7 +163,10 @@ final class World implements AutoCloseable {
   SimulatedMember copy(SimulatedMember original) {
     SimulatedMember copy =
         new SimulatedMember(
-            this, original.id, root.resolve("copy-" + directoryCount++), original.joining);
+            this,
+            original.id,
+            root.resolve("copy-" + directoryCount++),
+            original.joinConfiguration);
     copy.bootstrapCommand = original.bootstrapCommand;
     copy.disk = original.disk.crash();
     copy.engines.copyFrom(original.engines);
@@ -222,7 +225,7 @@ final class World implements AutoCloseable {
       if (e instanceof LogException diskFailure && !diskFailure.isCorruption()) {
         onLogFailure(diskFailure);
       } else {
-        fatal(member, "its start", e);
+        onFatalError(member, "its start", e);
         member.crash(false);
         exiting.removeIf(member::equals);
       }
@@ -240,7 +243,7 @@ final class World implements AutoCloseable {
 
   void crash(SimulatedMember member, boolean powerLoss) {
     if (member.isUp()) {
-      fault(powerLoss ? "power loss" : "kill");
+      countFault(powerLoss ? "power loss" : "kill");
       member.crash(powerLoss);
     }
   }
@@ -249,7 +252,7 @@ final class World implements AutoCloseable {
 
   void onCommitted(Incarnation incarnation, Entry entry) {
     if (reference.checkAndApply(entry)) {
-      trace.detail(
+      trace.recordDetail(
           "member %d commits %d of term %d", incarnation.member.id, entry.index(), entry.term());
       corruption.checkAlarmHasCause();
     }
@@ -260,11 +263,11 @@ final class World implements AutoCloseable {
    * Handles a fatal error. A corrupt member exits, and gets a corruption marker if the cause proves
    * the corruption. Any other fatal error fails the run.
    */
-  void fatal(SimulatedMember member, String where, Throwable cause) {
+  void onFatalError(SimulatedMember member, String where, Throwable cause) {
     Corruption proven = Corruption.provenBy(cause);
     Incarnation incarnation = member.incarnation();
     if (proven != null && CorruptionInvariants.isGenuine(member, proven)) {
-      trace.note("member %d is marked " + proven.kind() + " in " + where, member.id);
+      trace.recordEvent("member %d is marked " + proven.kind() + " in " + where, member.id);
       count("marked " + proven.kind());
       member.corruptionMarker = proven;
       exiting.add(member);
@@ -272,9 +275,9 @@ final class World implements AutoCloseable {
       count("defect without a proof");
       member.verificationDue = true;
       exiting.add(member);
-    } else if (fault == null) {
+    } else if (failure == null) {
       String what = proven == null ? " ended in " : " is wrongly called damaged in ";
-      fault = new AssertionError(member + what + where + ": " + cause, cause);
+      failure = new AssertionError(member + what + where + ": " + cause, cause);
     }
   }
 
@@ -287,8 +290,8 @@ final class World implements AutoCloseable {
       try {
         listener.handle(value);
       } catch (RuntimeException | AssertionError thrown) {
-        if (fault == null) {
-          fault = thrown instanceof AssertionError broken ? broken : new AssertionError(thrown);
+        if (failure == null) {
+          failure = thrown instanceof AssertionError broken ? broken : new AssertionError(thrown);
         }
       }
     };
@@ -335,15 +338,15 @@ final class World implements AutoCloseable {
     exiting.forEach(member -> member.crash(false));
     exiting.clear();
     invariants.checkAfterStep();
-    if (fault != null) {
-      throw fault;
+    if (failure != null) {
+      throw failure;
     }
   }
 
   private void onDiskCrash() {
     for (SimulatedMember member : members()) {
       if (member.disk.calls() >= member.disk.crashAtCall) {
-        fault("crash in a file call");
+        countFault("crash in a file call");
         crash(member, random.nextInt(3) > 0);
       }
     }
@@ -358,14 +361,14 @@ final class World implements AutoCloseable {
     // Include the members that have not noticed the failure yet.
     for (SimulatedMember member : memberList) {
       if (member.disk.syncs() >= member.disk.failAtSync) {
-        fault("sync failed");
+        countFault("sync failed");
         crash(member, true);
         wasInjected = true;
       }
     }
     for (SimulatedMember member : memberList) {
       if (member.diskFull && member.disk.rejectedWrites > 0) {
-        fault("stopped by a full disk");
+        countFault("stopped by a full disk");
         crash(member, false);
         wasInjected = true;
       }

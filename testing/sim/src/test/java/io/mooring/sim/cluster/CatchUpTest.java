@@ -38,7 +38,7 @@ class CatchUpTest {
             .with(Settings::syncNs, Settings.SECOND / 2)
             .build();
     world = new World(1, root, new SplittableRandom(1), settings);
-    world.network.calm(); // no snapshot fails by chance
+    world.network.endFaults(); // no snapshot fails by chance
     world.members().forEach(world::start);
     world.await("a leader", 10 * Settings.SECOND, () -> world.leader() != null);
   }

@@ -30,7 +30,7 @@ public final class CorruptionRun {
   private static final long TICK_NS = 200 * Settings.MS;
 
   /** Enough filler entries to reach a state hash checkpoint about every three seconds. */
-  private static final int FILLERS_PER_TICK = StateHash.CHECKPOINT_ENTRIES / 16;
+  private static final int FILLERS_PER_TICK = StateHash.CHECKPOINT_INTERVAL_ENTRIES / 16;
 
   private final World world;
   private final SplittableRandom random;
@@ -151,8 +151,8 @@ public final class CorruptionRun {
         incarnation.flaw = Flaw.LOST_DATA;
       }
     }
-    world.trace.note(what + " at member %d", member.id);
-    world.fault(what);
+    world.trace.recordEvent(what + " at member %d", member.id);
+    world.countFault(what);
     world.count("damage of " + role);
   }
 
@@ -194,7 +194,7 @@ public final class CorruptionRun {
    * always lags would never get a vote.
    */
   private boolean allKeepUp() {
-    long leastIndex = world.reference.last().index() - StateHash.CHECKPOINT_ENTRIES;
+    long leastIndex = world.reference.last().index() - StateHash.CHECKPOINT_INTERVAL_ENTRIES;
     return world.members().stream()
         .map(SimulatedMember::incarnation)
         .allMatch(
@@ -217,7 +217,7 @@ public final class CorruptionRun {
     CheckState.Builder wrong =
         CheckState.newBuilder()
             .setConstruction(StateHash.HASH_VERSION)
-            .setIndex(StateHash.CHECKPOINT_ENTRIES);
+            .setIndex(StateHash.CHECKPOINT_INTERVAL_ENTRIES);
     for (int i = 0; i < FILLERS_PER_TICK; i++) {
       propose(Command.newBuilder().setCheckState(wrong));
     }

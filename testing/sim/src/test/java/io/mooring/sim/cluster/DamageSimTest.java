@@ -118,7 +118,7 @@ class DamageSimTest {
     Settings settings =
         ConfigBuilder.from(Settings.withoutFaults()).with(Settings::segmentBytes, 16_384).build();
     World world = new World(1, root, new SplittableRandom(1), settings);
-    world.network.calm();
+    world.network.endFaults();
     world.members().forEach(world::start);
     world.await("a leader", 10 * Settings.SECOND, () -> world.leader() != null);
     world.clients.get(0).start();

@@ -251,7 +251,7 @@ public final class MembershipRun {
         }
       }
       case 3 -> {
-        world.fault("partition");
+        world.countFault("partition");
         network.partition(machines().stream().filter(server -> random.nextBoolean()).toList());
         invariants.partitioned();
         loop.timer(random.nextLong(8 * SECOND), () -> network.partition(List.of()));
@@ -290,7 +290,7 @@ public final class MembershipRun {
   private void slowDown(SimulatedServer victim) {
     SimulatedServer.Running process = victim.process();
     if (process != null) {
-      world.fault("slow server");
+      world.countFault("slow server");
       process
           .incarnation()
           .pause(process.incarnation().applyLoop, random.nextLong(2 * SECOND, 10 * SECOND));
@@ -306,7 +306,7 @@ public final class MembershipRun {
     // those joins for a disaster.
     if (!hasStalled && !hasDisasters && world.nowNs() > FAULTS_NS * 3 / 4) {
       hasStalled = true;
-      world.fault("learner stalled");
+      world.countFault("learner stalled");
       learner.crash(true);
       keepDown(learner, STALL_NS);
     }
@@ -317,7 +317,7 @@ public final class MembershipRun {
   /** Starts an empty clone of a server. The name still resolves to the original. */
   private void startEmptyCopy(SimulatedServer original) {
     if (flags.state() != State.NEW && original.disk.hasData && emptyCopies.size() < 2) {
-      world.fault("empty copy started");
+      world.countFault("empty copy started");
       emptyCopies.add(
           new SimulatedServer(world, flags, network, invariants, ++machineCount, original.number));
     }
@@ -342,7 +342,7 @@ public final class MembershipRun {
     SimulatedMember member = original.disk.member;
     for (Disk image : fullCopies) {
       if (member != null && image.member != null && image.member.id == member.id) {
-        world.fault("full copy started");
+        world.countFault("full copy started");
         machineCount++;
         SimulatedServer clone =
             new SimulatedServer(world, flags, network, invariants, machineCount, machineCount);
@@ -373,7 +373,7 @@ public final class MembershipRun {
    * force-new-cluster}, so the operator also removes that flag.
    */
   void loseDisk(SimulatedServer victim) {
-    world.trace.note("server %s loses its disk", victim.number);
+    world.trace.recordEvent("server %s loses its disk", victim.number);
     invariants.diskLost(victim.memberId());
     Disk former = lostDisks.put(victim, victim.swapDisk(victim.emptyDisk()));
     if (former != null) {
@@ -390,7 +390,7 @@ public final class MembershipRun {
         : !keepsMajorityWithout(List.of(victim))) {
       return;
     }
-    world.fault("disk emptied");
+    world.countFault("disk emptied");
     loseDisk(victim);
     if (random.nextBoolean()) { // a power failure, after which the emptied member starts first
       for (SimulatedServer server : servers) {
@@ -423,7 +423,7 @@ public final class MembershipRun {
                 server ->
                     ofFounders ? flags.founders().containsKey(server.name) : random.nextBoolean())
             .toList();
-    world.fault(ofFounders ? "all founders lost" : "disks lost");
+    world.countFault(ofFounders ? "all founders lost" : "disks lost");
     if (ofFounders) {
       // The emptied initial members must learn of the cluster from the survivors alone, but a clone
       // would also tell them.
@@ -461,7 +461,8 @@ public final class MembershipRun {
       }
     }
     long last = world.reference.last().index();
-    List<List<Long>> tables = new ArrayList<>(world.reference.voters(Math.min(oldest, last), last));
+    List<List<Long>> tables =
+        new ArrayList<>(world.reference.voterSets(Math.min(oldest, last), last));
     tables.add(world.reference.members().list().stream().map(member -> member.getID()).toList());
     for (List<Long> ids : tables) {
       long lost = ids.stream().filter(id -> isLost(id, victims)).count();

@@ -42,7 +42,7 @@ final class Runbook {
     run.servers
         .get(0)
         .init()
-        .onSuccess(answer -> world.count(answer.hasRefusal() ? "init refused" : "init answered"));
+        .onSuccess(answer -> world.count(answer.hasRejection() ? "init refused" : "init answered"));
     start();
   }
 
@@ -86,7 +86,7 @@ final class Runbook {
         startEmpty(server);
       }
     }
-    world.trace.note("server %d is recovered", chosen.number);
+    world.trace.recordEvent("server %d is recovered", chosen.number);
     world.count(
         run.flags.founders().containsKey(chosen.name) ? "founder recovered" : "newcomer recovered");
     if (chosen.forceFlag || random.nextBoolean()) {

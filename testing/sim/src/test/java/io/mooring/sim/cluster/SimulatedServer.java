@@ -7,10 +7,10 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.FoundCluster;
-import io.mooring.api.internalpb.InitAnswer;
 import io.mooring.api.internalpb.InitRequest;
-import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.InitResponse;
 import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.JoinResponse;
 import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.log.SegmentLog;
@@ -249,7 +249,7 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
       resetToEmptyDisk();
       return;
     }
-    world.trace.note("server %d takes place %d", number, place.memberId());
+    world.trace.recordEvent("server %d takes place %d", number, place.memberId());
     if (!invariants.checkClusterChoice(this, place)) {
       resetToEmptyDisk();
       return;
@@ -351,7 +351,7 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
 
   private Future<ClusterDescription> probe(
       Incarnation incarnation, String to, long newcomerId, long timeoutNs) {
-    DescribeCluster request = DescribeCluster.newBuilder().setNewcomerId(newcomerId).build();
+    DescribeCluster request = DescribeCluster.newBuilder().setJoiningMemberId(newcomerId).build();
     return network.call(this, incarnation.peerLoop, to, timeoutNs, other -> other.answer(request));
   }
 
@@ -374,7 +374,7 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
     }
   }
 
-  private Future<JoinAnswer> askForPromotion(Incarnation incarnation, long leaderId) {
+  private Future<JoinResponse> askForPromotion(Incarnation incarnation, long leaderId) {
     invariants.checkPromotionRequest(this);
     disk.joining = false;
     SimulatedServer leader = network.serverOf(leaderId);
@@ -398,7 +398,7 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
   }
 
   @Override
-  public Future<JoinAnswer> join(String to, JoinRequest request, long timeoutNs) {
+  public Future<JoinResponse> join(String to, JoinRequest request, long timeoutNs) {
     return network.call(
         this,
         Objects.requireNonNull(search).loop,
@@ -410,7 +410,7 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
   // Requests and events from other servers.
 
   /** Handles a {@code mooring init} request. */
-  Future<InitAnswer> init() {
+  Future<InitResponse> init() {
     InitRequest request =
         InitRequest.newBuilder().setTokenDigest(JoiningMember.tokenDigest(TOKEN)).build();
     return search == null ? Future.failedFuture("not waiting") : search.search.init(request, false);
@@ -427,15 +427,15 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
             .setClusterId(disk.clusterId)
             .setAppliedIndex(view.appliedIndex())
             .addAllMembers(view.members().list())
-            .setLeads(leads(running.incarnation))
+            .setIsLeader(leads(running.incarnation))
             .build());
   }
 
   private interface LeaderCall {
-    Future<JoinAnswer> serve(JoinService joinService, long deadlineNs);
+    Future<JoinResponse> serve(JoinService joinService, long deadlineNs);
   }
 
-  private Future<JoinAnswer> asLeader(LeaderCall call) {
+  private Future<JoinResponse> asLeader(LeaderCall call) {
     Running running = process();
     if (running == null || !leads(running.incarnation)) {
       return Future.failedFuture("not the leader");
@@ -458,7 +458,7 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
     Running caller = Objects.requireNonNull(other.process());
     Running running = process();
     if (search != null) {
-      search.search.greeted(
+      search.search.onGreeting(
           PeerGreeting.newBuilder()
               .setClusterId(other.disk.clusterId)
               .addPeerUrls(other.url)
@@ -482,19 +482,19 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
   }
 
   @Override
-  public void changed(DirectoryIds ids) {
+  public void onBindingsChanged(DirectoryIds ids) {
     disk.ids = ids;
   }
 
   @Override
-  public void dataLost(long witnessId) {
+  public void onDataLost(long witnessId) {
     that(hasLostItsDisk, "R30 server " + number + " is refused with its own disk");
     world.count("lost disk recognized");
     resetLater();
   }
 
   @Override
-  public void historyMismatch(List<Long> voterIds) {
+  public void onHistoryMismatch(List<Long> voterIds) {
     throw new AssertionError("R30 server " + number + " finds another history at " + voterIds);
   }
 

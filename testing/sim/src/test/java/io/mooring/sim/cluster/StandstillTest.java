@@ -103,7 +103,7 @@ class StandstillTest {
           member,
           (life, context) ->
               renews && life.raft.status().leaderId() == member.id
-                  ? life.leases.renew(context.loop(), new long[] {LEASE})
+                  ? life.leaseExpiry.renew(context.loop(), new long[] {LEASE})
                   : Future.failedFuture(EtcdError.NOT_LEADER.exception()),
           answer -> renewedNs = answer.ok() ? world.nowNs() : renewedNs);
     }
@@ -133,7 +133,7 @@ class StandstillTest {
     world.run(15 * ELECTION_TIMEOUT_NS);
     assertThat(written).as("writes go on").isGreaterThan(before + 200);
     assertThat(leaderNow()).isNotSameAs(old);
-    assertThat(world.reference.leaseGoneNs(LEASE)).as("a lease that is renewed").isNull();
+    assertThat(world.reference.leaseEndedNs(LEASE)).as("a lease that is renewed").isNull();
 
     world.run(5 * ELECTION_TIMEOUT_NS); // the old leader's disk works again
     assertThat(life(old).raft.status().leaderId()).isEqualTo(leaderNow().id);
@@ -143,7 +143,7 @@ class StandstillTest {
     world.await(
         "the lease ends",
         (TTL_SECONDS + 2) * Settings.SECOND,
-        () -> world.reference.leaseGoneNs(LEASE) != null);
+        () -> world.reference.leaseEndedNs(LEASE) != null);
   }
 
   /** The machine is busy for ten times the lease's TTL, as with a delete of millions of keys. */
@@ -162,7 +162,7 @@ class StandstillTest {
       assertThat(world.nowNs() - renewedNs).isLessThan(RENEWAL_NS + 300 * Settings.MS);
     }
     assertThat(leaderNow()).isSameAs(leader);
-    assertThat(world.reference.leaseGoneNs(LEASE)).isNull();
+    assertThat(world.reference.leaseEndedNs(LEASE)).isNull();
   }
 
   @Test
@@ -177,7 +177,7 @@ class StandstillTest {
     boolean[] revoked = {false};
     world.transport.call(
         world.members().get(leader.id == 1 ? 1 : 0),
-        (life, context) -> life.lease.revoke(context, request),
+        (life, context) -> life.leaseService.revoke(context, request),
         LeaseRevokeResponse.parser(),
         answer -> revoked[0] = answer.ok());
     world.await("the revocation", ELECTION_TIMEOUT_NS, () -> revoked[0]);
@@ -192,7 +192,7 @@ class StandstillTest {
   void aLeaderWithASlowDiskStaysLeader() {
     begin(Settings.withoutFaults());
     SimulatedMember leader = leaderNow();
-    life(leader).slowDisk(300 * Settings.MS);
+    life(leader).slowDownDisk(300 * Settings.MS);
     write(leader);
     for (SimulatedMember other : world.members()) {
       write(other);

@@ -17,8 +17,8 @@ enum Mutant {
       "a leader answers reads without asking a quorum whether it still leads",
       "P1|P3|R13",
       "raft.core.ReadIndexQueue",
-      "if (!quorum.reached(",
-      "if (number < 0 && !quorum.reached("),
+      "if (!quorum.isReached(",
+      "if (number < 0 && !quorum.isReached("),
   READ_INDEX_REUSED(
       "an answer to an earlier round of heartbeats confirms a read",
       "R13|P1|P3",
@@ -38,7 +38,7 @@ enum Mutant {
       "confirm(read, readIndex());",
       """
       confirm(read, readIndex());
-      reads.acknowledged(request.from(), reads.beginRound(readIndex(), true));
+      reads.onAcknowledged(request.from(), reads.beginRound(readIndex(), true));
       """),
   READ_BEFORE_FIRST_COMMIT(
       "a new leader answers reads before it has committed an entry of its term",
@@ -101,8 +101,8 @@ enum Mutant {
       "a leader counts its own entries before they are durable",
       "R10",
       "raft.core.Leader",
-      "own.persistedLocally(log.persistedIndex())",
-      "own.persistedLocally(log.lastIndex())"),
+      "own.onPersistedLocally(log.persistedIndex())",
+      "own.onPersistedLocally(log.lastIndex())"),
   COMMIT_OF_OLD_TERM(
       "a leader commits an entry of an older term by counting",
       "R10",
@@ -116,8 +116,8 @@ enum Mutant {
       "a follower acknowledges entries before they are durable",
       "R11",
       "raft.core.Follower",
-      "long durable = Math.min(matchIndex, log.persistedIndex());",
-      "long durable = matchIndex;"),
+      "long durableIndex = Math.min(matchIndex, log.persistedIndex());",
+      "long durableIndex = matchIndex;"),
   HALF_QUORUM(
       "half of an even number of voters decide",
       "R1|R7|R10|R34",
@@ -168,7 +168,7 @@ enum Mutant {
       "R34",
       "raft.core.Leader",
       "&& completesQuorum(member)",
-      "&& raft.quorum().reached(id -> id == raft.memberId() || id == member)"),
+      "&& raft.quorum().isReached(id -> id == raft.memberId() || id == member)"),
   ANNOUNCED_DURING_CHANGE(
       "a leader announces an index while a membership change is pending",
       "R34",
@@ -179,8 +179,8 @@ enum Mutant {
       "a leader announces entries that are not durable on its disk",
       "R34",
       "raft.core.Leader",
-      "return announces ? log.persistedIndex() : 0;",
-      "return announces ? log.lastIndex() : 0;"),
+      "return mayAnnounce ? log.persistedIndex() : 0;",
+      "return mayAnnounce ? log.lastIndex() : 0;"),
   ANNOUNCED_DURING_UPGRADE(
       "a leader announces an index although a member does not accept announcements",
       "R34",
@@ -197,7 +197,7 @@ enum Mutant {
       "a follower commits announced entries that are not durable on its disk",
       "R34",
       "raft.core.Follower",
-      "raft.commit(Math.min(announcedIndex, durable));",
+      "raft.commit(Math.min(announcedIndex, durableIndex));",
       "raft.commit(Math.min(announcedIndex, matchIndex));"),
   ANNOUNCEMENT_COMMITTED_WITHOUT_COMPARING(
       "a follower commits its own entries up to an announced index, although they may not match",
@@ -266,7 +266,7 @@ enum Mutant {
       "a learner's copy of an entry counts for its commit",
       "R10",
       "raft.core.Leader",
-      "raft.quorum().committed(this::matchIndex);",
+      "raft.quorum().committedIndex(this::matchIndex);",
       """
       progress.values().stream().map(Progress::matchIndex)
           .sorted(java.util.Comparator.reverseOrder())
@@ -613,7 +613,7 @@ enum Mutant {
       """
       KnownCluster knownCluster = KnownCluster.getDefaultInstance();
       KnownCluster announced =
-          request.getFoundingDigest().isEmpty() ? request.getKnown() : knownCluster;
+          request.getBootstrapDigest().isEmpty() ? request.getKnown() : knownCluster;
       """),
   FOUNDING_WITHOUT_INIT(
       "members with join found a cluster by themselves",

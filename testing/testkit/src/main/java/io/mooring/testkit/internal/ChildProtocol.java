@@ -34,7 +34,7 @@ final class ChildProtocol {
   /** Represents an {@link IllegalStateException}. */
   static final String FAILED = "failed";
 
-  private static final String MARK = "mooring-testkit: ";
+  private static final String MARKER = "mooring-testkit: ";
 
   private final BufferedReader in;
   private final OutputStream out;
@@ -55,7 +55,7 @@ final class ChildProtocol {
     String line =
         words.stream()
             .map(word -> URLEncoder.encode(word, UTF_8))
-            .collect(Collectors.joining(" ", "\n" + MARK, "\n"));
+            .collect(Collectors.joining(" ", "\n" + MARKER, "\n"));
     out.write(line.getBytes(UTF_8));
     out.flush();
   }
@@ -63,8 +63,8 @@ final class ChildProtocol {
   /** Waits for the next message. Returns null once the other end has closed. */
   @Nullable Iterator<String> receive() throws IOException {
     for (String line = in.readLine(); line != null; line = in.readLine()) {
-      if (line.startsWith(MARK)) {
-        return Arrays.stream(line.substring(MARK.length()).split(" ", -1))
+      if (line.startsWith(MARKER)) {
+        return Arrays.stream(line.substring(MARKER.length()).split(" ", -1))
             .map(word -> URLDecoder.decode(word, UTF_8))
             .iterator();
       } else if (!line.isEmpty()) {

@@ -32,7 +32,7 @@ final class ChildServer implements DriverHost {
 
   private static final int MAX_OUTPUT_CHARS = 16 << 10;
 
-  private final Path errors;
+  private final Path stderrFile;
   private final Process process;
   private final ChildProtocol child;
   private final StringBuilder output = new StringBuilder();
@@ -49,8 +49,8 @@ final class ChildServer implements DriverHost {
     command.add("-Djava.io.tmpdir=" + directory);
     command.addAll(jvmOptions);
     command.addAll(List.of("-cp", kitLocation(), ChildMain.class.getName(), serverJar.toString()));
-    errors = directory.resolve("stderr");
-    ProcessBuilder builder = new ProcessBuilder(command).redirectError(errors.toFile());
+    stderrFile = directory.resolve("stderr");
+    ProcessBuilder builder = new ProcessBuilder(command).redirectError(stderrFile.toFile());
     OPTION_VARIABLES.forEach(builder.environment()::remove);
     try {
       process = builder.start();
@@ -95,7 +95,7 @@ final class ChildServer implements DriverHost {
         return reply;
       }
       int status = process.onExit().join().exitValue();
-      appendOutput(new String(Files.readAllBytes(errors), Charset.defaultCharset()));
+      appendOutput(new String(Files.readAllBytes(stderrFile), Charset.defaultCharset()));
       throw new IllegalStateException(
           "the child JVM exited with status " + status + "\n" + output.toString().strip());
     } catch (IOException e) {

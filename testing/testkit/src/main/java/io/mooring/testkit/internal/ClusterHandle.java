@@ -29,7 +29,7 @@ public final class ClusterHandle {
   private @Nullable List<LogLine> finalLogs;
 
   /** Lines up to this time have already been printed for a failed test. */
-  private Instant shownUntil = Instant.MIN;
+  private Instant printedUntil = Instant.MIN;
 
   private ClusterHandle(Path directory, DriverHost server) {
     this.directory = directory;
@@ -65,14 +65,14 @@ public final class ClusterHandle {
         Workspace.delete(directory);
         throw e;
       }
-      throw handle.abandon(e);
+      throw handle.abortStartup(e);
     }
-    FailureLogs.opened(handle);
+    FailureLogs.onClusterOpened(handle);
     return handle;
   }
 
   /** Closes a cluster that could not start, and returns the exception to throw. */
-  private RuntimeException abandon(RuntimeException failure) {
+  private RuntimeException abortStartup(RuntimeException failure) {
     try {
       close();
     } catch (RuntimeException e) {
@@ -104,9 +104,9 @@ public final class ClusterHandle {
   }
 
   /** Returns the lines logged since the given time, excluding those returned by an earlier call. */
-  synchronized String unshownLogs(Instant since) {
-    Instant from = since.isAfter(shownUntil) ? since : shownUntil;
-    shownUntil = Instant.now();
+  synchronized String takeUnprintedLogs(Instant since) {
+    Instant from = since.isAfter(printedUntil) ? since : printedUntil;
+    printedUntil = Instant.now();
     return logs(line -> !line.time().isBefore(from));
   }
 
@@ -122,7 +122,7 @@ public final class ClusterHandle {
       finalLogs = last;
       server.release();
       Workspace.delete(directory);
-      FailureLogs.closed(this);
+      FailureLogs.onClusterClosed(this);
     }
   }
 

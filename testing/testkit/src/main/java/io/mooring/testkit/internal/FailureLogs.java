@@ -22,7 +22,7 @@ public final class FailureLogs {
    * A test may start hundreds of clusters in sequence, but only the last few are relevant to its
    * failure.
    */
-  private static final int MAX_CLOSED = 3;
+  private static final int MAX_CLOSED_CLUSTERS = 3;
 
   /** Guards both sets, and {@link #closed} of each instance. */
   private static final Object LOCK = new Object();
@@ -30,13 +30,13 @@ public final class FailureLogs {
   private static final Set<ClusterHandle> OPEN = new LinkedHashSet<>();
   private static final Set<FailureLogs> RECORDING = new HashSet<>();
 
-  private final Instant begin = Instant.now();
+  private final Instant startTime = Instant.now();
   private final Deque<ClusterHandle> closed = new ArrayDeque<>();
 
   private FailureLogs() {}
 
   /** Marks the start of a test. The caller must call {@link #end} afterward. */
-  public static FailureLogs record() {
+  public static FailureLogs startRecording() {
     FailureLogs logs = new FailureLogs();
     synchronized (LOCK) {
       RECORDING.add(logs);
@@ -44,20 +44,20 @@ public final class FailureLogs {
     return logs;
   }
 
-  static void opened(ClusterHandle cluster) {
+  static void onClusterOpened(ClusterHandle cluster) {
     synchronized (LOCK) {
       OPEN.add(cluster);
     }
   }
 
-  static void closed(ClusterHandle cluster) {
+  static void onClusterClosed(ClusterHandle cluster) {
     synchronized (LOCK) {
       if (!OPEN.remove(cluster)) {
         return; // it never started, and its exception includes the logs
       }
       for (FailureLogs logs : RECORDING) {
         logs.closed.addLast(cluster);
-        if (logs.closed.size() > MAX_CLOSED) {
+        if (logs.closed.size() > MAX_CLOSED_CLUSTERS) {
           logs.closed.removeFirst();
         }
       }
@@ -84,7 +84,7 @@ public final class FailureLogs {
   private void print(String test, ClusterHandle cluster) {
     String logs;
     try {
-      logs = cluster.unshownLogs(begin);
+      logs = cluster.takeUnprintedLogs(startTime);
     } catch (IllegalStateException e) {
       logs = e.getMessage() + System.lineSeparator();
     }

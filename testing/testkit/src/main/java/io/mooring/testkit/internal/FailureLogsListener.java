@@ -16,7 +16,7 @@ public final class FailureLogsListener implements TestExecutionListener {
 
   @Override
   public void executionStarted(TestIdentifier test) {
-    running.put(test, FailureLogs.record());
+    running.put(test, FailureLogs.startRecording());
   }
 
   @Override

@@ -23,12 +23,12 @@ final class IsolatedServer implements DriverHost {
 
   IsolatedServer(Path serverJar) {
     loader = ServerLoader.of(serverJar);
-    driver = onServerThread(loader, loader::newDriver);
+    driver = callOnServerThread(loader, loader::newDriver);
   }
 
   @Override
   public @Nullable Object call(Method method, Object[] arguments) {
-    return onServerThread(loader, () -> method.invoke(driver, arguments));
+    return callOnServerThread(loader, () -> method.invoke(driver, arguments));
   }
 
   @Override
@@ -36,7 +36,7 @@ final class IsolatedServer implements DriverHost {
     // The loader is kept for the next cluster.
   }
 
-  private static <T> T onServerThread(ClassLoader loader, Callable<T> task) {
+  private static <T> T callOnServerThread(ClassLoader loader, Callable<T> task) {
     CompletableFuture<T> result = new CompletableFuture<>();
     Runnable run =
         () -> {

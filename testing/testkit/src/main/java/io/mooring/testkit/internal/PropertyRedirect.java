@@ -96,7 +96,7 @@ final class PropertyRedirect {
     int owner = referencedEntryOffset(referencedEntryOffset(methodRef + 1) + 1);
     int name = referencedEntryOffset(referencedEntryOffset(methodRef + 3) + 1);
     for (Method method : REDIRECTED) {
-      if (isText(owner, method.owner) && isText(name, method.name)) {
+      if (utf8Equals(owner, method.owner) && utf8Equals(name, method.name)) {
         return true;
       }
     }
@@ -108,7 +108,7 @@ final class PropertyRedirect {
     return offsets[file.getChar(at)];
   }
 
-  private boolean isText(int utf8, String text) {
+  private boolean utf8Equals(int utf8, String text) {
     int length = file.getChar(utf8 + 1);
     return length == text.length()
         && text.equals(new String(file.array(), utf8 + 3, length, StandardCharsets.ISO_8859_1));

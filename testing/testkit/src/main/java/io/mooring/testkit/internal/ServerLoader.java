@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerLoader extends URLClassLoader {
 
-  private static final String BRIDGE = "io.mooring.testkit.internal.bridge.";
-  private static final String DRIVER = "io.mooring.testkit.internal.server.";
+  private static final String BRIDGE_PACKAGE = "io.mooring.testkit.internal.bridge.";
+  private static final String SERVER_PACKAGE = "io.mooring.testkit.internal.server.";
 
   private static @Nullable ServerLoader instance;
 
@@ -57,7 +57,7 @@ final class ServerLoader extends URLClassLoader {
   /** Creates the driver for a new cluster. */
   ClusterControl newDriver() {
     try {
-      return loadClass(DRIVER + "ClusterDriver")
+      return loadClass(SERVER_PACKAGE + "ClusterDriver")
           .asSubclass(ClusterControl.class)
           .getConstructor()
           .newInstance();
@@ -83,7 +83,7 @@ final class ServerLoader extends URLClassLoader {
 
   @Override
   protected Class<?> findClass(String name) throws ClassNotFoundException {
-    if (name.startsWith(BRIDGE)) {
+    if (name.startsWith(BRIDGE_PACKAGE)) {
       return Class.forName(name, false, ServerLoader.class.getClassLoader());
     }
     try (InputStream file = open(name)) {
@@ -102,7 +102,7 @@ final class ServerLoader extends URLClassLoader {
 
   private @Nullable InputStream open(String className) throws IOException {
     String file = className.replace('.', '/') + ".class";
-    if (className.startsWith(DRIVER)) {
+    if (className.startsWith(SERVER_PACKAGE)) {
       return ServerLoader.class.getResourceAsStream("/" + file);
     }
     JarEntry entry = jar.getJarEntry(file); // cheaper than a URL

@@ -19,7 +19,7 @@ public final class StubObserver implements RegistrationObserver {
       Supplier<CompletableFuture<Void>> close,
       CompletableFuture<Void> ended) {
     for (StubRegistrations stubs : StubRegistrations.ofOpenClusters()) {
-      if (endpoints.stream().anyMatch(it -> stubs.isMember(it.host(), it.port()))) {
+      if (endpoints.stream().anyMatch(it -> stubs.isMemberAddress(it.host(), it.port()))) {
         stubs.add(registration, close);
         var unused = ended.thenRun(() -> stubs.remove(registration));
       }

@@ -67,7 +67,7 @@ public final class StubRegistrations implements AutoCloseable {
     OF_OPEN_CLUSTERS.remove(this);
   }
 
-  boolean isMember(String host, int port) {
+  boolean isMemberAddress(String host, int port) {
     return clientUrls.stream()
         .anyMatch(
             url ->

@@ -63,18 +63,18 @@ final class WordCodec {
   /** Decodes one value, consuming its words. */
   static Object read(Type type, Iterator<String> words) {
     if (type instanceof ParameterizedType collection) {
-      Type[] parts = collection.getActualTypeArguments();
+      Type[] typeArguments = collection.getActualTypeArguments();
       int size = Integer.parseInt(words.next());
       return collection.getRawType().equals(Map.class)
-          ? readMap(parts[0], parts[1], size, words)
-          : readList(parts[0], size, words);
+          ? readMap(typeArguments[0], typeArguments[1], size, words)
+          : readList(typeArguments[0], size, words);
     }
     Function<String, Object> parser = PARSERS.get(type);
     if (parser != null) {
       return parser.apply(words.next());
     }
     Class<?> declared = (Class<?>) type;
-    return declared.isEnum() ? constant(declared, words.next()) : readRecord(declared, words);
+    return declared.isEnum() ? enumConstant(declared, words.next()) : readRecord(declared, words);
   }
 
   /** Decodes several values, consuming their words. */
@@ -103,7 +103,7 @@ final class WordCodec {
     return map;
   }
 
-  private static Object constant(Class<?> type, String name) {
+  private static Object enumConstant(Class<?> type, String name) {
     return Arrays.stream(type.getEnumConstants())
         .filter(constant -> constant.toString().equals(name))
         .findFirst()

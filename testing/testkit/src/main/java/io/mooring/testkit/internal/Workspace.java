@@ -27,7 +27,7 @@ final class Workspace {
   private static final String SERVER_JAR = "/META-INF/mooring/server.jar";
   private static final String PREFIX = "mooring-testkit-";
   private static final String LOCK = "LOCK";
-  private static final int COPY_BYTES = 256 << 10;
+  private static final int COPY_BUFFER_BYTES = 256 << 10;
 
   private static @Nullable Workspace instance;
 
@@ -79,7 +79,7 @@ final class Workspace {
    * file this size.
    */
   private static void copy(InputStream source, Path target) throws IOException {
-    byte[] chunk = new byte[COPY_BYTES];
+    byte[] chunk = new byte[COPY_BUFFER_BYTES];
     try (OutputStream out = new FileOutputStream(target.toFile())) {
       for (int length; (length = source.readNBytes(chunk, 0, chunk.length)) > 0; ) {
         out.write(chunk, 0, length);
@@ -101,8 +101,8 @@ final class Workspace {
 
   /** Deletes a directory tree on a best-effort basis. Anything that remains is deleted later. */
   static void delete(Path directory) {
-    try (Stream<Path> below = Files.walk(directory)) {
-      List<Path> deepestFirst = below.sorted(Comparator.reverseOrder()).toList();
+    try (Stream<Path> tree = Files.walk(directory)) {
+      List<Path> deepestFirst = tree.sorted(Comparator.reverseOrder()).toList();
       for (Path file : deepestFirst) {
         if (!file.equals(directory) && !file.equals(directory.resolve(LOCK))) {
           Files.deleteIfExists(file);

@@ -40,7 +40,7 @@ class HandshakeFloodIT {
   @Timeout(value = 30, unit = MINUTES)
   void nativeMemoryStaysLevelAndNoRenewedLeaseEnds(@TempDir Path temp) throws Exception {
     ProductionSettings security =
-        new ProductionSettings(CertCommand.forLoopback(temp.resolve("certs")));
+        new ProductionSettings(CertCommand.createForLoopback(temp.resolve("certs")));
     Endpoint endpoint = new Endpoint("127.0.0.1", Tools.freePort(), true);
     RegistryShape shape = RegistryShape.quiet(300, 50, 6, RegistryShape.Style.JAVA).withTtl(5);
     try (ServerProcess member = start(temp.resolve("data"), endpoint, security);
@@ -51,14 +51,14 @@ class HandshakeFloodIT {
             new TransientClients(
                 security.forManyClients(flood), List.of(endpoint), shape, AT_ONCE)) {
       instances.register().thenCompose(done -> instances.watch()).get(1, MINUTES);
-      programs.connect(number -> number < FIRST_CONNECTIONS).get(5, MINUTES);
+      programs.runConnections(number -> number < FIRST_CONNECTIONS).get(5, MINUTES);
       double beforeKib = ProcessUsage.of(List.of(member.pid())).anonymousKib();
 
-      programs.connect(number -> number < CONNECTIONS).get(20, MINUTES);
+      programs.runConnections(number -> number < CONNECTIONS).get(20, MINUTES);
       double afterKib = ProcessUsage.of(List.of(member.pid())).anonymousKib();
       System.out.println("own memory, in KiB: " + beforeKib + ", then " + afterKib);
       assertThat(afterKib - beforeKib).isLessThan(MAX_GROWTH_KIB);
-      assertThat(instances.renewed()).isGreaterThan(shape.instances());
+      assertThat(instances.renewalCount()).isGreaterThan(shape.instances());
       assertThat(instances.outcome(0).get(1, MINUTES).expired()).isZero();
     }
   }

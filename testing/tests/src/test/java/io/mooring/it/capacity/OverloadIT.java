@@ -68,8 +68,8 @@ class OverloadIT {
   void aRetryStormLeavesUsefulWork() throws Exception {
     Compare.Builder allExist =
         Compare.newBuilder()
-            .setKey(KeySpace.deleteAll().getKey())
-            .setRangeEnd(KeySpace.deleteAll().getRangeEnd())
+            .setKey(KeySpace.deleteAllRequest().getKey())
+            .setRangeEnd(KeySpace.deleteAllRequest().getRangeEnd())
             .setResult(Compare.CompareResult.GREATER)
             .setVersion(0);
     PutRequest.Builder put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("storm"));

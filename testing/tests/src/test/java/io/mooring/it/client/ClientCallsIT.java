@@ -336,7 +336,7 @@ class ClientCallsIT {
   @Test
   void aBlockedListenerHurtsNothingAndMissesNothing() {
     ClientBuilder builder = builder();
-    Internals.settings(builder).watchBufferBytes = 2000;
+    Internals.settings(builder).maxWatchBufferBytes = 2000;
     CompletableFuture<Void> release = new CompletableFuture<>();
     try (MooringClient own = builder.build()) {
       Recorder blocked =

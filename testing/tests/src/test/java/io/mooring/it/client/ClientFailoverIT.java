@@ -170,7 +170,7 @@ class ClientFailoverIT {
     ClusterMember only = cluster.followers().get(0);
     ClientBuilder builder =
         Clients.builder(only).discoverMembers(false).failoverTimeout(Duration.ofSeconds(1));
-    Internals.settings(builder).memberSyncNs = Duration.ofMillis(200).toNanos();
+    Internals.settings(builder).memberSyncIntervalNs = Duration.ofMillis(200).toNanos();
     try (MooringClient client = builder.build()) {
       await(client.get("/a"));
       long connections = Internals.transport(client).stats.connections.sum();
@@ -266,7 +266,7 @@ class ClientFailoverIT {
     ClusterMember first = cluster.followers().get(0);
     ClientBuilder builder =
         atFollower().discoverMembers(false).failoverTimeout(Duration.ofSeconds(1));
-    Internals.settings(builder).memberSyncNs = Duration.ofMillis(200).toNanos();
+    Internals.settings(builder).memberSyncIntervalNs = Duration.ofMillis(200).toNanos();
     Recorder recorder = new Recorder();
     try (MooringClient client = builder.build();
         MooringClient other = atLeader()) {
@@ -342,7 +342,7 @@ class ClientFailoverIT {
   @Test
   void aQuietWatchKeepsAheadOfCompactions() {
     ClientBuilder builder = atFollower();
-    Internals.settings(builder).watchProgressNs = Duration.ofMillis(20).toNanos();
+    Internals.settings(builder).watchProgressIntervalNs = Duration.ofMillis(20).toNanos();
     Recorder recorder = new Recorder();
     try (MooringClient client = builder.build()) {
       Watcher watcher = client.watch(Watch.key("/quiet"), recorder);
@@ -361,7 +361,7 @@ class ClientFailoverIT {
   @Test
   void aWatchFromAFutureRevisionHoldsBackNoOther() {
     ClientBuilder builder = atFollower();
-    Internals.settings(builder).watchProgressNs = Duration.ofMillis(20).toNanos();
+    Internals.settings(builder).watchProgressIntervalNs = Duration.ofMillis(20).toNanos();
     Recorder recorder = new Recorder();
     try (MooringClient client = builder.build()) {
       long now = await(client.put("/f", "0")).revision();
@@ -382,7 +382,7 @@ class ClientFailoverIT {
     ClusterMember member = cluster.followers().get(0);
     ClientBuilder builder =
         Clients.builder(member).discoverMembers(false).sessionTtl(Duration.ofMinutes(10));
-    Internals.settings(builder).slotReviewNs = Duration.ofMillis(100).toNanos();
+    Internals.settings(builder).slotReviewIntervalNs = Duration.ofMillis(100).toNanos();
     Get slots = Get.prefix("/mooring/clients/").countOnly();
     try (MooringClient client = builder.build();
         MooringClient other = atLeader()) {

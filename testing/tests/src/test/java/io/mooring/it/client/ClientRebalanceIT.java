@@ -104,7 +104,7 @@ class ClientRebalanceIT {
             .sessionTtl(Waits.LIMIT)
             .timeout(Waits.LIMIT)
             .failoverTimeout(Waits.LIMIT);
-    Internals.settings(builder).memberSyncNs = Duration.ofSeconds(1).toNanos();
+    Internals.settings(builder).memberSyncIntervalNs = Duration.ofSeconds(1).toNanos();
     return builder.build();
   }
 

@@ -113,7 +113,7 @@ final class LoadClient implements Runnable {
     }
     if (operation.kind() == Kind.DELETE) {
       lastMod.put(operation.object(), 0L);
-    } else if (operation.changed()) {
+    } else if (operation.changedStore()) {
       lastMod.put(operation.object(), operation.revision());
     } else if (operation.observed() != null) {
       List<Version> seen = operation.observed();
@@ -145,12 +145,12 @@ final class LoadClient implements Runnable {
   }
 
   private Operation get(Mode mode) {
-    String register = keys.register(random);
+    String register = keys.randomRegister(random);
     return read(register, mode, revision -> WorkloadRequests.get(register, mode, revision));
   }
 
   private Operation list(Mode mode) {
-    String list = keys.generation(keys.list(random));
+    String list = keys.generation(keys.randomList(random));
     return read(list, mode, revision -> WorkloadRequests.list(list, mode, revision));
   }
 
@@ -171,7 +171,7 @@ final class LoadClient implements Runnable {
 
   private Operation put() {
     boolean previous = random.nextInt(3) == 0;
-    Call call = new Call(keys.register(random), Kind.PUT, Mode.LINEARIZABLE, value(), 0);
+    Call call = new Call(keys.randomRegister(random), Kind.PUT, Mode.LINEARIZABLE, value(), 0);
     PutRequest request = WorkloadRequests.put(call.object, String.valueOf(call.value), previous);
     Reply<PutResponse> reply =
         call.send("etcdserverpb.KV/Put", request, PutResponse.getDefaultInstance());
@@ -185,7 +185,7 @@ final class LoadClient implements Runnable {
   }
 
   private Operation delete() {
-    Call call = new Call(keys.register(random), Kind.DELETE, Mode.LINEARIZABLE, null, 0);
+    Call call = new Call(keys.randomRegister(random), Kind.DELETE, Mode.LINEARIZABLE, null, 0);
     DeleteRangeRequest request = WorkloadRequests.delete(call.object);
     Reply<DeleteRangeResponse> reply =
         call.send("etcdserverpb.KV/DeleteRange", request, DeleteRangeResponse.getDefaultInstance());
@@ -197,7 +197,7 @@ final class LoadClient implements Runnable {
   }
 
   private Operation compareAndSet() {
-    String register = keys.register(random);
+    String register = keys.randomRegister(random);
     long expected = lastMod.getOrDefault(register, 0L);
     Call call = new Call(register, Kind.CAS, Mode.LINEARIZABLE, value(), expected);
     TxnRequest request =
@@ -216,9 +216,10 @@ final class LoadClient implements Runnable {
   }
 
   private Operation append() {
-    int list = keys.list(random);
+    int list = keys.randomList(random);
     boolean read = random.nextInt(3) == 0;
-    Call call = new Call(keys.append(list), Kind.APPEND, Mode.LINEARIZABLE, value(), 0);
+    Call call =
+        new Call(keys.generationForAppend(list), Kind.APPEND, Mode.LINEARIZABLE, value(), 0);
     TxnRequest request =
         WorkloadRequests.append(call.object, KeySpace.twin(list), String.valueOf(call.value), read);
     Reply<TxnResponse> reply =

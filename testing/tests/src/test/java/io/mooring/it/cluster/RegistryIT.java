@@ -113,13 +113,13 @@ class RegistryIT {
   private static void during(
       RegistryClients registry, ServerCluster cluster, Fault begin, int seconds, Fault end)
       throws Exception {
-    await(registry.change(CHANGES_PER_SECOND, QUIET_SECONDS));
+    await(registry.updateAtRate(CHANGES_PER_SECOND, QUIET_SECONDS));
     int leader = cluster.awaitLeader();
     registry.deploy(INSTANCES / 5);
     begin.strike(leader);
-    await(registry.change(CHANGES_PER_SECOND, seconds + 1));
+    await(registry.updateAtRate(CHANGES_PER_SECOND, seconds + 1));
     end.strike(leader);
-    await(registry.change(CHANGES_PER_SECOND, QUIET_SECONDS));
+    await(registry.updateAtRate(CHANGES_PER_SECOND, QUIET_SECONDS));
   }
 
   /** Such a delete once stalled all renewals for 20 s, and cost thousands their leases. */

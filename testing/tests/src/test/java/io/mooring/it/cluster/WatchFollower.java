@@ -127,7 +127,7 @@ final class WatchFollower implements AutoCloseable {
       WatchCreateRequest.Builder create =
           WatchCreateRequest.newBuilder()
               .setKey(prefix.isEmpty() ? KeySpace.bytes("\0") : KeySpace.bytes(prefix))
-              .setRangeEnd(KeySpace.endOf(prefix))
+              .setRangeEnd(KeySpace.prefixEnd(prefix))
               .setStartRevision(revision);
       requests.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
     }

@@ -150,7 +150,7 @@ public final class Workload implements AutoCloseable {
     List<RecordedLease> leases = leaseUser.leases();
     Report report = HistoryChecker.check(history, log, tapes, leases);
     for (WatchFollower watcher : watchers) {
-      report.checked("watch streams", watcher.streams());
+      report.addChecked("watch streams", watcher.streams());
       report.check(watcher.refusal() == null, "P13 refused: %s", watcher.refusal());
     }
     for (int port : ports.subList(1, ports.size())) {

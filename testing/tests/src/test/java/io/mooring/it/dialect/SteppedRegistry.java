@@ -108,7 +108,7 @@ final class SteppedRegistry implements AutoCloseable {
   }
 
   private void add(Router router, VertxLoop loop) {
-    ServiceFactory.Core core = member.services.core(loop);
+    ServiceFactory.Core core = member.services.createCore(loop);
     LocalClient client = member.services.localClient(core);
     RenewalForwarder leases = member.services.renewalForwarder(loop);
     InstanceRegistrar registrar =
@@ -120,8 +120,8 @@ final class SteppedRegistry implements AutoCloseable {
     ProbePolicy policy =
         new ProbePolicy(List.of(), Set.of(), () -> consensus.view().members(), resolver);
     HttpMemory memory = new HttpMemory(new MemoryLedger(256 << 20));
-    HttpPipeline.Parts pipeline =
-        new HttpPipeline.Parts(
+    HttpPipeline.Components pipeline =
+        new HttpPipeline.Components(
             loop,
             core.access(),
             member.administration.credentialCache(),

@@ -61,9 +61,9 @@ class TranslatedErrorsTest {
     public static void main(String[] args) {
       IOException full = of(() -> Files.write(FULL_DEVICE, new byte[1], StandardOpenOption.WRITE));
       System.out.println(full.getMessage());
-      System.out.println("full device: " + IoReason.isFullDisk(full));
+      System.out.println("full device: " + IoReason.isDiskFull(full));
       IOException directory = of(() -> Files.readAllBytes(Path.of(".")));
-      System.out.println("directory: " + IoReason.isFullDisk(directory));
+      System.out.println("directory: " + IoReason.isDiskFull(directory));
       InetSocketAddress closed = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
       printRefused("closed port", of(() -> SocketChannel.open(closed).close()));
       printRefused(

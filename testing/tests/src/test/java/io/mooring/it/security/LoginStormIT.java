@@ -68,7 +68,7 @@ class LoginStormIT {
               accounts.consensus,
               TimeUnit.MINUTES.toNanos(5),
               loop::nowNs);
-      accounts.consensus.sendTokensTo(tokens::issued);
+      accounts.consensus.sendTokensTo(tokens::onIssued);
       AuthService service = service(accounts, passwords, tokens);
 
       accounts.consensus.changeLeaderInNextRead(); // the member that has stopped was the leader

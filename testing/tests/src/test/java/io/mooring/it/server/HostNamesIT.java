@@ -87,7 +87,7 @@ class HostNamesIT {
     ca.issue("server", List.of("kv_1"), Use.SERVER, Instant.now(), validity)
         .write(temp.resolve("server.crt"), temp.resolve("server.key"));
     Path trusted =
-        Files.writeString(temp.resolve("ca.crt"), CertifiedKey.pem(ca.key().certificate()));
+        Files.writeString(temp.resolve("ca.crt"), CertifiedKey.toPem(ca.key().certificate()));
     int port = Tools.freePort();
     try (ServerProcess member =
         run(

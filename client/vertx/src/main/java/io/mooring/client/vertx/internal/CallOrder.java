@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallOrder {
   /** How long after being queued a call may still start or retry. This also bounds any backlog. */
-  private static final Duration DEADLINE = Duration.ofSeconds(30);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
   /** A call, which must run {@code checkDeadline} before each retry. */
   interface Call<R extends @Nullable Object> {
@@ -35,7 +35,7 @@ final class CallOrder {
     final CompletableFuture<Void> completed = new CompletableFuture<>();
 
     /** The result, if the call is a single-key read. */
-    @Nullable CompletableFuture<Optional<KeyValue>> read;
+    @Nullable CompletableFuture<Optional<KeyValue>> readResult;
 
     volatile boolean begun;
   }
@@ -56,7 +56,7 @@ final class CallOrder {
    * Runs a call on one key. {@code objectScope} is the map's prefix or, for a counter, the key
    * itself.
    */
-  synchronized <R extends @Nullable Object> CompletableFuture<R> onKey(
+  synchronized <R extends @Nullable Object> CompletableFuture<R> runOnKey(
       Bytes objectScope, Bytes key, Call<R> call) {
     QueuedCall before = latestByScope.getOrDefault(key, latestByScope.get(objectScope));
     return enqueue(key, before == null ? List.of() : List.of(before), call);
@@ -66,19 +66,20 @@ final class CallOrder {
   synchronized CompletableFuture<Optional<KeyValue>> read(
       Bytes objectScope, Bytes key, Supplier<CompletableFuture<Optional<KeyValue>>> request) {
     QueuedCall queued = latestByScope.get(key);
-    if (queued != null && queued.read != null && !queued.begun) {
-      return queued.read;
+    if (queued != null && queued.readResult != null && !queued.begun) {
+      return queued.readResult;
     }
-    CompletableFuture<Optional<KeyValue>> read = onKey(objectScope, key, check -> request.get());
+    CompletableFuture<Optional<KeyValue>> read = runOnKey(objectScope, key, check -> request.get());
     queued = latestByScope.get(key);
     if (queued != null) {
-      queued.read = read;
+      queued.readResult = read;
     }
     return read;
   }
 
   /** Runs a call on all keys under a prefix. */
-  synchronized <R extends @Nullable Object> CompletableFuture<R> onAll(Bytes prefix, Call<R> call) {
+  synchronized <R extends @Nullable Object> CompletableFuture<R> runOnPrefix(
+      Bytes prefix, Call<R> call) {
     List<QueuedCall> before = new ArrayList<>();
     for (Iterator<Map.Entry<Bytes, QueuedCall>> all =
             latestByScope.tailMap(prefix).entrySet().iterator();
@@ -95,7 +96,7 @@ final class CallOrder {
 
   private <R extends @Nullable Object> CompletableFuture<R> enqueue(
       Bytes scope, List<QueuedCall> before, Call<R> call) {
-    long deadlineNs = System.nanoTime() + DEADLINE.toNanos();
+    long deadlineNs = System.nanoTime() + CALL_TIMEOUT.toNanos();
     QueuedCall queued = new QueuedCall();
     latestByScope.put(scope, queued);
     CompletableFuture<?>[] earlier =
@@ -107,8 +108,8 @@ final class CallOrder {
         .thenComposeAsync(
             ready -> {
               queued.begun = true;
-              check(deadlineNs);
-              return call.begin(() -> check(deadlineNs));
+              throwIfExpired(deadlineNs);
+              return call.begin(() -> throwIfExpired(deadlineNs));
             },
             executor)
         .whenComplete((result, failure) -> complete(scope, queued));
@@ -119,12 +120,12 @@ final class CallOrder {
     queued.completed.complete(null);
   }
 
-  private static void check(long deadlineNs) {
+  private static void throwIfExpired(long deadlineNs) {
     if (System.nanoTime() - deadlineNs > 0) {
       throw new MooringException(
           MooringException.Reason.UNAVAILABLE,
           "timed out after "
-              + DEADLINE.toSeconds()
+              + CALL_TIMEOUT.toSeconds()
               + " s waiting for earlier calls on the same key");
     }
   }

@@ -12,12 +12,12 @@ import java.net.URLEncoder;
  * in order.
  */
 public record ClusterKeys(String prefix) {
-  String live() {
+  String livePrefix() {
     return prefix + "live/";
   }
 
-  String nodes() {
-    return live() + "nodes/";
+  String nodesPrefix() {
+    return livePrefix() + "nodes/";
   }
 
   /**
@@ -25,27 +25,27 @@ public record ClusterKeys(String prefix) {
    * listening.
    */
   public String node(String id) {
-    return nodes() + id;
+    return nodesPrefix() + id;
   }
 
-  String consumers() {
-    return live() + "consumers/";
+  String consumersPrefix() {
+    return livePrefix() + "consumers/";
   }
 
-  String consumers(String address) {
-    return consumers() + escape(address) + "/";
+  String consumersPrefix(String address) {
+    return consumersPrefix() + escape(address) + "/";
   }
 
   /** Returns a consumer's key, whose value is empty. */
   public String consumer(String address, RegistrationInfo info) {
-    return consumers(address) + escape(info.nodeId()) + "/" + info.seq();
+    return consumersPrefix(address) + escape(info.nodeId()) + "/" + info.seq();
   }
 
   record Consumer(String address, RegistrationInfo info) {}
 
   /** The inverse of {@link #consumer}; throws {@link IllegalArgumentException} for other keys. */
   Consumer parseConsumer(String key) {
-    String[] parts = key.substring(consumers().length()).split("/", -1);
+    String[] parts = key.substring(consumersPrefix().length()).split("/", -1);
     if (parts.length != 3) {
       throw new IllegalArgumentException("expected address/node/number");
     }

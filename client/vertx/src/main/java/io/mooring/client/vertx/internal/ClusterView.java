@@ -88,7 +88,7 @@ public final class ClusterView {
   public CompletableFuture<Void> start() {
     watcher =
         client.watch(
-            Watch.prefix(keys.live()).withListing(),
+            Watch.prefix(keys.livePrefix()).withListing(),
             new WatchListener() {
               @Override
               public void onUpdate(WatchUpdate update) {
@@ -144,7 +144,7 @@ public final class ClusterView {
    * this call.
    */
   public void lookUp(String address, Completable<List<RegistrationInfo>> promise) {
-    Runnable response =
+    Runnable respond =
         () -> {
           List<RegistrationInfo> all = consumersOf(address);
           if (!all.isEmpty() && listener.wantsUpdatesFor(address)) {
@@ -152,15 +152,16 @@ public final class ClusterView {
           }
           promise.succeed(all);
         };
-    Get newest = Get.prefix(keys.consumers(address)).keysOnly().descending(Get.Sort.MOD_REVISION);
+    Get newest =
+        Get.prefix(keys.consumersPrefix(address)).keysOnly().descending(Get.Sort.MOD_REVISION);
     VertxFutures.relay(
         client.execute(newest.limit(1), LOOKUP_TIMEOUT),
         executor,
         (read, failure) -> {
           if (failure == null) {
-            runAtRevision(read.first().map(KeyValue::modRevision).orElse(0L), response);
+            runAtRevision(read.first().map(KeyValue::modRevision).orElse(0L), respond);
           } else {
-            response.run();
+            respond.run();
           }
         });
   }
@@ -205,10 +206,10 @@ public final class ClusterView {
       String key = event.key().toString();
       boolean present = event.type() == WatchEvent.Type.PUT;
       String owner = null;
-      if (key.startsWith(keys.nodes())) {
-        owner = key.substring(keys.nodes().length());
+      if (key.startsWith(keys.nodesPrefix())) {
+        owner = key.substring(keys.nodesPrefix().length());
         setNode(owner, present ? event.keyValue() : null, event);
-      } else if (key.startsWith(keys.consumers())) {
+      } else if (key.startsWith(keys.consumersPrefix())) {
         try {
           ClusterKeys.Consumer consumer = keys.parseConsumer(key);
           setConsumer(consumer.address(), consumer.info(), present);
@@ -247,10 +248,10 @@ public final class ClusterView {
     // revision.
     if (before != null && (stored == null || stored.createRevision() != before.createRevision())) {
       nodes.remove(id);
-      membership.left(id, nodeIds(), event.revision());
+      membership.onNodeLeft(id, nodeIds(), event.revision());
     }
     if (stored != null && nodes.put(id, stored) == null) {
-      membership.added(id, nodeIds(), event.revision());
+      membership.onNodeAdded(id, nodeIds(), event.revision());
     }
   }
 

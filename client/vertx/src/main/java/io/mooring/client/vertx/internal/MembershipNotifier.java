@@ -22,7 +22,7 @@ public final class MembershipNotifier {
     return nodes;
   }
 
-  public void listener(@Nullable NodeListener listener) {
+  public void setListener(@Nullable NodeListener listener) {
     this.listener = listener;
   }
 
@@ -36,15 +36,15 @@ public final class MembershipNotifier {
   }
 
   /** Runs a task once all earlier events have been handled. */
-  public void afterEvents(Runnable task) {
+  public void runAfterEvents(Runnable task) {
     events.execute(task);
   }
 
-  void added(String id, List<String> nodesAfterEvent, long revision) {
+  void onNodeAdded(String id, List<String> nodesAfterEvent, long revision) {
     publish(nodesAfterEvent, revision, nodeListener -> nodeListener.nodeAdded(id));
   }
 
-  void left(String id, List<String> nodesAfterEvent, long revision) {
+  void onNodeLeft(String id, List<String> nodesAfterEvent, long revision) {
     publish(nodesAfterEvent, revision, nodeListener -> nodeListener.nodeLeft(id));
   }
 

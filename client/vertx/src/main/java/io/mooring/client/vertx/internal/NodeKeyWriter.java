@@ -136,9 +136,9 @@ public final class NodeKeyWriter {
       promises.addAll(waiters.getOrDefault(key, List.of()));
       waiters.remove(key);
     }
-    CompletableFuture<Lease> used = lease.get();
+    CompletableFuture<Lease> usedLease = lease.get();
     VertxFutures.relay(
-        used.thenCompose(granted -> commit(batch, granted.id())),
+        usedLease.thenCompose(granted -> commit(batch, granted.id())),
         executor,
         (commit, failure) -> {
           if (failure == null) {
@@ -154,7 +154,7 @@ public final class NodeKeyWriter {
           moveToFrontOfQueue(batch.keySet());
           promises.forEach(promise -> promise.fail(failure));
           failWaiters(failure);
-          lease.onFailure(used, failure);
+          lease.onFailure(usedLease, failure);
           closed |= VertxFutures.isReason(failure, Reason.CLOSED);
           if (!closed) {
             LOG.log(Level.WARNING, "cannot write this node's keys; retrying: " + failure);

@@ -24,7 +24,7 @@ public final class SharedCounter implements Counter {
 
   @Override
   public Future<Long> get() {
-    return VertxFutures.onContext(vertx, () -> updater.read(key, key).thenApply(this::number));
+    return VertxFutures.onContext(vertx, () -> updater.read(key, key).thenApply(this::parseValue));
   }
 
   @Override
@@ -44,29 +44,29 @@ public final class SharedCounter implements Counter {
 
   @Override
   public Future<Long> addAndGet(long delta) {
-    return update(old -> new Change<>(put(old + delta), old + delta));
+    return update(old -> new Change<>(putOf(old + delta), old + delta));
   }
 
   @Override
   public Future<Long> getAndAdd(long delta) {
-    return update(old -> new Change<>(put(old + delta), old));
+    return update(old -> new Change<>(putOf(old + delta), old));
   }
 
   @Override
   public Future<Boolean> compareAndSet(long expected, long value) {
-    return update(old -> Change.onlyIf(old == expected, put(value)));
+    return update(old -> Change.onlyIf(old == expected, putOf(value)));
   }
 
   private <R> Future<R> update(LongFunction<Change<R>> rule) {
     return VertxFutures.onContext(
-        vertx, () -> updater.update(key, key, seen -> rule.apply(number(seen))));
+        vertx, () -> updater.update(key, key, seen -> rule.apply(parseValue(seen))));
   }
 
-  private Put put(long value) {
+  private Put putOf(long value) {
     return Put.of(key, Bytes.of(Long.toString(value)));
   }
 
-  private long number(Optional<KeyValue> stored) {
+  private long parseValue(Optional<KeyValue> stored) {
     try {
       return stored.isEmpty() ? 0 : Long.parseLong(stored.get().value().toString());
     } catch (NumberFormatException e) {

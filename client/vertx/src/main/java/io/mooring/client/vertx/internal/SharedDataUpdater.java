@@ -45,21 +45,21 @@ public final class SharedDataUpdater {
     order = new CallOrder(executor);
   }
 
-  CompletableFuture<Optional<KeyValue>> read(Bytes object, Bytes key) {
-    return order.read(object, key, () -> readNow(key));
+  CompletableFuture<Optional<KeyValue>> read(Bytes objectScope, Bytes key) {
+    return order.read(objectScope, key, () -> readNow(key));
   }
 
   /**
    * Runs a call that covers all keys of a map, after the earlier calls on that map have completed.
    */
-  CompletableFuture<Void> onAll(Bytes prefix, Supplier<CompletableFuture<Void>> call) {
-    return order.onAll(prefix, deadlineCheck -> call.get());
+  CompletableFuture<Void> runOnPrefix(Bytes prefix, Supplier<CompletableFuture<Void>> call) {
+    return order.runOnPrefix(prefix, deadlineCheck -> call.get());
   }
 
   /** Writes the key unconditionally. */
-  CompletableFuture<Void> write(Bytes object, Bytes key, PutSource write) {
-    return order.onKey(
-        object,
+  CompletableFuture<Void> write(Bytes objectScope, Bytes key, PutSource write) {
+    return order.runOnKey(
+        objectScope,
         key,
         deadlineCheck -> write.use(op -> client.executeOnce(op).thenAccept(done -> {})));
   }
@@ -69,9 +69,12 @@ public final class SharedDataUpdater {
    * value and the supplied put.
    */
   <R extends @Nullable Object> CompletableFuture<R> update(
-      Bytes object, Bytes key, PutSource put, BiFunction<Optional<KeyValue>, Put, Change<R>> rule) {
-    return order.onKey(
-        object,
+      Bytes objectScope,
+      Bytes key,
+      PutSource put,
+      BiFunction<Optional<KeyValue>, Put, Change<R>> rule) {
+    return order.runOnKey(
+        objectScope,
         key,
         deadlineCheck ->
             put.use(
@@ -88,9 +91,9 @@ public final class SharedDataUpdater {
 
   /** Applies a rule to the key's current value with compare-and-swap, retrying on conflict. */
   <R extends @Nullable Object> CompletableFuture<R> update(
-      Bytes object, Bytes key, Function<Optional<KeyValue>, Change<R>> rule) {
-    return order.onKey(
-        object,
+      Bytes objectScope, Bytes key, Function<Optional<KeyValue>, Change<R>> rule) {
+    return order.runOnKey(
+        objectScope,
         key,
         deadlineCheck -> readNow(key).thenCompose(seen -> attempt(key, seen, rule, deadlineCheck)));
   }

@@ -69,9 +69,9 @@ public final class SharedLocks {
             .completeOnTimeout(false, waitMs, MILLISECONDS)
             .thenComposeAsync(
                 inTime -> {
-                  long leftMs = waitMs - NANOSECONDS.toMillis(System.nanoTime() - startNs);
+                  long remainingMs = waitMs - NANOSECONDS.toMillis(System.nanoTime() - startNs);
                   return inTime
-                      ? requestLock(name, timeoutMs == 0 ? 0 : Math.max(leftMs, MIN_WAIT_MS))
+                      ? requestLock(name, timeoutMs == 0 ? 0 : Math.max(remainingMs, MIN_WAIT_MS))
                       : CompletableFuture.completedFuture(Optional.empty());
                 },
                 executor);
@@ -130,8 +130,8 @@ public final class SharedLocks {
   }
 
   private void track(
-      Map<String, CompletableFuture<?>> open, String name, CompletableFuture<?> call) {
-    open.put(name, call);
-    var unused = call.thenRunAsync(() -> open.remove(name, call), executor);
+      Map<String, CompletableFuture<?>> pendingByName, String name, CompletableFuture<?> call) {
+    pendingByName.put(name, call);
+    var unused = call.thenRunAsync(() -> pendingByName.remove(name, call), executor);
   }
 }

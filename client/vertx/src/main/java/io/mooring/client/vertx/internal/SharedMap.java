@@ -87,14 +87,14 @@ public final class SharedMap<K, V> {
   }
 
   CompletableFuture<Void> clear() {
-    return updater.onAll(
+    return updater.runOnPrefix(
         prefix,
         () -> client.executeOnce(Delete.of(KeyRange.prefix(prefix))).thenAccept(done -> {}));
   }
 
   /** Visits the unexpired entries one at a time, as of a single revision. */
   CompletableFuture<Void> scan(Consumer<KeyValue> visitor) {
-    return updater.onAll(prefix, () -> scanNow(visitor));
+    return updater.runOnPrefix(prefix, () -> scanNow(visitor));
   }
 
   private CompletableFuture<Void> scanNow(Consumer<KeyValue> visitor) {
@@ -147,10 +147,10 @@ public final class SharedMap<K, V> {
    * Compares with {@code equals}, and falls back to the serialized form for arrays and classes that
    * do not override it.
    */
-  boolean isSame(@Nullable V present, V expected) {
-    return present != null
-        && (Objects.deepEquals(present, expected)
-            || serializer.encode(present).equals(serializer.encode(expected)));
+  boolean isSame(@Nullable V current, V expected) {
+    return current != null
+        && (Objects.deepEquals(current, expected)
+            || serializer.encode(current).equals(serializer.encode(expected)));
   }
 
   private SharedDataUpdater.PutSource putOf(Bytes key, V value, long ttlMs) {

@@ -61,11 +61,11 @@ public final class AgentIndex {
     Promise<Void> built = Promise.promise();
     var unused =
         building.whenComplete(
-            (done, cause) -> loop.execute(() -> built.complete(null, unwrapped(cause))));
+            (done, cause) -> loop.execute(() -> built.complete(null, unwrap(cause))));
     return built.future().compose(done -> read(requester, Consistency.LOCAL));
   }
 
-  private static @Nullable Throwable unwrapped(@Nullable Throwable cause) {
+  private static @Nullable Throwable unwrap(@Nullable Throwable cause) {
     return cause instanceof CompletionException wrapper ? wrapper.getCause() : cause;
   }
 

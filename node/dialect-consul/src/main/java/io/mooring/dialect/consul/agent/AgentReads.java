@@ -175,7 +175,7 @@ public final class AgentReads {
         entry ->
             asText
                 ? healthText(entry.state(), entry.isInMaintenance())
-                : HttpReply.json(statusOf(entry.state()), aggregated(entry)));
+                : HttpReply.json(statusOf(entry.state()), aggregatedHealthJson(entry)));
   }
 
   private Future<HttpReply> healthByName(ConsulRequest call) {
@@ -210,7 +210,7 @@ public final class AgentReads {
   }
 
   private HttpReply healthList(State worst, Entries entries) {
-    byte[] elements = json.elements(entries.stream().map(AgentReads::aggregated));
+    byte[] elements = json.elements(entries.stream().map(AgentReads::aggregatedHealthJson));
     return HttpReply.of(statusOf(worst), HttpReply.JSON, JsonParts.array(List.of(elements)).body());
   }
 
@@ -226,7 +226,7 @@ public final class AgentReads {
     };
   }
 
-  private static JsonObject aggregated(ServiceEntry entry) {
+  private static JsonObject aggregatedHealthJson(ServiceEntry entry) {
     Stream<JsonObject> checks =
         Stream.concat(entry.node().registeredChecksJson(), entry.checksJson());
     return new JsonObject()

@@ -124,44 +124,44 @@ public final class AgentTable {
     return built.isDone() && !built.isCompletedExceptionally() ? null : built;
   }
 
-  public synchronized List<InstanceName> find(NodeKey agent, LocalId id) {
-    NodeInstances nodeInstances = instancesByNode.get(agent);
+  public synchronized List<InstanceName> find(NodeKey nodeKey, LocalId id) {
+    NodeInstances nodeInstances = instancesByNode.get(nodeKey);
     return nodeInstances == null ? List.of() : nodeInstances.find(id);
   }
 
   /** Returns the node's instances, sorted by service ID. */
-  public synchronized List<InstanceName> instancesOf(NodeKey agent) {
-    NodeInstances nodeInstances = instancesByNode.get(agent);
+  public synchronized List<InstanceName> instancesOf(NodeKey nodeKey) {
+    NodeInstances nodeInstances = instancesByNode.get(nodeKey);
     return nodeInstances == null ? List.of() : nodeInstances.services.all();
   }
 
   /** Returns whether the node has any instances. */
-  public synchronized boolean hasInstances(NodeKey agent) {
-    return instancesByNode.containsKey(agent);
+  public synchronized boolean hasInstances(NodeKey nodeKey) {
+    return instancesByNode.containsKey(nodeKey);
   }
 
   /**
    * Returns the node address recorded in the node's instances, or an empty string if it has none.
    */
-  public synchronized String addressOf(NodeKey agent) {
-    NodeInstances nodeInstances = instancesByNode.get(agent);
+  public synchronized String addressOf(NodeKey nodeKey) {
+    NodeInstances nodeInstances = instancesByNode.get(nodeKey);
     return nodeInstances == null ? "" : nodeInstances.address;
   }
 
   /** Returns the names of the nodes whose instances record the given node address. */
   synchronized List<String> nodesAt(Namespace namespace, String address) {
     return instancesByNode.entrySet().stream()
-        .filter(agent -> agent.getValue().address.equals(address))
-        .filter(agent -> agent.getKey().namespace().equals(namespace))
-        .map(agent -> agent.getKey().node())
+        .filter(entry -> entry.getValue().address.equals(address))
+        .filter(entry -> entry.getKey().namespace().equals(namespace))
+        .map(entry -> entry.getKey().node())
         .toList();
   }
 
   /** Returns the instances that have the ID on any node in the namespace. */
   synchronized List<InstanceName> findOnAnyNode(Namespace namespace, LocalId id) {
     return instancesByNode.entrySet().stream()
-        .filter(agent -> agent.getKey().namespace().equals(namespace))
-        .flatMap(agent -> agent.getValue().find(id).stream())
+        .filter(entry -> entry.getKey().namespace().equals(namespace))
+        .flatMap(entry -> entry.getValue().find(id).stream())
         .toList();
   }
 
@@ -187,7 +187,7 @@ public final class AgentTable {
     }
 
     @Override
-    public void changed(Change change) {
+    public void applyChange(Change change) {
       remove(change.service(), change.before());
       add(instancesByNode, change.service(), change.after());
     }
@@ -210,8 +210,8 @@ public final class AgentTable {
     }
     ConsulDetails details = ConsulDetails.of(instance);
     InstanceName name = new InstanceName(service, instance.id());
-    NodeKey agent = new NodeKey(service.namespace(), details.node().name());
-    NodeInstances nodeInstances = table.computeIfAbsent(agent, any -> new NodeInstances());
+    NodeKey nodeKey = new NodeKey(service.namespace(), details.node().name());
+    NodeInstances nodeInstances = table.computeIfAbsent(nodeKey, any -> new NodeInstances());
     nodeInstances.services.add(details.id(), name);
     nodeInstances.address = details.node().address();
     for (HealthCheck check : instance.checks()) {
@@ -225,14 +225,14 @@ public final class AgentTable {
     }
     ConsulDetails details = ConsulDetails.of(instance);
     InstanceName name = new InstanceName(service, instance.id());
-    NodeKey agent = new NodeKey(service.namespace(), details.node().name());
-    NodeInstances nodeInstances = instancesByNode.getOrDefault(agent, new NodeInstances());
+    NodeKey nodeKey = new NodeKey(service.namespace(), details.node().name());
+    NodeInstances nodeInstances = instancesByNode.getOrDefault(nodeKey, new NodeInstances());
     nodeInstances.services.remove(details.id(), name);
     for (HealthCheck check : instance.checks()) {
       nodeInstances.checks.remove(check.id(), name);
     }
     if (nodeInstances.services.isEmpty()) {
-      instancesByNode.remove(agent);
+      instancesByNode.remove(nodeKey);
     }
   }
 }

@@ -62,12 +62,12 @@ public final class AgentWrites {
   }
 
   public void addTo(ConsulApi api) {
-    int bodyBytes = ConsulLimits.DEFINITION_BYTES;
-    api.add("PUT", "agent/service/register", this::register).body(bodyBytes);
+    int maxBodyBytes = ConsulLimits.DEFINITION_BYTES;
+    api.add("PUT", "agent/service/register", this::register).body(maxBodyBytes);
     api.add("PUT", "agent/service/deregister/", this::deregister);
     api.add("PUT", "agent/service/maintenance/", this::setServiceMaintenance);
     api.add("PUT", "agent/maintenance", this::setNodeMaintenance);
-    api.add("PUT", "agent/check/register", this::registerCheck).body(bodyBytes);
+    api.add("PUT", "agent/check/register", this::registerCheck).body(maxBodyBytes);
     api.add("PUT", "agent/check/deregister/", this::deregisterCheck);
     api.add("PUT", "agent/check/pass/", call -> heartbeat(call, State.PASSING, call.text("note")))
         .countsAs(RENEWAL);
@@ -75,7 +75,7 @@ public final class AgentWrites {
         .countsAs(RENEWAL);
     api.add("PUT", "agent/check/fail/", call -> heartbeat(call, State.CRITICAL, call.text("note")))
         .countsAs(RENEWAL);
-    api.add("PUT", "agent/check/update/", this::updateCheck).body(bodyBytes).countsAs(RENEWAL);
+    api.add("PUT", "agent/check/update/", this::updateCheck).body(maxBodyBytes).countsAs(RENEWAL);
   }
 
   // Services.
@@ -128,15 +128,15 @@ public final class AgentWrites {
         index.table().find(nodeKey, LocalId.ofService(definition.details().id())).stream()
             .filter(other -> !other.equals(name))
             .toList();
-    AtomicReference<@Nullable InstanceDraft> renamed = new AtomicReference<>();
-    InstanceRegistrar.Update remember =
+    AtomicReference<@Nullable InstanceDraft> formerDraft = new AtomicReference<>();
+    InstanceRegistrar.Update captureFormer =
         draft -> {
-          renamed.set(draft);
+          formerDraft.set(draft);
           return draft;
         };
     InstanceRegistrar.Registration registration =
         earlier -> {
-          InstanceDraft other = renamed.get();
+          InstanceDraft other = formerDraft.get();
           return withNodeEffects(
               definition,
               earlier == null ? other : earlier,
@@ -144,7 +144,8 @@ public final class AgentWrites {
                   ? definition.toDraftAfterRename(name, other, otherChecks)
                   : definition.toDraft(name, earlier, otherChecks));
         };
-    return writeAll(formerNames, former -> instances.update(call.requester(), former, remember))
+    return writeAll(
+            formerNames, former -> instances.update(call.requester(), former, captureFormer))
         .compose(read -> instances.register(call.requester(), name, List.of(), registration))
         .compose(stored -> writeAll(formerNames, former -> remove(call, former)));
   }
@@ -168,7 +169,7 @@ public final class AgentWrites {
   private Future<?> takeOverChecks(
       ConsulRequest call, CatalogReading reading, ServiceDefinition definition, InstanceName name) {
     NodeKey nodeKey = new NodeKey(call.namespace(), definition.details().node().name());
-    Successor successor = new Successor(name, InstanceDraft.endpoint(definition.endpoint()));
+    Successor successor = new Successor(name, InstanceDraft.parseEndpoint(definition.endpoint()));
     return Future.all(
         definition.checks().stream()
             .map(check -> takeOverCheck(call, reading, nodeKey, check.id(), successor))
@@ -211,14 +212,14 @@ public final class AgentWrites {
   private Future<HttpReply> setNodeMaintenance(ConsulRequest call) {
     return parseEnable(call)
         ? nodes.beginMaintenance(call, call.text("reason")).map(DONE)
-        : nodes.removeCheck(call, NodeKey.of(call), NodeRecord.MAINTENANCE).map(DONE);
+        : nodes.removeCheck(call, NodeKey.of(call), NodeRecord.MAINTENANCE_CHECK_ID).map(DONE);
   }
 
   /** Puts the instance in maintenance mode. As in Consul, an existing reason is kept. */
   private static InstanceDraft withMaintenance(InstanceDraft draft, String reason) {
     ConsulDetails details = ConsulDetails.of(draft);
-    String first = details.maintenance().isEmpty() ? reason : details.maintenance();
-    return details.withMaintenance(first).writeTo(draft);
+    String effectiveReason = details.maintenance().isEmpty() ? reason : details.maintenance();
+    return details.withMaintenance(effectiveReason).writeTo(draft);
   }
 
   /**
@@ -230,7 +231,7 @@ public final class AgentWrites {
         .undrain(call.requester(), name)
         .map(
             outcome -> {
-              if (outcome.byApplication()) {
+              if (outcome.drainedByApplication()) {
                 throw Exchange.invalid(
                     "Cannot disable maintenance mode: the instance is marked as drained in its own"
                         + " registration");
@@ -346,7 +347,7 @@ public final class AgentWrites {
 
   public Future<Boolean> removeCheck(
       ConsulRequest call, NodeKey nodeKey, InstanceName name, String checkId) {
-    if (name.service().ofNodes()) {
+    if (name.service().containsNodes()) {
       return nodes.removeCheck(call, nodeKey, checkId);
     }
     return instances.update(call.requester(), name, draft -> withoutCheck(draft, checkId));
@@ -380,7 +381,7 @@ public final class AgentWrites {
                               found
                                   ? recordOutput(call, name, id, output).map(true)
                                   : Future.succeededFuture(false));
-          return name.service().ofNodes()
+          return name.service().containsNodes()
               ? nodes.withEffects(NodeKey.of(call), renew)
               : renew.get();
         });
@@ -403,7 +404,7 @@ public final class AgentWrites {
               HealthCheck check = draft.check(checkId);
               return check == null
                   ? draft
-                  : draft.put(check.withResult(check.state(), checkOutput));
+                  : draft.putCheck(check.withResult(check.state(), checkOutput));
             })
         .otherwiseEmpty();
   }
@@ -428,7 +429,7 @@ public final class AgentWrites {
                             registry.view().revision() == knownRevision
                                 ? Future.succeededFuture(found)
                                 : applyToNewlyFound(call, id, names, write)
-                                    .map(more -> found || more)))
+                                    .map(foundOthers -> found || foundOthers)))
         .map(
             found -> {
               if (!found) {
@@ -455,14 +456,15 @@ public final class AgentWrites {
   private Future<Boolean> applyToNewlyFound(
       ConsulRequest call,
       LocalId id,
-      List<InstanceName> done,
+      List<InstanceName> alreadyWritten,
       Function<InstanceName, Future<Boolean>> write) {
     return index
         .read(call.requester(), Consistency.LOCAL)
         .map(reading -> index.findOwners(reading, NodeKey.of(call), id))
         .compose(
             all ->
-                index.filterWritable(call, all.stream().filter(it -> !done.contains(it)).toList()))
+                index.filterWritable(
+                    call, all.stream().filter(it -> !alreadyWritten.contains(it)).toList()))
         .compose(others -> writeAll(others, write));
   }
 

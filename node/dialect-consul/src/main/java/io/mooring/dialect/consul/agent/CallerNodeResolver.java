@@ -52,7 +52,7 @@ public final class CallerNodeResolver {
   private record HostKey(String address) {}
 
   /** A cached reverse lookup. The name is empty if the address has none. */
-  private record HostName(String name, long sinceNs) {}
+  private record HostName(String name, long cachedAtNs) {}
 
   private final DialectLoop loop;
   private final AgentIndex index;
@@ -167,7 +167,7 @@ public final class CallerNodeResolver {
     if (!(budget.cache().get(new HostKey(address)) instanceof HostName known)) {
       return lookUp(address, "");
     }
-    if (loop.nowNs() - known.sinceNs() > HOST_NAME_TTL_NS) {
+    if (loop.nowNs() - known.cachedAtNs() > HOST_NAME_TTL_NS) {
       cacheHostName(address, known.name());
       var unused = lookUp(address, known.name());
     }
@@ -182,7 +182,7 @@ public final class CallerNodeResolver {
     Promise<String> result = Promise.promise();
     DialectLoop.Timer timer =
         loop.timer(LOOKUP_TIMEOUT_NS, () -> result.tryComplete(cacheHostName(address, known)));
-    loop.hostName(address)
+    loop.reverseLookup(address)
         .otherwise(known)
         .onSuccess(
             name -> {

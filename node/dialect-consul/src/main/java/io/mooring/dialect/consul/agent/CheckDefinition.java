@@ -27,10 +27,10 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
    * Default for {@code DeregisterCriticalServiceAfter}. It is finite because no agent reports dead
    * hosts, and long because Spring never re-registers.
    */
-  private static final long DEFAULT_REMOVAL_MS = TimeUnit.HOURS.toMillis(72);
+  private static final long DEFAULT_REMOVE_AFTER_MS = TimeUnit.HOURS.toMillis(72);
 
   // These three values match Consul's.
-  private static final long MIN_REMOVAL_MS = TimeUnit.MINUTES.toMillis(1);
+  private static final long MIN_REMOVE_AFTER_MS = TimeUnit.MINUTES.toMillis(1);
   private static final long DEFAULT_TIMEOUT_MS = 10_000;
   private static final long MIN_INTERVAL_MS = 1_000;
 
@@ -75,12 +75,12 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     if (hasTtl == hasProbe) {
       throw Exchange.invalid("Invalid check: specify exactly one of TTL, HTTP, TCP or GRPC");
     }
-    long removalMs = removalMs(fields);
+    long removeAfterMs = removeAfterMs(fields);
     Probe probe =
         hasProbe ? validated(() -> probeOf(fields, percentEncode(url)).onBehalfOf(caller)) : null;
     State state = fields.isSet("Status") ? parseState(fields.text("Status")) : State.PENDING;
     return new CheckDefinition(
-        validated(() -> new HealthCheck(id, probe, ttlSeconds, 0, removalMs, state, "")),
+        validated(() -> new HealthCheck(id, probe, ttlSeconds, 0, removeAfterMs, state, "")),
         CheckLabel.ofAgent(fields));
   }
 
@@ -105,8 +105,8 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     }
   }
 
-  static State parseState(String word) {
-    State state = State.named(word);
+  static State parseState(String text) {
+    State state = State.named(text);
     if (state == null || state == State.PENDING) {
       throw Exchange.invalid("Invalid check status: it must be passing, warning or critical");
     }
@@ -119,9 +119,9 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     return ns == 0 ? 0 : Math.max(1, TimeUnit.NANOSECONDS.toMillis(ns));
   }
 
-  private static long removalMs(Fields fields) {
+  private static long removeAfterMs(Fields fields) {
     long sentMs = millis(fields, "DeregisterCriticalServiceAfter");
-    return sentMs == 0 ? DEFAULT_REMOVAL_MS : Math.max(MIN_REMOVAL_MS, sentMs);
+    return sentMs == 0 ? DEFAULT_REMOVE_AFTER_MS : Math.max(MIN_REMOVE_AFTER_MS, sentMs);
   }
 
   /**
@@ -231,9 +231,9 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
    */
   void addTo(InstanceDraft draft, @Nullable HealthCheck earlier) {
     if (earlier != null && hasTtlOrProbe(check) && earlier.hasSameTarget(check)) {
-      draft.register(check.withResult(earlier.state(), earlier.reason()));
+      draft.registerCheck(check.withResult(earlier.state(), earlier.reason()));
     } else {
-      draft.register(check);
+      draft.registerCheck(check);
     }
   }
 }

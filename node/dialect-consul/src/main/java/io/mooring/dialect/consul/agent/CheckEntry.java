@@ -34,7 +34,7 @@ record CheckEntry(String id, CheckLabel label, State state, String output, Strin
     if (check.ttlSeconds() > 0) {
       return "ttl";
     }
-    return check.id().equals(NodeRecord.MAINTENANCE)
+    return check.id().equals(NodeRecord.MAINTENANCE_CHECK_ID)
         ? MAINTENANCE_TYPE
         : ExternalProbe.typeOf(label.definition());
   }

@@ -39,18 +39,18 @@ public final class CheckOutputCache {
 
   /** Caches a heartbeat's output, and returns whether it should be stored now. */
   boolean offer(
-      CatalogueView view, InstanceName checkOwner, String checkId, String note, long unixMs) {
+      CatalogueView view, InstanceName checkOwner, String checkId, String output, long unixMs) {
     HealthCheck stored = checkOf(view, checkOwner, checkId);
     if (stored == null) {
       return false;
     }
     CachedOutput previous = find(checkOwner, stored);
-    if (previous == null && note.equals(stored.reason())) {
+    if (previous == null && output.equals(stored.reason())) {
       return false;
     }
     String text =
         stored
-            .withResult(stored.state(), note)
+            .withResult(stored.state(), output)
             .reason(); // truncated to the length that would be stored
     long sinceMs =
         previous == null || previous.text.equals(stored.reason()) ? unixMs : previous.sinceUnixMs;
@@ -68,10 +68,10 @@ public final class CheckOutputCache {
   /** Returns an instance or node check with its most recent output. */
   CheckEntry withLatestOutput(CatalogueView view, InstanceName checkOwner, CheckEntry check) {
     HealthCheck stored = checkOf(view, checkOwner, check.id());
-    CachedOutput note = stored == null ? null : find(checkOwner, stored);
-    return note == null
+    CachedOutput cached = stored == null ? null : find(checkOwner, stored);
+    return cached == null
         ? check
-        : new CheckEntry(check.id(), check.label(), check.state(), note.text, check.type());
+        : new CheckEntry(check.id(), check.label(), check.state(), cached.text, check.type());
   }
 
   private static @Nullable HealthCheck checkOf(
@@ -82,6 +82,6 @@ public final class CheckOutputCache {
 
   private @Nullable CachedOutput find(InstanceName checkOwner, HealthCheck stored) {
     Object cached = budget.cache().get(new Key(checkOwner, stored.id()));
-    return cached instanceof CachedOutput note && note.stored.equals(stored) ? note : null;
+    return cached instanceof CachedOutput output && output.stored.equals(stored) ? output : null;
   }
 }

@@ -35,28 +35,26 @@ public final class ClusterRoutes {
   }
 
   public void addTo(ConsulApi api) {
-    api.add("GET", "status/leader", call -> respondUnauthenticated(leader()));
-    api.add("GET", "status/peers", call -> respondUnauthenticated(peers()));
+    api.add("GET", "status/leader", call -> respond(leader()));
+    api.add("GET", "status/peers", call -> respond(peers()));
     api.add(
-        "GET",
-        "catalog/datacenters",
-        call -> respondUnauthenticated(JsonArray.of(call.settings().datacenter())));
+        "GET", "catalog/datacenters", call -> respond(JsonArray.of(call.settings().datacenter())));
     api.add(
         "GET",
         "agent/self",
         call ->
             registry
                 .read(call.requester(), Consistency.LOCAL)
-                .compose(reading -> respondUnauthenticated(self(call, reading))));
+                .compose(reading -> respond(self(call, reading))));
     api.add("GET", "agent/members", call -> respondIfAuthenticated(call, members(call.settings())));
   }
 
-  private static Future<HttpReply> respondUnauthenticated(Object json) {
+  private static Future<HttpReply> respond(Object json) {
     return Future.succeededFuture(HttpReply.json(200, json));
   }
 
   private Future<HttpReply> respondIfAuthenticated(ConsulRequest call, Object json) {
-    return registry.store().user(call.requester()).compose(user -> respondUnauthenticated(json));
+    return registry.store().user(call.requester()).compose(user -> respond(json));
   }
 
   /** Returns the leader's peer address, or an empty string if there is no leader. */

@@ -250,7 +250,7 @@ public record ConsulDetails(
             .put("checks", checks)
             .put("maintenance", maintenance)
             .put("nodeFailure", nodeFailure));
-    return draft.status(status());
+    return draft.setStatus(status());
   }
 
   private Status status() {

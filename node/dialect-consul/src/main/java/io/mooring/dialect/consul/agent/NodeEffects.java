@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeEffects(String failure, String address) {
 
-  private static final String MIRROR = "_node_health";
+  private static final String MIRROR_CHECK_ID = "_node_health";
   private static final String IN_MAINTENANCE = "its node is in maintenance";
   private static final NodeEffects NONE = new NodeEffects("", "");
 
@@ -46,7 +46,8 @@ public record NodeEffects(String failure, String address) {
    * unavailable.
    */
   static NodeEffects storedIn(InstanceDraft instance) {
-    return new NodeEffects(storedFailure(instance.check(MIRROR), ConsulDetails.of(instance)), "");
+    return new NodeEffects(
+        storedFailure(instance.check(MIRROR_CHECK_ID), ConsulDetails.of(instance)), "");
   }
 
   private static String storedFailure(@Nullable HealthCheck mirror, ConsulDetails details) {
@@ -57,7 +58,7 @@ public record NodeEffects(String failure, String address) {
     if (node.status() == Status.UP) {
       return "";
     }
-    return node.check(NodeRecord.MAINTENANCE) != null
+    return node.check(NodeRecord.MAINTENANCE_CHECK_ID) != null
         ? IN_MAINTENANCE
         : "a check of its node is critical";
   }
@@ -71,7 +72,7 @@ public record NodeEffects(String failure, String address) {
     CheckLabel label = new CheckLabel("Node Health", "");
     return failure.isEmpty()
         ? List.of()
-        : List.of(new CheckEntry(MIRROR, label, State.CRITICAL, failure, ""));
+        : List.of(new CheckEntry(MIRROR_CHECK_ID, label, State.CRITICAL, failure, ""));
   }
 
   /**
@@ -87,7 +88,7 @@ public record NodeEffects(String failure, String address) {
   }
 
   static boolean isMirror(HealthCheck check) {
-    return check.id().equals(MIRROR);
+    return check.id().equals(MIRROR_CHECK_ID);
   }
 
   /**
@@ -97,7 +98,7 @@ public record NodeEffects(String failure, String address) {
   public static boolean isFailedByNode(Instance instance) {
     return instance.status() != Status.UP
         && ConsulDetails.isConsulInstance(instance)
-        && !storedFailure(instance.check(MIRROR), ConsulDetails.of(instance)).isEmpty();
+        && !storedFailure(instance.check(MIRROR_CHECK_ID), ConsulDetails.of(instance)).isEmpty();
   }
 
   /**
@@ -106,7 +107,7 @@ public record NodeEffects(String failure, String address) {
    */
   boolean areAppliedTo(Instance instance) {
     ConsulDetails details = ConsulDetails.of(instance);
-    return storedFailure(instance.check(MIRROR), details).equals(failure)
+    return storedFailure(instance.check(MIRROR_CHECK_ID), details).equals(failure)
         && !changesAddress(details, instance.checks());
   }
 
@@ -119,10 +120,10 @@ public record NodeEffects(String failure, String address) {
         moveToAddress(instance);
       }
     }
-    instance.removeCheck(MIRROR);
+    instance.removeCheck(MIRROR_CHECK_ID);
     boolean hasCapacity = instance.checks().size() < DialectLimits.INSTANCE_CHECKS;
     if (hasCapacity && !failure.isEmpty()) {
-      instance.put(new HealthCheck(MIRROR, null, 0, 0, 0, State.CRITICAL, failure));
+      instance.putCheck(new HealthCheck(MIRROR_CHECK_ID, null, 0, 0, 0, State.CRITICAL, failure));
     }
     return details.withNodeFailure(hasCapacity ? "" : failure).writeTo(instance);
   }

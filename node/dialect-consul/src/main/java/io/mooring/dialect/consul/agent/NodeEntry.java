@@ -84,20 +84,20 @@ public record NodeEntry(
               instanceNode.name(), instanceNode.address(), datacenter, instance.modRevision())
           .withChecks(stored == null ? List.of() : NodeEffects.mirrorOf(stored));
     }
-    boolean hasAddressOfRecord =
+    boolean usesRecordAddress =
         NodeRecord.of(stored).isInCatalog() && NodeEffects.usesNodeAddress(instance.checks());
-    return of(stored, hasAddressOfRecord ? "" : instanceNode.address(), datacenter);
+    return of(stored, usesRecordAddress ? "" : instanceNode.address(), datacenter);
   }
 
   /**
    * Converts a node record.
    *
-   * @param otherAddress overrides the record's address unless empty
+   * @param addressOverride overrides the record's address unless empty
    */
-  public static NodeEntry of(Instance stored, String otherAddress, String datacenter) {
+  public static NodeEntry of(Instance stored, String addressOverride, String datacenter) {
     NodeRecord record = NodeRecord.of(stored);
     String name = NodeRecord.nameOf(stored);
-    String address = otherAddress.isEmpty() ? record.address() : otherAddress;
+    String address = addressOverride.isEmpty() ? record.address() : addressOverride;
     return new NodeEntry(
         record.id().isEmpty() ? derivedId(name) : record.id(),
         name,

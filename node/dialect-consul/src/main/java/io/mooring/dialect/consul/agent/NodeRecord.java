@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeRecord {
 
-  static final String MAINTENANCE = Nodes.MAINTENANCE_CHECK;
+  static final String MAINTENANCE_CHECK_ID = Nodes.MAINTENANCE_CHECK;
 
   private static final String ADDRESS = "address";
   private static final String ID = "id";
@@ -107,7 +107,7 @@ public final class NodeRecord {
     InstanceDraft node =
         InstanceDraft.of(keyOf(nodeKey), ConsulSettings.DIALECT, List.of(urlOf(address)), meta);
     if (earlier != null) {
-      earlier.checks().forEach(node::put);
+      earlier.checks().forEach(node::putCheck);
       node.details().mergeIn(earlier.details());
     }
     node.details().put(ADDRESS, address);
@@ -125,7 +125,7 @@ public final class NodeRecord {
   /**
    * Changes the node's address, including in the probes and tagged addresses that use the old one.
    */
-  static InstanceDraft moveTo(InstanceDraft node, String address) {
+  static InstanceDraft changeAddress(InstanceDraft node, String address) {
     NodeRecord record = of(node);
     String old = record.address();
     if (old.equals(address)) {
@@ -135,7 +135,7 @@ public final class NodeRecord {
       Probe probe = check.probe();
       if (probe != null && probe.target().host().equals(old)) {
         Probe moved = probe.withUrl(probe.urlWithHost(address), probe.options());
-        node.put(
+        node.putCheck(
             new HealthCheck(
                 check.id(), moved, 0, 0, check.removeAfterMs(), check.state(), check.reason()));
       }

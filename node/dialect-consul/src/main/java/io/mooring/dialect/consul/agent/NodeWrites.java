@@ -75,7 +75,7 @@ public final class NodeWrites {
   Future<?> beginMaintenance(ConsulRequest call, String reason) {
     CheckDefinition maintenance =
         new CheckDefinition(
-            new HealthCheck(NodeRecord.MAINTENANCE, null, 0, 0, 0, State.CRITICAL, ""),
+            new HealthCheck(NodeRecord.MAINTENANCE_CHECK_ID, null, 0, 0, 0, State.CRITICAL, ""),
             new CheckLabel("Node Maintenance Mode", reason.isEmpty() ? DEFAULT_REASON : reason));
     return register(
         call,
@@ -95,7 +95,7 @@ public final class NodeWrites {
     InstanceDraft node =
         earlier == null ? NodeRecord.draft(NodeKey.of(call), caller, Map.of(), null) : earlier;
     if (!call.settings().sharesNode()) {
-      NodeRecord.moveTo(node, caller);
+      NodeRecord.changeAddress(node, caller);
     }
     NodeRecord.of(node).setHasAgent();
     NodeRecord.of(node).setIdleSince(0);
@@ -233,13 +233,13 @@ public final class NodeWrites {
 
   private Future<Boolean> isAbsentFromStore(NodeKey node) {
     InstanceName key = NodeRecord.keyOf(node);
-    Read up = Read.key(key.servingKey()).keysOnly();
-    Read down = Read.key(key.standbyKey()).keysOnly();
+    Read serving = Read.key(key.servingKey()).keysOnly();
+    Read standby = Read.key(key.standbyKey()).keysOnly();
     return registry
         .store()
         .transactions()
-        .read(root(), Consistency.LINEARIZABLE, up, down)
-        .map(found -> !found.one(up).exists() && !found.one(down).exists());
+        .read(root(), Consistency.LINEARIZABLE, serving, standby)
+        .map(found -> !found.one(serving).exists() && !found.one(standby).exists());
   }
 
   private Requester root() {

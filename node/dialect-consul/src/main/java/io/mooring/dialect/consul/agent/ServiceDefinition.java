@@ -51,8 +51,8 @@ public record ServiceDefinition(
     List<Fields> checkFields = checksOf(body);
     List<CheckDefinition> checks = new ArrayList<>();
     for (Fields check : checkFields) {
-      String number = checkFields.size() > 1 ? ":" + (checks.size() + 1) : "";
-      String checkId = check.text("CheckID", "service:" + id + number);
+      String idSuffix = checkFields.size() > 1 ? ":" + (checks.size() + 1) : "";
+      String checkId = check.text("CheckID", "service:" + id + idSuffix);
       checks.add(CheckDefinition.ofAgent(check, checkId, node.address()));
     }
     return of(body, name, node, checks);
@@ -187,7 +187,7 @@ public record ServiceDefinition(
       return details.writeTo(draft);
     }
     if (otherChecks == OtherChecks.KEEP) {
-      earlier.checks().forEach(draft::put);
+      earlier.checks().forEach(draft::putCheck);
     }
     checks.forEach(check -> check.addTo(draft, earlier.check(check.id())));
     ConsulDetails stored = ConsulDetails.of(earlier);
@@ -204,7 +204,7 @@ public record ServiceDefinition(
   InstanceDraft toDraftAfterRename(
       InstanceName name, InstanceDraft renamed, OtherChecks otherChecks) {
     InstanceDraft draft = toDraft(name, renamed, otherChecks);
-    draft.checks().stream().filter(check -> check.leaseId() != 0).forEach(draft::renew);
+    draft.checks().stream().filter(check -> check.leaseId() != 0).forEach(draft::renewCheck);
     return draft;
   }
 }

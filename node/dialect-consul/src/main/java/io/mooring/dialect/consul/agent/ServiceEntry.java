@@ -42,7 +42,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
   private static final String MAINTENANCE_NAME = "Service Maintenance Mode";
 
   /** The service fields that {@link #toCatalogJson} emits with the prefix {@code Service}. */
-  private static final List<String> FLATTENED =
+  private static final List<String> FLATTENED_FIELDS =
       List.of("Kind", "ID", "Tags", "Address", "Port", "Meta", "Weights", "EnableTagOverride");
 
   /** An entry whose JSON representations contain every field, for validating filter selectors. */
@@ -281,7 +281,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     json.put("NodeMeta", json.remove("Meta")).put("ServiceName", service.name());
     json.put("CreateIndex", index).put("ModifyIndex", index);
     JsonObject nested = serviceJson();
-    FLATTENED.forEach(field -> json.put("Service" + field, nested.getValue(field)));
+    FLATTENED_FIELDS.forEach(field -> json.put("Service" + field, nested.getValue(field)));
     if (!service.taggedAddresses().isEmpty()) {
       json.put("ServiceTaggedAddresses", TaggedAddress.toJson(service.taggedAddresses()));
     }

@@ -76,7 +76,7 @@ final class CatalogFeeds {
     Set<NodeName> nodes = NAMING.nodesOf(change);
     List<Object> subjects = new ArrayList<>(nodes);
     subjects.add(change.service().namespace());
-    if (!change.service().ofNodes()) {
+    if (!change.service().containsNodes()) {
       subjects.add(change.service().toLowerCase());
       return subjects;
     }

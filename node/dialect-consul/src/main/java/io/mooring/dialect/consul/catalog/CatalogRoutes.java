@@ -108,7 +108,7 @@ public final class CatalogRoutes {
 
   /** Converts an entry to the JSON elements that it contributes to a list. */
   private interface EntryRenderer {
-    Stream<JsonObject> of(ServiceEntry entry);
+    Stream<JsonObject> render(ServiceEntry entry);
   }
 
   private static final EntryRenderer HEALTH = entry -> Stream.of(entry.toHealthJson());
@@ -218,19 +218,19 @@ public final class CatalogRoutes {
     Predicate<JsonObject> filter = filterOf(call, CHECKS);
     Predicate<JsonObject> inState =
         check -> state.equals(ANY_STATE) || state.equals(check.getString("Status"));
-    EntryRenderer renderer = entry -> checks.of(entry).filter(inState);
+    EntryRenderer renderer = entry -> checks.render(entry).filter(inState);
     return serveAllServices(
         call,
         indexed::ofCatalogue,
         revisionedReading -> {
-          Stream<JsonObject> ofNodes =
+          Stream<JsonObject> nodeChecks =
               storedNodes(revisionedReading.reading, call)
                   .filter(node -> node.hasMeta(call.all("node-meta")))
                   .flatMap(NodeEntry::registeredChecksJson);
           List<byte[]> parts = new ArrayList<>();
-          parts.add(json.elements(ofNodes.filter(inState.and(filter))));
+          parts.add(json.elements(nodeChecks.filter(inState.and(filter))));
           parts.addAll(
-              parts(call, revisionedReading, (name, entries) -> encode(entries, renderer)));
+              encodeParts(call, revisionedReading, (name, entries) -> encode(entries, renderer)));
           return JsonParts.array(parts);
         });
   }
@@ -244,8 +244,8 @@ public final class CatalogRoutes {
     PartEncoder encoder = (name, entries) -> encodeNameAndTags(name, entries, renderer);
     return serveAllServices(
         call,
-        indexed::ofCatalogueIndex,
-        revisionedReading -> JsonParts.object(parts(call, revisionedReading, encoder)));
+        indexed::ofCatalogueWithExactIndex,
+        revisionedReading -> JsonParts.object(encodeParts(call, revisionedReading, encoder)));
   }
 
   /**
@@ -258,7 +258,7 @@ public final class CatalogRoutes {
     boolean anySelected = false;
     for (Iterator<ServiceEntry> all = entries.iterator(); all.hasNext(); ) {
       ServiceEntry entry = all.next();
-      if (renderer.of(entry).findAny().isPresent()) {
+      if (renderer.render(entry).findAny().isPresent()) {
         anySelected = true;
         tags.addAll(entry.service().tags());
       }
@@ -272,7 +272,7 @@ public final class CatalogRoutes {
   private Future<HttpReply> nodes(ConsulRequest call) {
     Predicate<JsonObject> filter = filterOf(call, entry -> Stream.of(entry.node().toJson()));
     Namespace namespace = call.namespace();
-    return serveIndexed(
+    return serveWithNodeIndex(
         call,
         feeds.of(namespace),
         index -> index.revisions().ofNamespace(namespace),
@@ -327,7 +327,7 @@ public final class CatalogRoutes {
             JsonParts.object(
                 json.oneField("Node", node.toJson()),
                 "Services",
-                collect.apply(entries.flatMap(renderer::of))));
+                collect.apply(entries.flatMap(renderer::render))));
   }
 
   private HttpReply asMap(Stream<JsonObject> services) {
@@ -340,13 +340,13 @@ public final class CatalogRoutes {
 
   private Future<HttpReply> checksOfNode(ConsulRequest call) {
     Predicate<JsonObject> filter = filterOf(call, CHECKS);
-    EntryRenderer servicesVersion = applySelection(call, CHECKS);
+    EntryRenderer serviceChecks = applySelection(call, CHECKS);
     return serveNode(
         call,
         JsonParts.array(List.of()),
         (node, entries) -> {
-          byte[] ofNode = json.elements(node.allChecksJson().filter(filter));
-          return JsonParts.array(List.of(ofNode, encode(entries, servicesVersion)));
+          byte[] nodeChecks = json.elements(node.allChecksJson().filter(filter));
+          return JsonParts.array(List.of(nodeChecks, encode(entries, serviceChecks)));
         });
   }
 
@@ -355,7 +355,7 @@ public final class CatalogRoutes {
       HttpReply notFoundReply,
       BiFunction<NodeEntry, Stream<ServiceEntry>, HttpReply> query) {
     NodeName name = new NodeName(call.namespace(), call.requiredPathSuffix("node name"));
-    return serveIndexed(
+    return serveWithNodeIndex(
         call,
         feeds.of(name),
         index -> index.revisionOf(name),
@@ -393,7 +393,7 @@ public final class CatalogRoutes {
   }
 
   /** Returns one part per service, re-encoding only the services that have changed. */
-  private List<byte[]> parts(
+  private List<byte[]> encodeParts(
       ConsulRequest call, ReadingWithRevisions revisionedReading, PartEncoder encoder) {
     CatalogReading reading = revisionedReading.reading;
     String selector = call.selector();
@@ -430,7 +430,7 @@ public final class CatalogRoutes {
   }
 
   /** Serves a query that needs the node index. The query runs off the event loop. */
-  private Future<HttpReply> serveIndexed(
+  private Future<HttpReply> serveWithNodeIndex(
       ConsulRequest call,
       Feed feed,
       ToLongFunction<NodeIndex.Snapshot> lastChange,
@@ -467,11 +467,11 @@ public final class CatalogRoutes {
 
               // A node with no services and no record is visible only to callers on that node, so
               // they cannot share a result with other callers.
-              String user = reading.permissions() + (call.targetsCallerNode() ? " at home" : "");
+              String variant = reading.permissions() + (call.targetsCallerNode() ? " at home" : "");
               BlockingQueries.Source source = sources.of(feed, () -> reread(call).compose(query));
               return query
                   .apply(reading)
-                  .compose(first -> indexed.reply(call, user, first, source));
+                  .compose(first -> indexed.reply(call, variant, first, source));
             });
   }
 
@@ -517,13 +517,13 @@ public final class CatalogRoutes {
   private static EntryRenderer applySelection(ConsulRequest call, EntryRenderer renderer) {
     EntryRenderer filtered = filtered(call, renderer);
     Predicate<ServiceEntry> wanted = entryFilter(call);
-    return entry -> wanted.test(entry) ? filtered.of(entry) : Stream.empty();
+    return entry -> wanted.test(entry) ? filtered.render(entry) : Stream.empty();
   }
 
   /** Applies the {@code filter} parameter, which is evaluated on the JSON. */
   private static EntryRenderer filtered(ConsulRequest call, EntryRenderer renderer) {
     Predicate<JsonObject> filter = filterOf(call, renderer);
-    return entry -> renderer.of(entry).filter(filter);
+    return entry -> renderer.render(entry).filter(filter);
   }
 
   /** Applies the parameters that can be evaluated before an entry is sorted and encoded. */
@@ -539,11 +539,11 @@ public final class CatalogRoutes {
   }
 
   private static Predicate<JsonObject> filterOf(ConsulRequest call, EntryRenderer renderer) {
-    JsonObject sample = renderer.of(ServiceEntry.SAMPLE).findFirst().orElseThrow();
+    JsonObject sample = renderer.render(ServiceEntry.SAMPLE).findFirst().orElseThrow();
     return Filter.parse(call.text("filter"), sample, call.exchange()::reserve);
   }
 
   private byte[] encode(Stream<ServiceEntry> entries, EntryRenderer renderer) {
-    return json.elements(entries.flatMap(renderer::of));
+    return json.elements(entries.flatMap(renderer::render));
   }
 }

@@ -49,7 +49,7 @@ public final class CatalogWrites {
   private final InstanceAccess instances;
   private final DialectLoop loop;
   private final AgentIndex index;
-  private final SharedNodeIndex nodes;
+  private final SharedNodeIndex nodeIndex;
   private final AgentWrites agentWrites;
   private final NodeWrites nodeWrites;
 
@@ -63,7 +63,7 @@ public final class CatalogWrites {
     this.instances = registry.instances();
     this.loop = loop;
     this.index = index;
-    this.nodes = caches.nodes;
+    this.nodeIndex = caches.nodes;
     this.agentWrites = agentWrites;
     this.nodeWrites = nodeWrites;
   }
@@ -186,9 +186,9 @@ public final class CatalogWrites {
       return instances.update(
           call.requester(),
           checks.getKey(),
-          own -> {
-            checks.getValue().forEach(check -> AgentWrites.withCheck(own, check));
-            return own;
+          draft -> {
+            checks.getValue().forEach(check -> AgentWrites.withCheck(draft, check));
+            return draft;
           });
     }
   }
@@ -260,9 +260,9 @@ public final class CatalogWrites {
     }
 
     private Future<?> removeService(String id) {
-      List<InstanceName> own = index.table().find(nodeKey, LocalId.ofService(id));
-      if (alreadyRemoved || !own.isEmpty()) {
-        return removeConsulInstances(own);
+      List<InstanceName> consulInstances = index.table().find(nodeKey, LocalId.ofService(id));
+      if (alreadyRemoved || !consulInstances.isEmpty()) {
+        return removeConsulInstances(consulInstances);
       }
       return removeOtherApiInstances(entry -> entry.service().id().equals(id));
     }
@@ -331,7 +331,7 @@ public final class CatalogWrites {
 
     /** Returns the matching instances among those that the caller sees on the node. */
     private Future<List<NamedInstance>> findListed(Predicate<ServiceEntry> filter) {
-      return nodes
+      return nodeIndex
           .get(reading.view(), loop)
           .compose(indexed -> loop.offLoop(() -> listedIn(indexed, filter)));
     }

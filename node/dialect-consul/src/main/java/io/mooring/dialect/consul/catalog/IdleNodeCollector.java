@@ -33,17 +33,17 @@ import org.jspecify.annotations.Nullable;
  * <p>The start of the idle period is stored as a mark in the node's record, so a new leader can
  * resume the countdown; see {@link Retention}. Confined to its event loop.
  */
-public final class IdleNodeCollector implements LeaderTask.Duty {
+public final class IdleNodeCollector implements LeaderTask.Job {
 
   private static final long RETENTION_NS = TimeUnit.DAYS.toNanos(7);
   private static final long SCAN_INTERVAL_NS = TimeUnit.HOURS.toNanos(1);
-  private static final int WRITES_PER_TICK = 64;
+  private static final int MAX_WRITES_PER_TICK = 64;
 
   private final RegistryAccess registry;
   private final DialectLoop loop;
   private final AgentIndex index;
   private final Retention retention;
-  private long scannedNs;
+  private long lastScanNs;
 
   /**
    * A node to update.
@@ -57,13 +57,13 @@ public final class IdleNodeCollector implements LeaderTask.Duty {
     this.loop = loop;
     this.index = index;
     this.retention = new Retention(RETENTION_NS, registry::nowNs, registry::unixMs);
-    this.scannedNs = registry.nowNs();
+    this.lastScanNs = registry.nowNs();
   }
 
   @Override
   public Future<?> tick() {
     long nowNs = registry.nowNs();
-    if (nowNs - scannedNs < SCAN_INTERVAL_NS || registry.view().nodes().services().size() == 0) {
+    if (nowNs - lastScanNs < SCAN_INTERVAL_NS || registry.view().nodes().services().size() == 0) {
       return Future.succeededFuture();
     }
     return currentView()
@@ -74,22 +74,24 @@ public final class IdleNodeCollector implements LeaderTask.Duty {
             })
         .compose(
             due -> {
-              if (due.size() < WRITES_PER_TICK) {
-                scannedNs = nowNs;
+              if (due.size() < MAX_WRITES_PER_TICK) {
+                lastScanNs = nowNs;
               }
               return Future.join(due.stream().map(this::update).toList());
             })
         .compose(updated -> currentView())
         .onSuccess(view -> retention.observe(view.revision()))
         .onFailure(
-            cause -> scannedNs = nowNs); // a full store rejects marks, so wait for the next scan
+            cause -> lastScanNs = nowNs); // a full store rejects marks, so wait for the next scan
   }
 
   private Future<CatalogueView> currentView() {
     return index.read(root(), Consistency.LINEARIZABLE).map(reading -> reading.view());
   }
 
-  /** Returns up to {@link #WRITES_PER_TICK} nodes that need to be marked, unmarked or removed. */
+  /**
+   * Returns up to {@link #MAX_WRITES_PER_TICK} nodes that need to be marked, unmarked or removed.
+   */
   private List<PendingUpdate> findPendingUpdates(CatalogueView view, Retention.Cutoff cutoff) {
     List<PendingUpdate> due = new ArrayList<>();
     for (Service nodes : view.nodes().all()) {
@@ -103,7 +105,9 @@ public final class IdleNodeCollector implements LeaderTask.Duty {
         boolean expired = cutoff.hasExpired(node.modRevision(), Instant.ofEpochMilli(sinceMs));
         boolean needsUpdate =
             isIdle(nodeKey, record, node.checks()) ? sinceMs == 0 || expired : sinceMs != 0;
-        if (needsUpdate && ConsulDetails.isConsulInstance(node) && due.size() < WRITES_PER_TICK) {
+        if (needsUpdate
+            && ConsulDetails.isConsulInstance(node)
+            && due.size() < MAX_WRITES_PER_TICK) {
           due.add(new PendingUpdate(nodeKey, expired ? sinceMs : 0));
         }
       }

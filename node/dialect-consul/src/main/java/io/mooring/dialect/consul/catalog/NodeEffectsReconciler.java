@@ -27,7 +27,7 @@ import java.util.Set;
  *
  * <p>It performs no reads if no node is stored. Confined to its event loop.
  */
-public final class NodeEffectsReconciler implements LeaderTask.Duty {
+public final class NodeEffectsReconciler implements LeaderTask.Job {
 
   private final NodeWrites writes;
   private final CatalogueCursor instanceCursor;
@@ -37,7 +37,7 @@ public final class NodeEffectsReconciler implements LeaderTask.Duty {
   public NodeEffectsReconciler(DialectLoop loop, NodeWrites writes) {
     this.writes = writes;
     this.instanceCursor = loop.cursor();
-    this.nodeCursor = instanceCursor.ofNodes();
+    this.nodeCursor = instanceCursor.newNodeCursor();
   }
 
   @Override
@@ -79,7 +79,7 @@ public final class NodeEffectsReconciler implements LeaderTask.Duty {
     public void reset(CatalogueView view) {
       for (Service service : view.servicesAndNodes()) {
         for (Instance instance : service.allInstances()) {
-          if (service.fullName().ofNodes() || NodeEffects.isFailedByNode(instance)) {
+          if (service.fullName().containsNodes() || NodeEffects.isFailedByNode(instance)) {
             add(service.fullName(), instance);
           }
         }
@@ -87,12 +87,12 @@ public final class NodeEffectsReconciler implements LeaderTask.Duty {
     }
 
     @Override
-    public void changed(Change change) {
+    public void applyChange(Change change) {
       add(change.service(), change.instance());
     }
 
     private void add(ServiceName service, Instance instance) {
-      if (service.ofNodes()) {
+      if (service.containsNodes()) {
         nodes.add(new NodeKey(service.namespace(), NodeRecord.nameOf(instance)));
       } else if (ConsulDetails.isConsulInstance(instance)) {
         instances.add(new InstanceName(service, instance.id()));

@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 final class SharedNodeIndex {
 
   private final NodeIndex.Naming naming;
-  private final LongConsumer heapBytes;
+  private final LongConsumer sizeListener;
   private @Nullable NodeIndex index;
 
   /** Null unless a build is in progress. */
   private @Nullable CompletableFuture<Snapshot> building;
 
-  /** Creates an index that reports its size to {@code heapBytes}. */
-  SharedNodeIndex(NodeIndex.Naming naming, LongConsumer heapBytes) {
-    this.heapBytes = heapBytes;
+  /** Creates an index that reports its size to {@code sizeListener}. */
+  SharedNodeIndex(NodeIndex.Naming naming, LongConsumer sizeListener) {
+    this.sizeListener = sizeListener;
     this.naming = naming;
   }
 
@@ -75,6 +75,6 @@ final class SharedNodeIndex {
   }
 
   private void reportSize() {
-    heapBytes.accept(index == null ? 0 : index.heapBytes());
+    sizeListener.accept(index == null ? 0 : index.heapBytes());
   }
 }

@@ -66,7 +66,7 @@ public final class BlockingQueries {
    */
   private static final long MIN_LEADERLESS_WAIT_NS = TimeUnit.SECONDS.toNanos(3);
 
-  private static final long LEADER_CHECK_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long LEADER_CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** The member state and event loop services that blocking queries depend on. */
   interface Member {
@@ -148,7 +148,7 @@ public final class BlockingQueries {
    */
   private final Set<Waiter> leaderDependentWaiters = new LinkedHashSet<>();
 
-  private boolean checkingLeader;
+  private boolean leaderCheckScheduled;
   private boolean closed;
 
   BlockingQueries(Member member) {
@@ -182,14 +182,14 @@ public final class BlockingQueries {
   }
 
   private void scheduleLeaderCheck() {
-    if (!checkingLeader && !leaderDependentWaiters.isEmpty()) {
-      checkingLeader = true;
-      member.timer(LEADER_CHECK_NS, this::checkLeader);
+    if (!leaderCheckScheduled && !leaderDependentWaiters.isEmpty()) {
+      leaderCheckScheduled = true;
+      member.timer(LEADER_CHECK_INTERVAL_NS, this::checkLeader);
     }
   }
 
   private void checkLeader() {
-    checkingLeader = false;
+    leaderCheckScheduled = false;
     if (member.isLeaderlessOrLagging()) {
       List.copyOf(leaderDependentWaiters).forEach(Waiter::onLeaderLost);
     }
@@ -396,7 +396,7 @@ public final class BlockingQueries {
       return Future.succeededFuture(source).compose(Source::read);
     }
 
-    private void onRead(IndexedResult result, long tookNs) {
+    private void onRead(IndexedResult result, long elapsedNs) {
       if (result.revision() >= latest.revision()) {
         publish(result);
       }
@@ -405,7 +405,7 @@ public final class BlockingQueries {
       }
       if (changedDuringRead || result.revision() < reportedRevision) {
         state = State.PAUSING;
-        member.timer(PAUSE_FACTOR * tookNs, this::endPause);
+        member.timer(PAUSE_FACTOR * elapsedNs, this::endPause);
       } else {
         state = State.IDLE;
       }

@@ -189,7 +189,7 @@ public final class ConsulApi implements WebApi {
    * one.
    */
   @Override
-  public WireError tooLarge(int maxBytes) {
+  public WireError bodyTooLargeError(int maxBytes) {
     return new TransportError(
         Code.OUT_OF_RANGE, "Value exceeds " + maxBytes + " byte limit: request body too large");
   }

@@ -44,7 +44,7 @@ public final class Filter {
   /** Estimated memory for tokens and predicates, per character of the filter. */
   private static final int CHAR_BYTES = 32;
 
-  private static final Set<String> MAPS =
+  private static final Set<String> MAP_FIELDS =
       Set.of("Meta", "ServiceMeta", "NodeMeta", "TaggedAddresses", "ServiceTaggedAddresses");
 
   /**
@@ -63,7 +63,7 @@ public final class Filter {
   private static final Pattern TOKEN =
       Pattern.compile(
           "\\s*+(==|!=|[()\\[\\].]|`[^`]*+`|\"(?:[^\"\\\\]++|\\\\.)*+\"|[\\w/-]++)\\s*+");
-  private static final Pattern COUNT = Pattern.compile("\\{(?:[0-9]*,)?([0-9]{1,9}),?}");
+  private static final Pattern REPEAT_COUNT = Pattern.compile("\\{(?:[0-9]*,)?([0-9]{1,9}),?}");
 
   private static final Pattern UNICODE_CLASS = Pattern.compile("\\\\[pP]");
 
@@ -226,15 +226,16 @@ public final class Filter {
 
   private com.google.re2j.Pattern compile(String expression) {
     long repeats = 1;
-    for (Matcher count = COUNT.matcher(expression); count.find() && repeats <= MAX_REPEATS; ) {
+    for (Matcher count = REPEAT_COUNT.matcher(expression);
+        count.find() && repeats <= MAX_REPEATS; ) {
       repeats *= Math.max(1, Long.parseLong(count.group(1)));
     }
     // A count applies to one character or class, or to a group, which cannot extend past the last
     // closing parenthesis.
-    long repeated = expression.lastIndexOf(')') + 2L;
+    long maxRepeatedLength = expression.lastIndexOf(')') + 2L;
     long size =
         expression.length()
-            + (repeats - 1) * repeated
+            + (repeats - 1) * maxRepeatedLength
             + UNICODE_CLASS_INSTRUCTIONS * UNICODE_CLASS.matcher(expression).results().count();
     instructions += size;
     if (repeats > MAX_REPEATS
@@ -341,7 +342,7 @@ public final class Filter {
       if (shape instanceof JsonArray list && !list.isEmpty()) {
         shape = list.getValue(0);
       }
-      if (shape instanceof JsonObject map && MAPS.contains(parent)) {
+      if (shape instanceof JsonObject map && MAP_FIELDS.contains(parent)) {
         shape = map.isEmpty() ? "" : map.iterator().next().getValue();
         parent = "";
       } else if (shape instanceof JsonObject object && object.containsKey(field)) {

@@ -60,7 +60,7 @@ public final class IndexedReads {
   }
 
   /** Like {@link #ofCatalogue}, for a query that returns whenever its index increases. */
-  public Source ofCatalogueIndex(Feed feed, Supplier<Future<IndexedResult>> read) {
+  public Source ofCatalogueWithExactIndex(Feed feed, Supplier<Future<IndexedResult>> read) {
     return new FeedSource(feed, read, /* exactIndex= */ true, /* readsStore= */ false);
   }
 

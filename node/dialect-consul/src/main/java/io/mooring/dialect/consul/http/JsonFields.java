@@ -17,7 +17,7 @@ public final class JsonFields {
       new Fields.Syntax(
           Fields.NameMatching.ANY_CASE_OR_UNDERSCORES,
           Fields.TypeHandling.STRICT,
-          JsonFields::rejection);
+          JsonFields::toException);
 
   private static final Pattern UUID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
@@ -32,7 +32,7 @@ public final class JsonFields {
     return new Fields(json, BODY);
   }
 
-  private static RuntimeException rejection(Fields.FieldError fieldError) {
+  private static RuntimeException toException(Fields.FieldError fieldError) {
     return Exchange.invalid(
         switch (fieldError.kind()) {
           case TYPE -> "Request decode failed: " + fieldError.text();

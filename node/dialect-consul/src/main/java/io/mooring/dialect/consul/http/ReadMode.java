@@ -17,7 +17,7 @@ public enum ReadMode {
   CONSISTENT;
 
   /** Returns the consistency of KV and session reads in this mode. */
-  public Consistency ofStore() {
+  public Consistency storeConsistency() {
     return this == STALE ? Consistency.LOCAL : Consistency.LINEARIZABLE;
   }
 }

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * have written. It also notifies the {@code OrphanCollector} of deletes made through any API.
  * Confined to its event loop.
  */
-public final class DirectWriteMarker implements LeaderTask.Duty, KeyWatch.Listener {
+public final class DirectWriteMarker implements LeaderTask.Job, KeyWatch.Listener {
 
   /** Removes the {@link ConsulKeys} that deletes leave behind. */
   public interface OrphanListener {
@@ -46,7 +46,7 @@ public final class DirectWriteMarker implements LeaderTask.Duty, KeyWatch.Listen
   private static final int MAX_PENDING = 1_000;
 
   /** Maximum number of past revisions that a new leader searches for unmarked writes. */
-  private static final int MAX_REPLAYED = 10_000;
+  private static final int MAX_REPLAYED_REVISIONS = 10_000;
 
   private static final String REVISION = "revision";
 
@@ -89,7 +89,8 @@ public final class DirectWriteMarker implements LeaderTask.Duty, KeyWatch.Listen
       markNext();
       return Future.succeededFuture();
     }
-    long oldest = Math.max(registry.compactRevision(), registry.revision() - MAX_REPLAYED);
+    long oldest =
+        Math.max(registry.compactRevision(), registry.revision() - MAX_REPLAYED_REVISIONS);
     return lastMarkedRevision()
         .compose(marked -> watchValues(Math.max(marked, oldest) + 1))
         .andThen(

@@ -22,7 +22,7 @@ public record KvMeta(long flags, long lockIndex, String session) {
    * When the store is full, a lock release may write a value up to this size even if the stored
    * value is smaller.
    */
-  private static final int RELEASE_VALUE_BYTES = 1 << 10;
+  private static final int MAX_RELEASE_VALUE_BYTES = 1 << 10;
 
   /** Parses a value's metadata key. */
   public static KvMeta of(StoredKey value, @Nullable StoredKey meta) {
@@ -60,11 +60,11 @@ public record KvMeta(long flags, long lockIndex, String session) {
   /**
    * Adds the value's put to a transaction that changes this metadata to {@code next}. A lock
    * release is allowed even when the store is full. The exception is a release that grows the value
-   * beyond {@link #RELEASE_VALUE_BYTES}, because that counts as new data.
+   * beyond {@link #MAX_RELEASE_VALUE_BYTES}, because that counts as new data.
    */
   TxnBuilder putValue(TxnBuilder transaction, StoredKey stored, ByteString value, KvMeta next) {
     transaction.put(stored.key(), value);
-    boolean fits = value.size() <= Math.max(RELEASE_VALUE_BYTES, stored.value().size());
+    boolean fits = value.size() <= Math.max(MAX_RELEASE_VALUE_BYTES, stored.value().size());
     return isLocked() && !next.isLocked() && fits ? transaction.onReserve() : transaction;
   }
 

@@ -16,14 +16,14 @@ public record KvPage<T>(List<T> items, @Nullable Supplier<Future<KvPage<T>>> nex
 
   /** Converts the items of this page and, lazily, of all following pages. */
   <U> KvPage<U> map(Function<List<T>, List<U>> convert) {
-    return replace(convert.apply(items), following -> following.map(convert));
+    return withItems(convert.apply(items), following -> following.map(convert));
   }
 
   /**
    * Returns a page with different items, whose next page is derived from this one's by {@code
    * convertNext}.
    */
-  <U> KvPage<U> replace(List<U> otherItems, Function<KvPage<T>, KvPage<U>> convertNext) {
+  <U> KvPage<U> withItems(List<U> otherItems, Function<KvPage<T>, KvPage<U>> convertNext) {
     Supplier<Future<KvPage<T>>> read =
         next; // a lambda that used the field would capture this page and retain its items
     if (read == null) {

@@ -106,7 +106,7 @@ final class KvReader {
     private final IndexMarks marks;
 
     /** Reads the most recently modified key under a prefix. Null for a single key. */
-    private final @Nullable Read newest;
+    private final @Nullable Read newestKey;
 
     /** Counts the keys as of the client's index. Null if the client sent no index. */
     private final @Nullable Read countAtClientIndex;
@@ -116,7 +116,7 @@ final class KvReader {
     IndexReads(Query query, long compactRevision) {
       Read keys = Read.of(query.scope().keys());
       this.marks = new IndexMarks(query.scope().key());
-      this.newest = query.scope().isPrefix() ? keys.keysOnly().newest() : null;
+      this.newestKey = query.scope().isPrefix() ? keys.keysOnly().newest() : null;
       this.clientIndex = query.clientIndex();
       this.countAtClientIndex =
           clientIndex == 0
@@ -126,8 +126,8 @@ final class KvReader {
 
     List<Read> all() {
       List<Read> reads = new ArrayList<>(marks.reads());
-      if (newest != null) {
-        reads.add(newest);
+      if (newestKey != null) {
+        reads.add(newestKey);
       }
       if (countAtClientIndex != null) {
         reads.add(countAtClientIndex);
@@ -153,10 +153,10 @@ final class KvReader {
       if (found.count(values) == 0) {
         return marks.lastWrite(found);
       }
-      if (newest == null) {
+      if (newestKey == null) {
         return found.one(values).modRevision();
       }
-      return Math.max(found.one(newest).modRevision(), marks.lastDelete(found));
+      return Math.max(found.one(newestKey).modRevision(), marks.lastDelete(found));
     }
   }
 

@@ -71,7 +71,7 @@ public final class KvRoutes {
   private Future<HttpReply> get(ConsulRequest call) {
     Scope scope = call.has("recurse") || call.has("keys") ? prefixOf(call) : keyOf(call);
     Content content = call.has("keys") ? Content.KEYS : Content.KEYS_AND_VALUES;
-    Query query = new Query(scope, content, call.mode().ofStore(), call.clientIndex());
+    Query query = new Query(scope, content, call.mode().storeConsistency(), call.clientIndex());
     indexed.requireLeader(call);
     return read(call.requester(), call, query)
         .compose(first -> indexed.reply(call, first, source(call, query, first)));
@@ -82,8 +82,8 @@ public final class KvRoutes {
    * write must end a wait on a prefix that has no keys.
    */
   private BlockingQueries.Source source(ConsulRequest call, Query query, IndexedResult first) {
-    boolean unusedPrefix = query.scope().isPrefix() && first.reply().status() == 404;
-    Keys watched = unusedPrefix ? Keys.key(ConsulKeys.LAST_WRITE) : query.scope().keys();
+    boolean isEmptyPrefix = query.scope().isPrefix() && first.reply().status() == 404;
+    Keys watched = isEmptyPrefix ? Keys.key(ConsulKeys.LAST_WRITE) : query.scope().keys();
     // Omit the client's index: a topic reads for many clients, and detects deletes by comparing
     // results.
     return indexed.ofKeys(
@@ -102,26 +102,26 @@ public final class KvRoutes {
   }
 
   private static IndexedResult encode(ConsulRequest call, Scope scope, Listing<Pair> found) {
-    String root = ConsulKeys.valuesOf(call.namespace());
-    boolean listsAllNames = call.has("keys") && scope.key().equals(root);
+    String kvRoot = ConsulKeys.valuesOf(call.namespace());
+    boolean listsAllNames = call.has("keys") && scope.key().equals(kvRoot);
     if (found.keyCount() == 0 && !listsAllNames) {
-      return found.respond(HttpReply.empty(404));
+      return found.toResult(HttpReply.empty(404));
     }
     if (call.has("keys")) {
       String separator = call.text("separator");
       Function<Pair, String> nameOf =
-          pair -> upToSeparator(pair.value().key(), scope, separator).substring(root.length());
+          pair -> upToSeparator(pair.value().key(), scope, separator).substring(kvRoot.length());
       return found.withPages(distinctNames(found.first(), nameOf, null)).asArray();
     }
     if (call.has("raw") && !scope.isPrefix()) {
       byte[] value = found.first().items().get(0).value().value().toByteArray();
       // Prevent browsers from rendering the value as a page from this origin.
-      return found.respond(
+      return found.toResult(
           HttpReply.of(200, "text/plain", List.of(value))
               .with("X-Content-Type-Options", "nosniff")
               .with("Content-Security-Policy", "sandbox"));
     }
-    return found.map(pairs -> pairs.stream().map(pair -> toJson(pair, root)).toList()).asArray();
+    return found.map(pairs -> pairs.stream().map(pair -> toJson(pair, kvRoot)).toList()).asArray();
   }
 
   /** Truncates a key after the first separator that follows the prefix. */
@@ -143,16 +143,16 @@ public final class KvRoutes {
             .distinct()
             .toList();
     String last = names.isEmpty() ? previous : names.get(names.size() - 1);
-    return page.replace(names, next -> distinctNames(next, nameOf, last));
+    return page.withItems(names, next -> distinctNames(next, nameOf, last));
   }
 
   /** Encodes a pair for Consul clients, with its key relative to the namespace's KV root. */
-  static JsonObject toJson(Pair pair, String root) {
+  static JsonObject toJson(Pair pair, String kvRoot) {
     byte[] value = pair.value().value().toByteArray();
     JsonObject json =
         new JsonObject()
             .put("LockIndex", pair.meta().lockIndex())
-            .put("Key", pair.value().key().substring(root.length()))
+            .put("Key", pair.value().key().substring(kvRoot.length()))
             .put("Flags", new BigInteger(Long.toUnsignedString(pair.meta().flags())))
             .put("Value", value.length == 0 ? null : Base64.getEncoder().encodeToString(value));
     if (pair.meta().isLocked()) {

@@ -140,7 +140,7 @@ final class KvTransaction {
       return byPrefix.values().stream().flatMap(it -> Stream.of(it.value(), it.meta())).toList();
     }
 
-    Map<String, List<Pair>> in(ReadResult found) {
+    Map<String, List<Pair>> parse(ReadResult found) {
       Map<String, List<Pair>> trees = new HashMap<>();
       byPrefix.forEach((prefix, reads) -> trees.put(prefix, pairsOf(reads, found)));
       return trees;
@@ -196,7 +196,7 @@ final class KvTransaction {
       return exists ? !written && stored.modRevision() == index : index == 0;
     }
 
-    LongFunction<Pair> snapshot(boolean withValue) {
+    LongFunction<Pair> capture(boolean withValue) {
       ByteString key = stored.keyBytes();
       ByteString shown = withValue ? value : ByteString.EMPTY;
       KvMeta metaNow = meta;
@@ -241,7 +241,7 @@ final class KvTransaction {
           !deletedTrees.isEmpty()
               || copies.values().stream().anyMatch(copy -> copy.written || isDeleted(copy));
       boolean writes = hasChanges && failures.isEmpty();
-      Outcome outcome = new Outcome(results, failures, treeReads.in(found), writes);
+      Outcome outcome = new Outcome(results, failures, treeReads.parse(found), writes);
       return writes ? Decision.commit(toTransaction(), outcome) : Decision.done(outcome);
     }
 
@@ -263,7 +263,7 @@ final class KvTransaction {
     private void run(int position, TxnOperation operation) {
       switch (operation.verb()) {
         case DELETE_TREE -> deleteTree(operation.key());
-        case GET_TREE -> results.add(snapshotOfTree(operation.key()));
+        case GET_TREE -> results.add(captureTree(operation.key()));
         default -> runOnKey(position, operation);
       }
     }
@@ -279,13 +279,13 @@ final class KvTransaction {
     }
 
     /** Overlays the effects of the operations so far on the stored tree. */
-    private Result snapshotOfTree(String prefix) {
+    private Result captureTree(String prefix) {
       List<String> deleted = List.copyOf(deletedTrees);
       Set<String> removed = new HashSet<>();
       Map<String, LongFunction<Pair>> written = new HashMap<>();
       for (WorkingCopy copy : copiesUnder(prefix)) {
         if (copy.written) {
-          written.put(copy.stored.key(), copy.snapshot(true));
+          written.put(copy.stored.key(), copy.capture(true));
         } else if (!copy.exists) {
           removed.add(copy.stored.key());
         }
@@ -320,7 +320,7 @@ final class KvTransaction {
         }
         case GET, GET_OR_EMPTY, CHECK_INDEX, CHECK_SESSION -> {}
       }
-      LongFunction<Pair> pair = copy.snapshot(operation.verb().returnsValue());
+      LongFunction<Pair> pair = copy.capture(operation.verb().returnsValue());
       results.add((revision, trees) -> Stream.of(pair.apply(revision)));
     }
 
@@ -328,7 +328,7 @@ final class KvTransaction {
     private @Nullable String failureReason(int position, TxnOperation operation, WorkingCopy copy) {
       String key = "key \"" + operation.name() + "\"";
       boolean hasIndex = copy.hasIndex(operation.index());
-      boolean holds = copy.meta.session().equals(operation.session());
+      boolean holdsLock = copy.meta.session().equals(operation.session());
       return switch (operation.verb()) {
         case SET, DELETE, DELETE_TREE, GET_OR_EMPTY, GET_TREE -> null;
         case CAS -> failureUnless(hasIndex, "failed to set " + key + ", index is stale");
@@ -342,11 +342,11 @@ final class KvTransaction {
                 : "failed to check index, " + key + " doesn't exist";
         case CHECK_SESSION ->
             copy.exists
-                ? failureUnless(holds, "failed session check for " + key)
+                ? failureUnless(holdsLock, "failed session check for " + key)
                 : "failed to check session, " + key + " doesn't exist";
         case UNLOCK ->
             failureUnless(
-                holds,
+                holdsLock,
                 "failed to unlock " + key + ", lock isn't held, or is held by another session");
         case LOCK -> lockFailureReason(Objects.requireNonNull(lockReads.get(position)), copy, key);
       };
@@ -436,7 +436,7 @@ final class KvTransaction {
     return copy.stored.exists() && !copy.exists;
   }
 
-  private static @Nullable String failureUnless(boolean holds, String failureText) {
-    return holds ? null : failureText;
+  private static @Nullable String failureUnless(boolean condition, String failureText) {
+    return condition ? null : failureText;
   }
 }

@@ -92,7 +92,7 @@ public final class KvWriter {
           if (!lock.hasValidSession(found)) {
             throw Exchange.error(Code.INTERNAL, lock.invalidSessionText());
           }
-          Current current = reads.in(found);
+          KeyState current = reads.parse(found);
           if (!lock.isAvailable(found, current.meta)) {
             return Decision.done(false);
           }
@@ -121,7 +121,7 @@ public final class KvWriter {
    * nothing is written and no index changes.
    */
   private static Decision<Boolean> write(
-      Current current, Put put, KvMeta lock, TxnBuilder transaction) {
+      KeyState current, Put put, KvMeta lock, TxnBuilder transaction) {
     KvMeta meta = lock.withFlags(put.flags());
     boolean sameValue = current.value.exists() && current.value.value().equals(put.value());
     if (sameValue && meta.equals(current.meta)) {
@@ -200,14 +200,14 @@ public final class KvWriter {
   }
 
   private Future<Boolean> update(
-      Requester root, String key, Function<Current, Decision<Boolean>> decide) {
+      Requester root, String key, Function<KeyState, Decision<Boolean>> decide) {
     KeyReads reads = new KeyReads(key);
     return transactions.update(
-        root, List.of(reads.value, reads.meta), found -> decide.apply(reads.in(found)));
+        root, List.of(reads.value, reads.meta), found -> decide.apply(reads.parse(found)));
   }
 
   /** A key's state as read by one attempt. */
-  private record Current(StoredKey value, StoredKey metaKey, KvMeta meta) {}
+  private record KeyState(StoredKey value, StoredKey metaKey, KvMeta meta) {}
 
   private record KeyReads(Read value, Read meta) {
 
@@ -215,9 +215,9 @@ public final class KvWriter {
       this(Read.key(key), Read.key(ConsulKeys.meta(key)));
     }
 
-    Current in(ReadResult found) {
+    KeyState parse(ReadResult found) {
       StoredKey stored = found.one(value);
-      return new Current(stored, found.one(meta), KvMeta.of(stored, found.one(meta)));
+      return new KeyState(stored, found.one(meta), KvMeta.of(stored, found.one(meta)));
     }
   }
 }

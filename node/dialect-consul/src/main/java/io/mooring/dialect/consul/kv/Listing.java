@@ -27,7 +27,7 @@ public record Listing<T>(KvPage<T> first, long keyCount, long index, long revisi
     return new Listing<>(other, keyCount, index, revision);
   }
 
-  IndexedResult respond(HttpReply reply) {
+  IndexedResult toResult(HttpReply reply) {
     return new IndexedResult(reply, index, revision);
   }
 
@@ -35,7 +35,7 @@ public record Listing<T>(KvPage<T> first, long keyCount, long index, long revisi
   public IndexedResult asArray() {
     Supplier<Future<KvPage<T>>> second = first.next();
     if (second == null) {
-      return respond(HttpReply.json(200, new JsonArray(first.items())));
+      return toResult(HttpReply.json(200, new JsonArray(first.items())));
     }
     boolean hasElement = !first.items().isEmpty();
     StringBuilder beginning = new StringBuilder("[");

@@ -65,21 +65,21 @@ public record TxnOperation(
   /**
    * Parses the {@code KV} field of an operation.
    *
-   * @param root the KV directory of the request's namespace
+   * @param kvRoot the KV directory of the request's namespace
    */
-  public static TxnOperation parse(Fields kv, String root) {
+  public static TxnOperation parse(Fields kv, String kvRoot) {
     Verb verb = Verb.parse(kv.text("Verb"));
     String name = kv.text("Key");
     if (name.isEmpty() && verb != Verb.DELETE_TREE) {
       throw Exchange.invalid("Missing key name");
     }
     String session = verb.needsSession() ? kv.text("Session") : "";
-    boolean checksThatUnlocked = verb == Verb.CHECK_SESSION && session.isEmpty();
-    if (verb.needsSession() && !checksThatUnlocked && !JsonFields.isUuid(session)) {
+    boolean expectsUnlocked = verb == Verb.CHECK_SESSION && session.isEmpty();
+    if (verb.needsSession() && !expectsUnlocked && !JsonFields.isUuid(session)) {
       throw Exchange.invalid("invalid session: this verb requires a session ID");
     }
     return new TxnOperation(
-        verb, root + name, valueOf(kv), unsigned(kv, "Flags"), unsigned(kv, "Index"), session);
+        verb, kvRoot + name, valueOf(kv), unsigned(kv, "Flags"), unsigned(kv, "Index"), session);
   }
 
   private static ByteString valueOf(Fields kv) {

@@ -43,15 +43,15 @@ public final class TxnRoute {
   }
 
   private Future<HttpReply> serve(ConsulRequest call) {
-    String root = ConsulKeys.valuesOf(call.namespace());
-    List<TxnOperation> operations = parse(call, root);
+    String kvRoot = ConsulKeys.valuesOf(call.namespace());
+    List<TxnOperation> operations = parse(call, kvRoot);
     indexed.requireLeader(call);
     KvTransaction transaction = new KvTransaction(operations);
     return Future.all(operations.stream().map(one -> authorize(call.requester(), one)).toList())
-        .compose(allowed -> run(store.asRoot(call.requester()), transaction, root));
+        .compose(allowed -> run(store.asRoot(call.requester()), transaction, kvRoot));
   }
 
-  private Future<HttpReply> run(Requester asRoot, KvTransaction transaction, String root) {
+  private Future<HttpReply> run(Requester asRoot, KvTransaction transaction, String kvRoot) {
     return store
         .transactions()
         .withMaxReplyBytes(ConsulLimits.TXN_BYTES)
@@ -59,7 +59,7 @@ public final class TxnRoute {
         .compose(
             updated ->
                 treesBeforeWrite(asRoot, transaction, updated)
-                    .map(trees -> toReply(updated.result(), updated.revision(), trees, root)));
+                    .map(trees -> toReply(updated.result(), updated.revision(), trees, kvRoot)));
   }
 
   /**
@@ -74,10 +74,10 @@ public final class TxnRoute {
       return Future.succeededFuture(outcome.trees());
     }
     TreeReads reads = transaction.treeReadsAt(updated.revision() - 1);
-    return store.transactions().readAfterWrite(asRoot, reads.all()).map(reads::in);
+    return store.transactions().readAfterWrite(asRoot, reads.all()).map(reads::parse);
   }
 
-  private static List<TxnOperation> parse(ConsulRequest call, String root) {
+  private static List<TxnOperation> parse(ConsulRequest call, String kvRoot) {
     // The Go client encodes an empty operation list as null.
     Object sent = Objects.requireNonNullElseGet(call.exchange().jsonValue(), JsonArray::new);
     if (!(sent instanceof JsonArray body)) {
@@ -96,7 +96,7 @@ public final class TxnRoute {
         throw Exchange.invalid("Only KV operations are supported in transactions");
       }
       call.requireInScope(element.object("KV"));
-      TxnOperation operation = TxnOperation.parse(element.object("KV"), root);
+      TxnOperation operation = TxnOperation.parse(element.object("KV"), kvRoot);
       if (operation.value().size() > ConsulLimits.VALUE_BYTES) {
         // OpenTofu splits its state into chunks when an error contains "too large".
         throw Exchange.error(
@@ -116,7 +116,7 @@ public final class TxnRoute {
   }
 
   private static HttpReply toReply(
-      Outcome outcome, long revision, Map<String, List<Pair>> trees, String root) {
+      Outcome outcome, long revision, Map<String, List<Pair>> trees, String kvRoot) {
     if (!outcome.failures().isEmpty()) {
       JsonArray errors = new JsonArray();
       outcome
@@ -130,7 +130,7 @@ public final class TxnRoute {
     JsonArray results = new JsonArray();
     outcome.results().stream()
         .flatMap(result -> result.pairs(revision, trees))
-        .forEach(pair -> results.add(JsonObject.of("KV", KvRoutes.toJson(pair, root))));
+        .forEach(pair -> results.add(JsonObject.of("KV", KvRoutes.toJson(pair, kvRoot))));
     return HttpReply.json(200, new JsonObject().put("Results", results).putNull("Errors"));
   }
 }

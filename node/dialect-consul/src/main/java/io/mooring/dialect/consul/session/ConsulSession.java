@@ -53,7 +53,7 @@ public record ConsulSession(
     RELEASE,
     DELETE;
 
-    String word() {
+    String text() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
@@ -133,11 +133,9 @@ public record ConsulSession(
     // Older clients opt out of the default check by sending an empty Checks list.
     boolean dropsDefault =
         body.has("NodeChecks") || (body.has("Checks") && body.texts("Checks").isEmpty());
-    List<String> explicitChecks =
+    List<String> nodeChecks =
         dropsDefault ? body.texts("NodeChecks") : List.of(NodeEntry.AGENT_CHECK);
-    return Stream.concat(explicitChecks.stream(), body.texts("Checks").stream())
-        .distinct()
-        .toList();
+    return Stream.concat(nodeChecks.stream(), body.texts("Checks").stream()).distinct().toList();
   }
 
   private static List<String> idsOf(List<Fields> serviceChecks) {
@@ -157,7 +155,7 @@ public record ConsulSession(
   static ConsulSession of(StoredKey record) {
     Fields stored = Fields.tolerant(record.json());
     Fields fields = stored.object("fields");
-    boolean deletes = fields.text("Behavior").equals(Behavior.DELETE.word());
+    boolean deletes = fields.text("Behavior").equals(Behavior.DELETE.text());
     return new ConsulSession(
         record.key().substring(ConsulKeys.SESSIONS.length()),
         fields.text("Name"),
@@ -200,7 +198,7 @@ public record ConsulSession(
             .put("Name", name)
             .put("Node", node)
             .put("LockDelay", lockDelayNs)
-            .put("Behavior", behavior.word())
+            .put("Behavior", behavior.text())
             .put("TTL", ttl)
             .put("NodeChecks", new JsonArray(nodeChecks));
     if (!serviceChecks.isEmpty()) {
@@ -231,7 +229,7 @@ public record ConsulSession(
    * Returns the TTL of the session's lease, or 0 if it has none. Consul expires a session after
    * twice its TTL, and clients rely on that.
    */
-  public long leaseSeconds() {
+  public long leaseTtlSeconds() {
     Long ttlNs = ttl.isEmpty() ? null : Fields.parseDurationNs(ttl);
     return ttlNs == null ? 0 : TimeUnit.NANOSECONDS.toSeconds(2 * ttlNs);
   }

@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
  * removal is conditional on the key being unchanged, so it can safely run concurrently with clients
  * and with another collector. Confined to its event loop.
  */
-public final class OrphanCollector implements LeaderTask.Duty, DirectWriteMarker.OrphanListener {
+public final class OrphanCollector implements LeaderTask.Job, DirectWriteMarker.OrphanListener {
 
-  private static final int KEYS_PER_STEP = 32;
+  private static final int KEYS_PER_PAGE = 32;
 
   /**
    * A tick stops after this many pages without orphans. Pages that contain orphans do not count.
    */
-  private static final int IDLE_STEPS_PER_TICK = 8;
+  private static final int MAX_CLEAN_PAGES_PER_TICK = 8;
 
   private static final Future<Boolean> NOT_ORPHANED = Future.succeededFuture(false);
 
@@ -69,7 +69,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWriteMarker
   private final SessionStore sessions;
 
   /** The kinds waiting to be scanned, in order. */
-  private final Set<Kind> due = new LinkedHashSet<>();
+  private final Set<Kind> pendingKinds = new LinkedHashSet<>();
 
   private @Nullable Scan scan;
 
@@ -83,34 +83,34 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWriteMarker
   /** Called after values have been deleted and their delete marks written. */
   @Override
   public void onValuesDeleted() {
-    due.addAll(List.of(Kind.META, Kind.HELD, Kind.MARK));
+    pendingKinds.addAll(List.of(Kind.META, Kind.HELD, Kind.MARK));
   }
 
   @Override
   public void onAnchorDeleted() {
-    due.add(Kind.SESSION);
+    pendingKinds.add(Kind.SESSION);
   }
 
   @Override
   public void scanAll() {
-    due.addAll(List.of(Kind.values()));
+    pendingKinds.addAll(List.of(Kind.values()));
   }
 
   @Override
   public Future<?> tick() {
     Promise<Void> done = Promise.promise();
-    step(IDLE_STEPS_PER_TICK, done);
+    scanNextPage(MAX_CLEAN_PAGES_PER_TICK, done);
     return done.future();
   }
 
   /** Examines the next page of keys. If that fails, the page is retried on the next tick. */
-  private void step(int idleStepsLeft, Promise<Void> done) {
-    Scan current = idleStepsLeft == 0 ? null : currentScan();
+  private void scanNextPage(int cleanPagesLeft, Promise<Void> done) {
+    Scan current = cleanPagesLeft == 0 ? null : currentScan();
     if (current == null) {
       done.complete();
       return;
     }
-    Read page = Read.of(current.rest()).limit(KEYS_PER_STEP);
+    Read page = Read.of(current.rest()).limit(KEYS_PER_PAGE);
     read(page)
         .compose(
             found ->
@@ -119,15 +119,15 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWriteMarker
         .onFailure(done::fail)
         .onSuccess(
             removedAny -> {
-              int left = removedAny ? idleStepsLeft : idleStepsLeft - 1;
-              loop.execute(() -> step(left, done));
+              int left = removedAny ? cleanPagesLeft : cleanPagesLeft - 1;
+              loop.execute(() -> scanNextPage(left, done));
             });
   }
 
   private @Nullable Scan currentScan() {
-    if (scan == null && !due.isEmpty()) {
-      Kind next = due.iterator().next();
-      due.remove(next);
+    if (scan == null && !pendingKinds.isEmpty()) {
+      Kind next = pendingKinds.iterator().next();
+      pendingKinds.remove(next);
       scan = new Scan(next, Keys.prefix(next.prefix));
     }
     return scan;

@@ -49,16 +49,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>As a background task, it reads those keys only after a check has failed, recovered or been
  * removed. A check may fail and recover between two ticks. The check then records its {@linkplain
- * HealthCheck#lastFailure last failure}, which survives an election or a burst of changes. That
- * record is missing if the instance was replaced in the meantime, or was written by a release that
- * does not record failures, so failures seen in the catalog's change stream also count.
+ * HealthCheck#lastFailureRevision last failure}, which survives an election or a burst of changes.
+ * That record is missing if the instance was replaced in the meantime, or was written by a release
+ * that does not record failures, so failures seen in the catalog's change stream also count.
  *
  * <p>Anything missing from an incomplete catalog may merely have been omitted, so its absence
  * invalidates no session until the namespace is complete again. Confined to its event loop.
  */
-public final class SessionChecks implements LeaderTask.Duty {
+public final class SessionChecks implements LeaderTask.Job {
 
-  private static final int SESSIONS_PER_STEP = 64;
+  private static final int SESSIONS_PER_PAGE = 64;
 
   /**
    * What a session depends on.
@@ -149,7 +149,7 @@ public final class SessionChecks implements LeaderTask.Duty {
     this.index = index;
     this.sessions = sessions;
     this.instanceCursor = loop.cursor();
-    this.nodeCursor = instanceCursor.ofNodes();
+    this.nodeCursor = instanceCursor.newNodeCursor();
   }
 
   // Session creation.
@@ -199,18 +199,18 @@ public final class SessionChecks implements LeaderTask.Duty {
   }
 
   private CatalogReading requireDependenciesMet(CatalogReading reading, Dependencies dependencies) {
-    List<UnmetDependency> problems = unmetDependencies(reading, dependencies);
-    if (!problems.isEmpty()) {
-      throw Exchange.error(Code.INTERNAL, problems.get(0).text()); // 500, as in Consul
+    List<UnmetDependency> unmet = unmetDependencies(reading, dependencies);
+    if (!unmet.isEmpty()) {
+      throw Exchange.error(Code.INTERNAL, unmet.get(0).text()); // 500, as in Consul
     }
     return reading;
   }
 
   private List<UnmetDependency> unmetDependencies(
       CatalogReading reading, Dependencies dependencies) {
-    List<UnmetDependency> problems = new ArrayList<>();
+    List<UnmetDependency> unmet = new ArrayList<>();
     if (dependencies.needsRecord && NodeRecord.find(reading.view(), dependencies.nodeKey) == null) {
-      problems.add(new UnmetDependency("Missing node registration", true));
+      unmet.add(new UnmetDependency("Missing node registration", true));
     }
     for (String id : dependencies.checkIds) {
       List<HealthCheck> checks =
@@ -219,12 +219,12 @@ public final class SessionChecks implements LeaderTask.Duty {
               .filter(Objects::nonNull)
               .toList();
       if (checks.isEmpty()) {
-        problems.add(new UnmetDependency("Missing check '" + id + "' registration", true));
+        unmet.add(new UnmetDependency("Missing check '" + id + "' registration", true));
       } else if (checks.stream().anyMatch(HealthCheck::isFailing)) {
-        problems.add(new UnmetDependency("Check '" + id + "' is in critical state", false));
+        unmet.add(new UnmetDependency("Check '" + id + "' is in critical state", false));
       }
     }
-    return problems;
+    return unmet;
   }
 
   private static @Nullable HealthCheck visibleCheck(
@@ -245,8 +245,8 @@ public final class SessionChecks implements LeaderTask.Duty {
     Failures failures = new Failures();
     CatalogueView view = instanceCursor.deliver(failures);
     nodeCursor.deliver(view, failures);
-    failures.any |= postponed.removeIf(namespace -> !view.isIncomplete(namespace));
-    if (!failures.any) {
+    failures.needsScan |= postponed.removeIf(namespace -> !view.isIncomplete(namespace));
+    if (!failures.needsScan) {
       return Future.succeededFuture();
     }
     Promise<Void> done = Promise.promise();
@@ -255,7 +255,7 @@ public final class SessionChecks implements LeaderTask.Duty {
   }
 
   private void scanSessions(Keys rest, Failures failures, Promise<Void> done) {
-    Read page = Read.of(rest).limit(SESSIONS_PER_STEP);
+    Read page = Read.of(rest).limit(SESSIONS_PER_PAGE);
     store
         .transactions()
         .read(root(), Consistency.LOCAL, page)
@@ -295,12 +295,12 @@ public final class SessionChecks implements LeaderTask.Duty {
 
   private boolean mustInvalidate(StoredKey key, CatalogReading reading, Failures failures) {
     Dependencies dependencies = Dependencies.parse(key.json());
-    List<UnmetDependency> problems = unmetDependencies(reading, dependencies);
+    List<UnmetDependency> unmet = unmetDependencies(reading, dependencies);
     Namespace namespace = dependencies.nodeKey.namespace();
-    if (reading.view().isIncomplete(namespace) && problems.removeIf(UnmetDependency::isMissing)) {
+    if (reading.view().isIncomplete(namespace) && unmet.removeIf(UnmetDependency::isMissing)) {
       postponed.add(namespace);
     }
-    return !problems.isEmpty()
+    return !unmet.isEmpty()
         || dependencies.checkIds.stream()
             .anyMatch(
                 id ->
@@ -314,7 +314,7 @@ public final class SessionChecks implements LeaderTask.Duty {
       Instance checkOwner = reading.view().instance(name);
       HealthCheck check = checkOwner == null ? null : checkOwner.check(checkId);
       if (checkOwner != null && check != null) {
-        revision = Math.max(revision, check.lastFailure(checkOwner.modRevision()));
+        revision = Math.max(revision, check.lastFailureRevision(checkOwner.modRevision()));
       }
     }
     return revision;
@@ -327,7 +327,7 @@ public final class SessionChecks implements LeaderTask.Duty {
   /** Tracks the checks that have failed or been removed since the last tick. */
   private static final class Failures implements CatalogueCursor.ChangeConsumer {
     private final Map<CheckName, Long> revisions = new HashMap<>();
-    private boolean any;
+    private boolean needsScan;
 
     long revisionOf(NodeKey nodeKey, String checkId) {
       return revisions.getOrDefault(new CheckName(nodeKey, checkId), 0L);
@@ -335,33 +335,33 @@ public final class SessionChecks implements LeaderTask.Duty {
 
     @Override
     public void reset(CatalogueView view) {
-      any = true;
+      needsScan = true;
     }
 
     @Override
-    public void changed(Change change) {
+    public void applyChange(Change change) {
       Instance before = change.before();
       Instance after = change.after();
       if (before == null || !ConsulDetails.isConsulInstance(before)) {
         return;
       }
-      any |= after == null && change.service().ofNodes();
+      needsScan |= after == null && change.service().containsNodes();
       for (HealthCheck oldCheck : before.checks()) {
         HealthCheck newCheck = after == null ? null : after.check(oldCheck.id());
         if (newCheck == null) {
-          any = true; // the check may have moved to another instance
+          needsScan = true; // the check may have moved to another instance
         } else if (newCheck.isFailing() && !oldCheck.isFailing()) {
-          any = true;
+          needsScan = true;
           revisions.put(new CheckName(nodeKeyOf(change, before), oldCheck.id()), change.revision());
         } else {
-          any |= newCheck.failedAtRevision() != oldCheck.failedAtRevision();
+          needsScan |= newCheck.failedAtRevision() != oldCheck.failedAtRevision();
         }
       }
     }
 
     private static NodeKey nodeKeyOf(Change change, Instance checkOwner) {
       String node =
-          change.service().ofNodes()
+          change.service().containsNodes()
               ? NodeRecord.nameOf(checkOwner)
               : ConsulDetails.of(checkOwner).node().name();
       return new NodeKey(change.service().namespace(), node);

@@ -30,7 +30,7 @@ public final class SessionFeeds {
    * Maximum number of records to read per batch of changes, which amounts to 1 MiB of maximum-size
    * sessions. A larger batch wakes all queries.
    */
-  private static final int MAX_READS = 256;
+  private static final int MAX_READS_PER_BATCH = 256;
 
   private record SessionSubject(String id) {}
 
@@ -137,7 +137,7 @@ public final class SessionFeeds {
      * its deletion.
      */
     private Future<List<Object>> affectedSubjects(List<KeyWatch.Change> changes) {
-      if (changes.size() > MAX_READS) {
+      if (changes.size() > MAX_READS_PER_BATCH) {
         return Future.succeededFuture(List.copyOf(subscribers.keySet()));
       }
       List<Read> reads =

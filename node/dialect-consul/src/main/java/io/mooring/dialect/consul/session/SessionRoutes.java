@@ -199,17 +199,18 @@ public final class SessionRoutes {
 
   private Lookup lookupById(ConsulRequest call) {
     String id = call.requiredPathSuffix("session");
-    return root -> sessions.find(root, id, call.mode().ofStore());
+    return root -> sessions.find(root, id, call.mode().storeConsistency());
   }
 
   private Lookup lookupAll(ConsulRequest call) {
-    return root -> sessions.listAll(root, call.mode().ofStore());
+    return root -> sessions.listAll(root, call.mode().storeConsistency());
   }
 
   private Future<Caller> callerOf(Requester requester, ConsulRequest call) {
     String namespace = call.namespace().name();
     return store
         .user(requester)
-        .compose(user -> store.isRoot(requester).map(root -> new Caller(user, root, namespace)));
+        .compose(
+            user -> store.isRoot(requester).map(isRoot -> new Caller(user, isRoot, namespace)));
   }
 }

@@ -68,8 +68,8 @@ public final class SessionStore {
    */
   Future<?> create(Requester root, ConsulSession session, @Nullable String dependencies) {
     return requireCapacity(root, session.owner().namespace())
-        .compose(admitted -> grant(root, session.leaseSeconds()))
-        .compose(leaseId -> transactions.commit(root, creation(session, leaseId, dependencies)));
+        .compose(admitted -> grantLease(root, session.leaseTtlSeconds()))
+        .compose(leaseId -> transactions.commit(root, creationTxn(session, leaseId, dependencies)));
   }
 
   /** Enforces the session limits, which exist because a session without a TTL never expires. */
@@ -96,12 +96,12 @@ public final class SessionStore {
     }
   }
 
-  /** Grants a lease and returns its ID. Returns 0, meaning no lease, if {@code seconds} is 0. */
-  private Future<Long> grant(Requester root, long seconds) {
-    return seconds == 0 ? Future.succeededFuture(0L) : transactions.grant(root, seconds);
+  /** Grants a lease and returns its ID. Returns 0, meaning no lease, if {@code ttlSeconds} is 0. */
+  private Future<Long> grantLease(Requester root, long ttlSeconds) {
+    return ttlSeconds == 0 ? Future.succeededFuture(0L) : transactions.grant(root, ttlSeconds);
   }
 
-  private static TxnBuilder creation(
+  private static TxnBuilder creationTxn(
       ConsulSession session, long leaseId, @Nullable String dependencies) {
     TxnBuilder creation =
         new TxnBuilder()
@@ -187,7 +187,7 @@ public final class SessionStore {
   Future<?> destroy(Requester root, String id) {
     return readAlive(root, id, Consistency.LINEARIZABLE)
         .compose(alive -> invalidate(root, alive))
-        .compose(ended -> releaseLocksAndDelete(root, id, () -> LOCKS_PER_STEP));
+        .compose(invalidated -> releaseLocksAndDelete(root, id, () -> LOCKS_PER_STEP));
   }
 
   private Future<?> invalidate(Requester root, StoredKey alive) {
@@ -227,12 +227,12 @@ public final class SessionStore {
               keys.forEach(key -> cleanup.delete(ConsulKeys.heldLock(id, key)));
               boolean isLast = !found.hasMore(heldLocks);
               if (isLast) {
-                cleanup.nested(removal(id, stored));
+                cleanup.nested(removalTxn(id, stored));
               }
               return releaseLocks(root, ConsulSession.of(stored), keys)
-                  .compose(abandoned -> transactions.commit(root, cleanup))
+                  .compose(released -> transactions.commit(root, cleanup))
                   .compose(
-                      forgotten ->
+                      committed ->
                           isLast
                               ? Future.succeededFuture()
                               : releaseLocksAndDelete(root, id, locksPerStep).mapEmpty());
@@ -243,7 +243,7 @@ public final class SessionStore {
    * Deletes the record only if it is unchanged, so that if two callers finish a session
    * concurrently, only the first advances the session index.
    */
-  private static TxnBuilder removal(String id, StoredKey record) {
+  private static TxnBuilder removalTxn(String id, StoredKey record) {
     return new TxnBuilder()
         .ifUnchanged(record)
         .delete(record.key())

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * <p>A watch reports each invalidated session. Every tick also scans for invalidated sessions, to
  * find those that predate the watch and those whose sweep failed. Confined to its event loop.
  */
-public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener {
+public final class SessionSweeper implements LeaderTask.Job, KeyWatch.Listener {
 
   private static final Logger LOG = LoggerFactory.getLogger(SessionSweeper.class);
 

@@ -86,7 +86,7 @@ public class ServiceDefinitionTest {
           node, CheckDefinition.ofAgent(JsonFields.ofBody(check), host, "10.0.0.7"));
     }
 
-    NodeRecord.moveTo(node, "fd00::8");
+    NodeRecord.changeAddress(node, "fd00::8");
 
     assertThat(node.mainEndpoint().host()).isEqualTo("fd00::8");
     assertThat(node.checks())

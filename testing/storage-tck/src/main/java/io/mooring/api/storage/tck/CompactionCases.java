@@ -54,7 +54,7 @@ abstract class CompactionCases extends ContractCases {
   @Timeout(60)
   void defragmentingChangesNothingThatCanBeRead() {
     engine().defragment();
-    long last = smallHistory(new Random(7)).revision();
+    long last = writeSmallHistory(new Random(7)).revision();
     try (Snapshot before = engine().snapshot()) {
       ReferenceModel.Commit seen = store.model().last();
       store.commit(last / 2);
@@ -70,7 +70,7 @@ abstract class CompactionCases extends ContractCases {
   @Test
   @Covers({"M5", "P8"})
   void everyCompactRevisionOfASmallHistory() {
-    long last = smallHistory(new Random(5)).revision();
+    long last = writeSmallHistory(new Random(5)).revision();
     for (long at = 2; at <= last; at += 3) {
       store.commit(at);
       assertEqualsModel(engine(), store.model());
@@ -81,7 +81,7 @@ abstract class CompactionCases extends ContractCases {
     assertEqualsModel(engine(), store.model());
   }
 
-  private TckStore smallHistory(Random random) {
+  private TckStore writeSmallHistory(Random random) {
     for (int i = 0; i < 80; i++) {
       store.next();
       byte[] key = bytes("k" + random.nextInt(9));
@@ -147,7 +147,7 @@ abstract class CompactionCases extends ContractCases {
   @Test
   @Covers("S14")
   void anOpenSnapshotKeepsItsHistory() {
-    smallHistory(new Random(7));
+    writeSmallHistory(new Random(7));
     ReferenceModel.Commit earlierCommit = store.model().last();
     try (Snapshot old = engine().snapshot()) {
       for (int round = 0; round < 3; round++) {
@@ -165,7 +165,7 @@ abstract class CompactionCases extends ContractCases {
 
   @Test
   void aPinKeepsItsRevisionForLaterSnapshots() {
-    smallHistory(new Random(11));
+    writeSmallHistory(new Random(11));
     long pinned = store.revision() / 2;
     try (PinRegistry.Pin pin = pins.pin(pinned, "test", Long.MAX_VALUE)) {
       store.put("k1", "x").delete("k1").put("k1", "y");
@@ -203,7 +203,7 @@ abstract class CompactionCases extends ContractCases {
 
   @Test
   void aBrokenPinProtectsNothing() {
-    smallHistory(new Random(13));
+    writeSmallHistory(new Random(13));
     PinRegistry.Pin pin = pins.pin(3, "test", 100);
     store.commit(store.revision());
     pins.expire(101);

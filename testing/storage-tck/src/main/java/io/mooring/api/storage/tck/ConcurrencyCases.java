@@ -164,7 +164,7 @@ abstract class ConcurrencyCases extends MetamorphicCases {
             .isGreaterThanOrEqualTo(lastRevision);
         lastRevision = state.revision();
         if (lastRevision > 1) {
-          readWhole(snapshot, state, random);
+          checkSnapshot(snapshot, state, random);
         }
         reads.incrementAndGet();
       }
@@ -172,7 +172,7 @@ abstract class ConcurrencyCases extends MetamorphicCases {
     return null;
   }
 
-  private static void readWhole(Snapshot snapshot, EngineState state, Random random) {
+  private static void checkSnapshot(Snapshot snapshot, EngineState state, Random random) {
     assertThat(snapshot.tableGet(Table.META, bytes("revision")))
         .isEqualTo(bytes("" + state.revision()));
     long low = Math.max(2, state.compactRevision());

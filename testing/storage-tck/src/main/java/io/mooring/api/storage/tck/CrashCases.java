@@ -71,8 +71,8 @@ abstract class CrashCases extends KeyCases {
       }
       store.row(Table.META, bytes("commit"), bytes("" + store.model().last().appliedIndex()));
       long compact = store.model().last().compactRevision();
-      boolean raise = random.nextInt(20) == 0 && store.revision() > 10;
-      store.commit(raise ? Math.max(compact, store.revision() - 10) : compact);
+      boolean compacts = random.nextInt(20) == 0 && store.revision() > 10;
+      store.commit(compacts ? Math.max(compact, store.revision() - 10) : compact);
       if (random.nextInt(5) == 0) {
         engine().maintain();
       }

@@ -28,8 +28,8 @@ import java.util.ServiceLoader;
 public final class CrashChild {
 
   private static final long CACHE_BYTES = 16 << 20;
-  private static final long BACKLOG_BYTES = 2 << 20;
-  private static final long BACKLOG_ENTRIES = 1_000;
+  private static final long MAX_BACKLOG_BYTES = 2 << 20;
+  private static final long MAX_BACKLOG_ENTRIES = 1_000;
   private static final long BATCHES_PER_SYNC = 500;
 
   private CrashChild() {}
@@ -58,7 +58,12 @@ public final class CrashChild {
   static MvccEngine open(String name, Path directory, EngineListener listener) {
     EngineConfig config =
         new EngineConfig(
-            directory, listener, new PinRegistry(), CACHE_BYTES, BACKLOG_BYTES, BACKLOG_ENTRIES);
+            directory,
+            listener,
+            new PinRegistry(),
+            CACHE_BYTES,
+            MAX_BACKLOG_BYTES,
+            MAX_BACKLOG_ENTRIES);
     return ServiceLoader.load(EngineProvider.class).stream()
         .map(ServiceLoader.Provider::get)
         .filter(provider -> provider.name().equals(name))
@@ -78,7 +83,13 @@ public final class CrashChild {
           batch.delete(at, change.key());
         } else {
           byte[] payload = model.payload(change.main(), change.sub());
-          batch.put(at, change.key(), change.create(), change.version(), change.lease(), payload);
+          batch.put(
+              at,
+              change.key(),
+              change.createRevision(),
+              change.version(),
+              change.leaseId(),
+              payload);
         }
       }
       batch.tablePut(Table.LEASE, tableKey(entry.tableRow()), tableValue(entry.index()));

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 final class CrashModel {
 
   private static final int KEYS = 400;
-  private static final int COMPACT_EVERY = 500;
-  private static final int COMPACT_KEEPS = 300;
+  private static final int ENTRIES_PER_COMPACTION = 500;
+  private static final int RETAINED_REVISIONS = 300;
 
   /** One change: a put, or a tombstone if {@code version} is 0. */
-  record Change(long main, int sub, byte[] key, long create, long version, long lease) {
+  record Change(long main, int sub, byte[] key, long createRevision, long version, long leaseId) {
     boolean tombstone() {
       return version == 0;
     }
@@ -33,7 +33,7 @@ final class CrashModel {
   private final long seed;
   private final TreeMap<byte[], ArrayList<Change>> versions =
       new TreeMap<>(Arrays::compareUnsigned);
-  private final TreeMap<Long, List<Change>> log = new TreeMap<>();
+  private final TreeMap<Long, List<Change>> changesByRevision = new TreeMap<>();
   private final long[] tableRows = new long[16];
   private long index;
   private long compactRevision = -1;
@@ -70,19 +70,19 @@ final class CrashModel {
     int count = 1 + (int) (mix(seed, index, 1) % 3);
     List<Change> changes = new ArrayList<>(count);
     for (int sub = 0; sub < count; sub++) {
-      changes.add(change(main, sub));
+      changes.add(generateChange(main, sub));
     }
-    log.put(main, changes);
+    changesByRevision.put(main, changes);
     int row = (int) (mix(seed, index, 2) % tableRows.length);
     tableRows[row] = index;
-    if (index % COMPACT_EVERY == 0) {
-      compactRevision = Math.max(compactRevision, main - COMPACT_KEEPS);
+    if (index % ENTRIES_PER_COMPACTION == 0) {
+      compactRevision = Math.max(compactRevision, main - RETAINED_REVISIONS);
       prune();
     }
     return new Entry(index, main, changes, row, compactRevision);
   }
 
-  private Change change(long main, int sub) {
+  private Change generateChange(long main, int sub) {
     long randomBits = mix(seed, main, 100 + sub);
     byte[] key = key((int) (randomBits % KEYS));
     ArrayList<Change> chain = versions.computeIfAbsent(key, k -> new ArrayList<>());
@@ -97,7 +97,7 @@ final class CrashModel {
               main,
               sub,
               key,
-              alive ? last.create() : main,
+              alive ? last.createRevision() : main,
               alive ? last.version() + 1 : 1,
               randomBits / KEYS % 4 == 1 ? randomBits >>> 40 : 0);
     }
@@ -107,7 +107,7 @@ final class CrashModel {
 
   /** Drops the versions that are no longer visible at any readable revision. */
   private void prune() {
-    log.headMap(compactRevision, false).clear();
+    changesByRevision.headMap(compactRevision, false).clear();
     versions
         .values()
         .removeIf(
@@ -128,7 +128,7 @@ final class CrashModel {
    * Returns the version of a key at a revision, or null if the key did not exist then. The revision
    * must not be below the compact revision.
    */
-  @Nullable Change at(byte[] key, long atRevision) {
+  @Nullable Change versionAt(byte[] key, long atRevision) {
     List<Change> chain = versions.get(key);
     if (chain == null) {
       return null;
@@ -145,7 +145,7 @@ final class CrashModel {
   List<Change> aliveAt(long atRevision) {
     List<Change> alive = new ArrayList<>();
     for (byte[] key : versions.keySet()) {
-      Change change = at(key, atRevision);
+      Change change = versionAt(key, atRevision);
       if (change != null) {
         alive.add(change);
       }
@@ -156,7 +156,7 @@ final class CrashModel {
   /** All changes since the compact revision. */
   List<Change> changes() {
     List<Change> all = new ArrayList<>();
-    log.values().forEach(all::addAll);
+    changesByRevision.values().forEach(all::addAll);
     return all;
   }
 

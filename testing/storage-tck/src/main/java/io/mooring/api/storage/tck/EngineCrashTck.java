@@ -200,9 +200,9 @@ public abstract class EngineCrashTck {
     assertThat(Buffers.toArray(cursor.key())).as(at).isEqualTo(change.key());
     assertThat(cursor.modRevision()).as(at).isEqualTo(change.main());
     assertThat(cursor.modSub()).as(at).isEqualTo(change.sub());
-    assertThat(cursor.createRevision()).as(at).isEqualTo(change.create());
+    assertThat(cursor.createRevision()).as(at).isEqualTo(change.createRevision());
     assertThat(cursor.version()).as(at).isEqualTo(change.version());
-    assertThat(cursor.leaseId()).as(at).isEqualTo(change.lease());
+    assertThat(cursor.leaseId()).as(at).isEqualTo(change.leaseId());
     assertThat(Buffers.toArray(cursor.payload()))
         .as(at)
         .isEqualTo(model.payload(change.main(), change.sub()));

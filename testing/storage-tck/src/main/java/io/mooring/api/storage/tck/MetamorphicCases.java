@@ -112,7 +112,7 @@ abstract class MetamorphicCases extends CorruptionCases {
 
     void run() {
       for (int step = 0; step < STEPS; step++) {
-        writeABatch();
+        writeBatch();
         readSomething();
         randomMaintenance();
         if (restarts && random.nextInt(STEPS / 10) == 0) {
@@ -124,11 +124,11 @@ abstract class MetamorphicCases extends CorruptionCases {
       assertEqualsModel(engine(), store.model());
     }
 
-    private void writeABatch() {
+    private void writeBatch() {
       for (int requests = random.nextInt(4); requests > 0; requests--) {
         store.next();
         for (int changes = 1 + random.nextInt(3); changes > 0; changes--) {
-          change();
+          writeChange();
         }
         if (random.nextInt(6) == 0) {
           compareReads(store.batch(), store.revision());
@@ -136,11 +136,11 @@ abstract class MetamorphicCases extends CorruptionCases {
       }
       if (random.nextInt(3) == 0) {
         Table table = TABLES.get(random.nextInt(TABLES.size()));
-        byte[] key = key();
+        byte[] key = randomKey();
         if (random.nextInt(3) == 0) {
           store.noRow(table, key);
         } else {
-          store.row(table, key, payload());
+          store.row(table, key, randomPayload());
         }
       }
       long compact = store.model().last().compactRevision();
@@ -154,8 +154,8 @@ abstract class MetamorphicCases extends CorruptionCases {
      * Writes one change. A key changes at most once per main revision, which the server enforces
      * for requests.
      */
-    private void change() {
-      byte[] key = key();
+    private void writeChange() {
+      byte[] key = randomKey();
       for (ReferenceModel.Change sibling :
           store.model().changes(store.revision(), store.revision())) {
         if (Arrays.equals(sibling.key(), key)) {
@@ -165,7 +165,7 @@ abstract class MetamorphicCases extends CorruptionCases {
       if (store.model().aliveAt(key, Long.MAX_VALUE) != null && random.nextInt(3) == 0) {
         store.delete(key);
       } else {
-        store.put(key, random.nextInt(3), payload());
+        store.put(key, random.nextInt(3), randomPayload());
       }
     }
 
@@ -175,17 +175,17 @@ abstract class MetamorphicCases extends CorruptionCases {
         compareReads(snapshot, snapshot.state().revision());
       }
       long low = Math.max(1, store.model().last().compactRevision());
-      assertPeek(engine(), store.model(), key(), between(low, store.revision()));
+      assertPeek(engine(), store.model(), randomKey(), randomBetween(low, store.revision()));
     }
 
     private void compareReads(VersionReader reader, long revision) {
       long low = Math.max(1, reader.state().compactRevision());
-      assertGet(reader, store.model(), key(), between(low, revision));
-      byte[] to = random.nextInt(4) == 0 ? null : key();
-      assertRange(reader, store.model(), key(), to, between(low, revision));
-      assertRange(reader, store.model(), key(), to, Long.MAX_VALUE);
-      long from = between(Math.max(low, revision - 20), revision);
-      assertChanges(reader, store.model(), from, between(from, revision));
+      assertGet(reader, store.model(), randomKey(), randomBetween(low, revision));
+      byte[] to = random.nextInt(4) == 0 ? null : randomKey();
+      assertRange(reader, store.model(), randomKey(), to, randomBetween(low, revision));
+      assertRange(reader, store.model(), randomKey(), to, Long.MAX_VALUE);
+      long from = randomBetween(Math.max(low, revision - 20), revision);
+      assertChanges(reader, store.model(), from, randomBetween(from, revision));
     }
 
     private void randomMaintenance() {
@@ -202,10 +202,10 @@ abstract class MetamorphicCases extends CorruptionCases {
         case 3 -> {
           if (pin == null) {
             long low = Math.max(1, store.model().last().compactRevision());
-            pin = pins.pin(between(low, store.revision()), "life", Long.MAX_VALUE);
+            pin = pins.pin(randomBetween(low, store.revision()), "life", Long.MAX_VALUE);
           } else {
             try (Snapshot snapshot = engine().snapshot()) {
-              long revision = between(pin.revision(), store.revision());
+              long revision = randomBetween(pin.revision(), store.revision());
               assertRange(snapshot, store.model(), new byte[0], null, revision);
               assertChanges(snapshot, store.model(), pin.revision(), store.revision());
             }
@@ -236,7 +236,7 @@ abstract class MetamorphicCases extends CorruptionCases {
       }
     }
 
-    private long between(long low, long high) {
+    private long randomBetween(long low, long high) {
       return low + random.nextInt((int) (high - low + 1));
     }
 
@@ -244,14 +244,14 @@ abstract class MetamorphicCases extends CorruptionCases {
      * Returns one of a small set of keys, so that operations often collide. Some long keys differ
      * only in their last bytes.
      */
-    private byte[] key() {
+    private byte[] randomKey() {
       int number = random.nextInt(40);
       byte[] key = new byte[number % 10 == 9 ? 600 : 1 + number % 4];
       key[key.length - 1] = (byte) (number * 13);
       return key;
     }
 
-    private byte[] payload() {
+    private byte[] randomPayload() {
       byte[] payload = new byte[random.nextInt(50) == 0 ? 20_000 : random.nextInt(40)];
       random.nextBytes(payload);
       return payload;

@@ -62,20 +62,20 @@ public final class TckAssertions {
    * Asserts that a reader matches the model at every revision that was readable at the given
    * commit.
    */
-  public static void assertReader(VersionReader reader, ReferenceModel model, Commit as) {
-    long lowest = Math.max(1, as.compactRevision());
-    for (long revision = lowest; revision <= as.revision(); revision++) {
+  public static void assertReader(VersionReader reader, ReferenceModel model, Commit commit) {
+    long lowest = Math.max(1, commit.compactRevision());
+    for (long revision = lowest; revision <= commit.revision(); revision++) {
       assertRange(reader, model, EMPTY_KEY, null, revision);
     }
-    for (Change change : model.changes(lowest, as.revision())) {
+    for (Change change : model.changes(lowest, commit.revision())) {
       assertGet(reader, model, change.key(), change.main());
       assertGet(reader, model, change.key(), Math.max(lowest, change.main() - 1));
     }
     for (byte[] key : model.keys()) {
-      assertGet(reader, model, key, as.revision());
+      assertGet(reader, model, key, commit.revision());
     }
-    assertChanges(reader, model, lowest, as.revision());
-    assertTables(reader, as.tables());
+    assertChanges(reader, model, lowest, commit.revision());
+    assertTables(reader, commit.tables());
   }
 
   /** Asserts that a get matches the model, both with and without the payload. */
@@ -90,9 +90,9 @@ public final class TckAssertions {
     }
     assertThat(actual).as(() -> "key " + hex(key) + " at " + revision).isNotNull();
     assertVersion(actual, expected);
-    Version bare = reader.get(key, revision, false);
-    assertThat(bare.modRevision()).isEqualTo(expected.main());
-    assertThat(bare.version()).isEqualTo(expected.version());
+    Version withoutPayload = reader.get(key, revision, false);
+    assertThat(withoutPayload.modRevision()).isEqualTo(expected.main());
+    assertThat(withoutPayload.version()).isEqualTo(expected.version());
   }
 
   /**
@@ -181,9 +181,11 @@ public final class TckAssertions {
       VersionReader reader, List<Change> all, int position, long toMain) {
     Change last = all.get(position);
     try (ChangeCursor cursor = reader.changes(new Revision(last.main(), last.sub() + 1), toMain)) {
-      boolean more = position + 1 < all.size();
-      assertThat(cursor.next()).as("a change after %d.%d", last.main(), last.sub()).isEqualTo(more);
-      if (more) {
+      boolean hasMore = position + 1 < all.size();
+      assertThat(cursor.next())
+          .as("a change after %d.%d", last.main(), last.sub())
+          .isEqualTo(hasMore);
+      if (hasMore) {
         assertCursor(cursor, all.get(position + 1));
       }
     }

@@ -37,7 +37,7 @@ public abstract class TckBase {
   private final AtomicReference<EngineException> reportedFailure = new AtomicReference<>();
   private final List<MvccEngine> opened = new ArrayList<>();
   private Path directory;
-  private int directories;
+  private int directoryCount;
 
   /** The store under test. */
   protected TckStore store;
@@ -85,7 +85,7 @@ public abstract class TckBase {
 
   /** Creates an empty directory. */
   protected final Path newDirectory() throws IOException {
-    return Files.createDirectories(scratch.resolve("engine-" + directories++));
+    return Files.createDirectories(scratch.resolve("engine-" + directoryCount++));
   }
 
   /** Opens the engine under test. */

@@ -147,11 +147,11 @@ abstract class TransferCases extends ConcurrencyCases {
     assertThat(contentDigest(loaded)).isEqualTo(expected);
   }
 
-  private static List<RecordBuffer> readRange(Predicate<RecordBuffer> readsToItsEnd) {
+  private static List<RecordBuffer> readRange(Predicate<RecordBuffer> readChunk) {
     List<RecordBuffer> buffers = new ArrayList<>();
     do {
       buffers.add(new RecordBuffer(400));
-    } while (!readsToItsEnd.test(buffers.get(buffers.size() - 1)));
+    } while (!readChunk.test(buffers.get(buffers.size() - 1)));
     return buffers;
   }
 

@@ -28,7 +28,7 @@ final class ClusterCa {
     this.ca = CertificateAuthority.create("Mooring test CA", Instant.now(), VALIDITY);
     try {
       Files.createDirectory(directory);
-      CertifiedKey.write(caFile(), CertifiedKey.pem(ca.key().certificate()));
+      CertifiedKey.write(caFile(), CertifiedKey.toPem(ca.key().certificate()));
       List<String> hosts = List.of(ReservedPort.HOST, "localhost");
       ca.issue("Mooring test member", hosts, Use.SERVER, Instant.now(), VALIDITY)
           .write(certificateFile("server"), keyFile("server"));

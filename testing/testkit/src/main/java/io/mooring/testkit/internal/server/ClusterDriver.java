@@ -36,7 +36,7 @@ public final class ClusterDriver implements ClusterControl {
   /** The members' clocks count nanoseconds in a long, which overflows after 292 years. */
   private static final Duration MAX_TIME = Duration.ofDays(36_525);
 
-  private static final int UDP_ATTEMPTS = 20;
+  private static final int MAX_UDP_PORT_ATTEMPTS = 20;
 
   private final ClusterLog log = new ClusterLog();
   private final ClusterTopology members = new ClusterTopology();
@@ -74,7 +74,7 @@ public final class ClusterDriver implements ClusterControl {
       flags.putAll(spec.flags().get(index));
       flags.put("data-dir", dataDirectories.get(index).toString());
       flags.replaceAll(
-          (flag, value) -> flag.startsWith("listen-") ? withPort(value.strip()) : value);
+          (flag, value) -> flag.startsWith("listen-") ? withReservedPort(value.strip()) : value);
       URI clientUrl = reserveUrl(ca == null ? "http" : "https");
       members.add(
           new MemberSlot(name, clientUrl, peerUrls.get(index), flags, spec.memoryBytes(), log));
@@ -94,13 +94,14 @@ public final class ClusterDriver implements ClusterControl {
   }
 
   /** Replaces port 0 with a reserved port, so that the member keeps it across restarts. */
-  private String withPort(String address) {
+  private String withReservedPort(String address) {
     if (!address.endsWith(":0")) {
       return address;
     }
     int port = reserveUrl("dns").getPort();
     for (int i = 0;
-        i < UDP_ATTEMPTS && !FreePorts.isFreeForUdp(InetAddress.getLoopbackAddress(), port);
+        i < MAX_UDP_PORT_ATTEMPTS
+            && !FreePorts.isFreeForUdp(InetAddress.getLoopbackAddress(), port);
         i++) {
       port = reserveUrl("dns").getPort();
     }
@@ -178,7 +179,7 @@ public final class ClusterDriver implements ClusterControl {
   @Override
   public void fillDisk(int index) {
     MemberSlot member = logAndGet("fill the disk of", index);
-    member.fillDisk(true);
+    member.setDiskFull(true);
     if (members.majority().contains(member)) {
       members.awaitLeader();
       AlarmMember alarm = StoreOperations.noSpaceAlarm(member.id());
@@ -191,12 +192,12 @@ public final class ClusterDriver implements ClusterControl {
   public void restoreDisk(int index) {
     MemberSlot member = logAndGet("restore the disk of", index);
     member.slowDisk(Duration.ZERO);
-    member.fillDisk(false);
+    member.setDiskFull(false);
     if (members.majority().contains(member)) {
       // The member would clear its alarm automatically, but only after a second.
       List<AlarmMember> alarm = List.of(StoreOperations.noSpaceAlarm(member.id()));
       LeaderProposer.run(
-          members, "the alarm to clear", leader -> StoreOperations.clear(leader, alarm));
+          members, "the alarm to clear", leader -> StoreOperations.clearAlarms(leader, alarm));
     }
   }
 
@@ -231,10 +232,10 @@ public final class ClusterDriver implements ClusterControl {
       members.await("the leases and health checks that are due", memberJumps::isDone);
       jumps = Math.max(jumps, memberJumps.exceptionally(failure -> 1).join());
     }
-    for (Duration rest = time; jumps > 0; jumps--) {
-      Duration part = rest.dividedBy(jumps);
+    for (Duration remaining = time; jumps > 0; jumps--) {
+      Duration part = remaining.dividedBy(jumps);
       advanceClocks(leader, part);
-      rest = rest.minus(part);
+      remaining = remaining.minus(part);
     }
   }
 

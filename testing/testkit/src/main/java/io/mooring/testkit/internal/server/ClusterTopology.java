@@ -135,7 +135,8 @@ final class ClusterTopology {
   private List<MemberSlot> requireMajority() {
     List<MemberSlot> majority = majority();
     if (majority.isEmpty()) {
-      throw new IllegalStateException("no quorum of members is running and connected: " + states());
+      throw new IllegalStateException(
+          "no quorum of members is running and connected: " + describeMembers());
     }
     return majority;
   }
@@ -188,7 +189,12 @@ final class ClusterTopology {
       long waitedNs = System.nanoTime() - beginNs;
       if (waitedNs > TIMEOUT.toNanos()) {
         throw new IllegalStateException(
-            "timed out after " + TIMEOUT.toSeconds() + " s waiting for " + what + ": " + states());
+            "timed out after "
+                + TIMEOUT.toSeconds()
+                + " s waiting for "
+                + what
+                + ": "
+                + describeMembers());
       }
       LockSupport.parkNanos(Math.min(MAX_POLL_NS, MIN_POLL_NS + waitedNs / POLL_DIVISOR));
     }
@@ -207,9 +213,9 @@ final class ClusterTopology {
     CompletableFuture.allOf(ending).join();
   }
 
-  private String states() {
+  private String describeMembers() {
     return all.stream()
-        .map(member -> member.name() + " is " + member.state())
+        .map(member -> member.name() + " is " + member.describeState())
         .collect(Collectors.joining("; "));
   }
 }

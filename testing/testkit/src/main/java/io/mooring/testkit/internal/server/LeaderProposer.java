@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 final class LeaderProposer {
 
   /** Well below the capacity of the leader's inbox. */
-  private static final int BATCH = 256;
+  private static final int BATCH_SIZE = 256;
 
   private final ClusterTopology members;
   private final MemberSlot leader;
@@ -59,19 +59,19 @@ final class LeaderProposer {
   /**
    * Proposes commands in order, and waits for their outcomes.
    *
-   * @param harmless errors to ignore, because they only mean that someone else made the change
+   * @param ignoredErrors errors to ignore, because they only mean that someone else made the change
    *     first
    */
-  void propose(List<Command.Builder> commands, WireError... harmless) {
-    for (int from = 0; from < commands.size(); from += BATCH) {
+  void propose(List<Command.Builder> commands, WireError... ignoredErrors) {
+    for (int from = 0; from < commands.size(); from += BATCH_SIZE) {
       List<CompletableFuture<Outcome>> batch =
-          commands.subList(from, Math.min(from + BATCH, commands.size())).stream()
+          commands.subList(from, Math.min(from + BATCH_SIZE, commands.size())).stream()
               .map(command -> leader.member().propose(command.setByMember(true).build()))
               .toList();
       members.await("a write", () -> batch.stream().allMatch(CompletableFuture::isDone));
       for (CompletableFuture<Outcome> outcome : batch) {
         WireError rejection = outcome.join().rejection();
-        if (rejection != null && !List.of(harmless).contains(rejection)) {
+        if (rejection != null && !List.of(ignoredErrors).contains(rejection)) {
           throw new IllegalStateException("the cluster rejected a write: " + rejection.text());
         }
       }

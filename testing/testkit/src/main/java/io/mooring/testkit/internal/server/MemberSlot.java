@@ -49,7 +49,7 @@ final class MemberSlot {
     final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
     boolean paused;
-    boolean muted;
+    boolean droppingResponses;
 
     MemberRun(Map<String, String> flags, long memoryBytes, ClusterLog.Source log) {
       member = new ControlledMember(flags, memoryBytes, EVENT_LOOPS, log, failure::complete);
@@ -184,7 +184,7 @@ final class MemberSlot {
 
   void pause() {
     if (currentRun == null || !isServing()) {
-      throw new IllegalStateException(name + " cannot be paused: it is " + state());
+      throw new IllegalStateException(name + " cannot be paused: it is " + describeState());
     }
     currentRun.member.pause();
     currentRun.paused = true;
@@ -200,14 +200,14 @@ final class MemberSlot {
   void dropConnections() {
     if (currentRun != null && isServing()) {
       currentRun.member.dropClients();
-      currentRun.muted = false;
+      currentRun.droppingResponses = false;
     }
   }
 
   void dropResponses() {
     if (currentRun != null && isServing()) {
       currentRun.member.muteClients();
-      currentRun.muted = true;
+      currentRun.droppingResponses = true;
     }
   }
 
@@ -218,7 +218,7 @@ final class MemberSlot {
     }
   }
 
-  void fillDisk(boolean full) {
+  void setDiskFull(boolean full) {
     if (currentRun != null && full != diskFull) {
       currentRun.member.fillDisk(full);
     }
@@ -257,14 +257,14 @@ final class MemberSlot {
     partitionFrom(Set.of());
     slowDisk(Duration.ZERO);
     resume();
-    fillDisk(false);
-    if (currentRun != null && currentRun.muted) {
+    setDiskFull(false);
+    if (currentRun != null && currentRun.droppingResponses) {
       dropConnections();
     }
   }
 
   /** Describes the member for an error message. */
-  String state() {
+  String describeState() {
     Throwable failure = failure();
     if (failure != null) {
       return "down (" + failure.getMessage() + ")";

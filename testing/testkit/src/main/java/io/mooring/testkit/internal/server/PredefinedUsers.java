@@ -49,20 +49,20 @@ final class PredefinedUsers {
     }
     if (users.stream().noneMatch(user -> user.name().equals(AuthTable.ROOT))) {
       UserAddOptions noPassword = UserAddOptions.newBuilder().setNoPassword(true).build();
-      add(AuthUserAddRequest.newBuilder().setName(AuthTable.ROOT).setOptions(noPassword));
+      addUser(AuthUserAddRequest.newBuilder().setName(AuthTable.ROOT).setOptions(noPassword));
     }
     for (User user : users) {
-      add(AuthUserAddRequest.newBuilder().setName(user.name()).setHashedPassword(hash(user)));
+      addUser(AuthUserAddRequest.newBuilder().setName(user.name()).setHashedPassword(hash(user)));
       if (!user.name().equals(AuthTable.ROOT)) {
         (user.prefixes().isEmpty() ? List.of("") : user.prefixes())
-            .forEach(prefix -> permit(user.name(), prefix));
+            .forEach(prefix -> grantPrefix(user.name(), prefix));
       }
     }
     installCommands.add(auth().setEnable(AuthEnableRequest.getDefaultInstance()));
   }
 
   /** Adds a user, and a role with the same name. */
-  private void add(AuthUserAddRequest.Builder user) {
+  private void addUser(AuthUserAddRequest.Builder user) {
     String name = user.getName();
     installCommands.add(auth().setUserAdd(user));
     installCommands.add(auth().setRoleAdd(AuthRoleAddRequest.newBuilder().setName(name)));
@@ -70,7 +70,7 @@ final class PredefinedUsers {
         auth().setUserGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name)));
   }
 
-  private void permit(String role, String prefix) {
+  private void grantPrefix(String role, String prefix) {
     Permission.Builder keys = Permission.newBuilder().setPermType(Permission.Type.READWRITE);
     if (prefix.isEmpty()) {
       keys.setKey(StoreOperations.ZERO_BYTE).setRangeEnd(StoreOperations.ZERO_BYTE);

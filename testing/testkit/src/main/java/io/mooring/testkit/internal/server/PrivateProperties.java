@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PrivateProperties {
 
-  private static final List<String> INHERITED =
+  private static final List<String> INHERITED_PREFIXES =
       List.of("java.", "jdk.", "sun.", "os.", "user.", "file.", "line.", "path.", "native.");
 
   private static final Properties PROPERTIES = new Properties();
@@ -28,7 +28,7 @@ public final class PrivateProperties {
     Properties real = System.getProperties();
     for (String name : real.stringPropertyNames()) {
       String value = real.getProperty(name);
-      if (value != null && INHERITED.stream().anyMatch(name::startsWith)) {
+      if (value != null && INHERITED_PREFIXES.stream().anyMatch(name::startsWith)) {
         setProperty(name, value);
       }
     }

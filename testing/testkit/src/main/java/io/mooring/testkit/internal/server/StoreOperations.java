@@ -44,10 +44,10 @@ final class StoreOperations {
   }
 
   static void clearAlarms(LeaderProposer leader) {
-    clear(leader, leader.view().alarms().list(AlarmType.NONE));
+    clearAlarms(leader, leader.view().alarms().list(AlarmType.NONE));
   }
 
-  static void clear(LeaderProposer leader, List<AlarmMember> alarms) {
+  static void clearAlarms(LeaderProposer leader, List<AlarmMember> alarms) {
     leader.propose(alarms.stream().map(StoreOperations::deactivate).toList());
   }
 

@@ -50,7 +50,7 @@ enum PlantedBug {
       "it.registry.model.RegistryModelIT#aHolderWhoseMemberIsCutOffIsToldBeforeAnotherHasTheLock",
       "G6: the holder",
       "raft.Availability",
-      "return leaderlessForReadsNs(member) >= LEADERLESS_NS;",
+      "return leaderlessForReadsNs(member) >= LEADERLESS_THRESHOLD_NS;",
       "return false;"),
 
   /** A large request is counted, but never refused. */
@@ -74,7 +74,7 @@ enum PlantedBug {
       "catalogue.CatalogueIndexTest#aNamespaceThatRunsAwayLeavesTheOthersTheirInstancesAndCapacity",
       "Assertion",
       "catalogue.NamespaceShares",
-      "return freeAfter >= 0 && borrowedBytes + borrowing <= borrowedPerFreeByte * freeAfter;",
+      "return freeAfter >= 0 && borrowedBytes + borrowing <= maxBorrowedPerFreeByte * freeAfter;",
       "return freeAfter >= 0;"),
 
   /** A plain listener beside client certificates is taken for harmless. */

@@ -52,7 +52,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /** The registry API components that all of a member's event loops share, and their metrics. */
-final class RegistryParts {
+final class RegistryComponents {
 
   private final Catalogue catalogue;
   private final ProbePolicy probePolicy;
@@ -72,7 +72,7 @@ final class RegistryParts {
   private final Map<String, OverrideWriter.Undrainer> undrainers = Dialect.undrainers();
   private final DialectMeter dialectMeter = new DialectMeter();
 
-  RegistryParts(
+  RegistryComponents(
       MemberCore core,
       Catalogue catalogue,
       ServiceFactory services,
@@ -102,12 +102,12 @@ final class RegistryParts {
     this.departures = new DepartureSync(opened.loops.peer(), cluster, catalogue);
     this.verticle =
         new RegistryVerticle(
-            new RegistryVerticle.Parts(
+            new RegistryVerticle.Components(
                 opened.clock,
                 cluster,
                 catalogue,
                 probePolicy,
-                this::registrar,
+                this::newRegistrar,
                 meter,
                 RegistrySettings.of(opened.config),
                 guardParts(readers),
@@ -129,8 +129,8 @@ final class RegistryParts {
     }
   }
 
-  private RegistryVerticle.GuardParts guardParts(ReaderPool readers) {
-    return new RegistryVerticle.GuardParts(
+  private RegistryVerticle.GuardComponents guardParts(ReaderPool readers) {
+    return new RegistryVerticle.GuardComponents(
         opened.config.limits().guardedPrefixes(),
         core.replica().outages(),
         new Dependents(Dialect.formats()),
@@ -180,8 +180,8 @@ final class RegistryParts {
   }
 
   /** Returns the components that the HTTP APIs share on a client event loop. */
-  HttpPipeline.Parts pipeline(Loop loop, ServiceFactory.Services loopServices) {
-    return new HttpPipeline.Parts(
+  HttpPipeline.Components pipeline(Loop loop, ServiceFactory.Services loopServices) {
+    return new HttpPipeline.Components(
         loop,
         loopServices.access(),
         credentialCache,
@@ -198,8 +198,8 @@ final class RegistryParts {
   }
 
   /** Creates a registrar for an event loop, with its own service instances. */
-  private InstanceRegistrar registrar(Loop loop) {
-    ServiceFactory.Core loopServices = services.core(loop);
+  private InstanceRegistrar newRegistrar(Loop loop) {
+    ServiceFactory.Core loopServices = services.createCore(loop);
     return new InstanceRegistrar(
         loop,
         core.raft(),
@@ -211,13 +211,13 @@ final class RegistryParts {
   }
 
   /** Builds the JSON API handlers for a client event loop. */
-  CatalogueRoutes.Handlers handlers(
+  CatalogueRoutes.Handlers createHandlers(
       VertxLoop loop,
       CatalogueService service,
       ReaderPool readers,
       HeldLeasesQuery heldLeases,
       CallDispatcher calls) {
-    InstanceRegistrar registrar = registrar(loop);
+    InstanceRegistrar registrar = newRegistrar(loop);
     return new CatalogueRoutes.Handlers(
         new CatalogueApi(
             loop,
@@ -231,7 +231,7 @@ final class RegistryParts {
   }
 
   /** Builds the compatibility API servers for a client event loop, keyed by name. */
-  Map<String, DialectServer> dialects(
+  Map<String, DialectServer> createDialectServers(
       VertxLoop loop,
       WatchHub hub,
       ServiceFactory.Services loopServices,
@@ -269,7 +269,7 @@ final class RegistryParts {
             undrainers,
             readers),
         catalogueService(hub, loopServices),
-        registrar(loop),
+        newRegistrar(loop),
         new StoreAccess(
             loop,
             core.raft(),
