@@ -87,8 +87,8 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
     Rounds.runOnce(
         targets, ConnectedTarget::compactAll); // don't charge the warm-up's history to a turn
     ConnectedTarget.awaitIdle(targets);
-    double turnBudget = 4 * Math.max(1, seconds); // a shorter phase doesn't settle any faster
-    int warmUpRounds = Math.min(MAX_WARM_UP_ROUNDS, (int) (warmUp.maxSeconds() / turnBudget));
+    double warmUpSecondsPerRound = 4 * Math.max(1, seconds); // a shorter phase doesn't settle any faster
+    int warmUpRounds = Math.min(MAX_WARM_UP_ROUNDS, (int) (warmUp.maxSeconds() / warmUpSecondsPerRound));
     double remainingSeconds =
         BUDGET_WITH_STARTUP_SECONDS - (double) progress.elapsedSeconds() / targets.size();
     remainingSeconds =

@@ -122,7 +122,7 @@ public record StartupCheck(NodeConfig config, Consumer<String> errors, Consumer<
   private void checkStore(FormatFile stored, Engines engines) {
     ConfiguredEngine storedEngine = engines.configureStored(stored.engine(), config).asReadOnly();
     EngineProvider target = engines.provider(MemberFolder.engine(config));
-    FormatFile expectedFormat = storedEngine.format(stored.identity());
+    FormatFile expectedFormat = storedEngine.formatFile(stored.identity());
     stored.checkReadableBy(expectedFormat, config.dataDir());
     if (target.name().equals(stored.engine())
         || target.defaultQuotaBytes(Resources.PROCESS.heapBytes()) <= 0) {

@@ -103,7 +103,7 @@ final class StartupRepair {
       try (DataDirectory directory =
               DataDirectory.open(
                   config.dataDir(),
-                  engine.format(marked.identity()),
+                  engine.formatFile(marked.identity()),
                   config.disk().walDir(),
                   Syncs.of(config.disk().syncs()));
           Attempt attempt = new Attempt(directory, engine)) {

@@ -84,7 +84,7 @@ final class StartupVerifier {
     if (reason == null) {
       crashDetector.recordStartup();
       try {
-        return engine.openChecked(config, StartupVerifier::checkLargeFiles);
+        return engine.openWithCheck(config, StartupVerifier::checkLargeFiles);
       } catch (EngineException e) {
         if (e.kind() != EngineException.Kind.IO) {
           throw e;

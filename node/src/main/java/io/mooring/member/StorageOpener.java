@@ -83,7 +83,7 @@ final class StorageOpener {
     this.directory =
         DataDirectory.open(
             config.dataDir(),
-            storedEngine.format(identity),
+            storedEngine.formatFile(identity),
             config.disk().walDir(),
             Syncs.of(config.disk().syncs()));
     this.verifier = new StartupVerifier(directory.root(), host.closing());

@@ -43,7 +43,7 @@ public final class MemberHttp {
    * @param onSkip called with each failed endpoint, before the next one is tried
    * @return the response, whose headers have arrived
    */
-  public static HttpURLConnection call(
+  public static HttpURLConnection sendWithFailover(
       RemoteCluster cluster,
       String path,
       @Nullable JsonObject body,

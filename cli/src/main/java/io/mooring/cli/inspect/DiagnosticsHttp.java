@@ -38,7 +38,7 @@ final class DiagnosticsHttp {
     HttpURLConnection response;
     try {
       response =
-          MemberHttp.call(
+          MemberHttp.sendWithFailover(
               cluster,
               "/diagnostics/" + route,
               arguments,

@@ -156,11 +156,11 @@ final class Dialer {
                     .setHost(host.contains(":") ? "[" + host + "]" : host)
                     .setPort(endpoint.port()));
     return withTimeout(connecting, "the handshake timed out")
-        .compose(http -> adopt(endpoint, host, http))
+        .compose(http -> verifyAndTrack(endpoint, host, http))
         .onFailure(cause -> connecting.onSuccess(HttpClientConnection::close));
   }
 
-  private Future<Connection> adopt(Endpoint endpoint, String host, HttpClientConnection http) {
+  private Future<Connection> verifyAndTrack(Endpoint endpoint, String host, HttpClientConnection http) {
     if (closed || http.protocolVersion() != HttpVersion.HTTP_2) {
       return Future.failedFuture(
           new IOException(closed ? "client closed" : "the endpoint does not support HTTP/2"));

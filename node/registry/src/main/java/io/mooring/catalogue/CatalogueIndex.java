@@ -484,12 +484,12 @@ public final class CatalogueIndex {
             revision,
             services.freeze(),
             spellings.freeze(),
-            vanished.publish(),
-            overrides.publish(),
+            vanished.freeze(),
+            overrides.freeze(),
             overrides.evictedIn(),
-            skipped.publish(),
-            history.publish(),
-            new Nodes(nodes.freeze(), nodeHistory.publish(), nodesRevision),
+            skipped.freeze(),
+            history.freeze(),
+            new Nodes(nodes.freeze(), nodeHistory.freeze(), nodesRevision),
             instanceCount,
             shares.usedBytes()
                 + overrides.orphanBytes()
@@ -498,7 +498,7 @@ public final class CatalogueIndex {
                 + nodeHistory.bytes()
                 + vanished.bytes()
                 + departureLog.bytes(),
-            shares.publish());
+            shares.freeze());
     return published;
   }
 

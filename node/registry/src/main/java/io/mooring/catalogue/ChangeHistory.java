@@ -139,7 +139,7 @@ public record ChangeHistory(PersistentTree<Change> changes, long end, long compl
       return bytes;
     }
 
-    ChangeHistory publish() {
+    ChangeHistory freeze() {
       moveCandidates.clear(); // published changes must not be merged later
       return new ChangeHistory(changes.freeze(), end, completeAfter);
     }

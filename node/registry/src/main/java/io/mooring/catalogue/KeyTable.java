@@ -57,7 +57,7 @@ final class KeyTable<V> {
     return bytes;
   }
 
-  PersistentTree<V> publish() {
+  PersistentTree<V> freeze() {
     return values.freeze();
   }
 }

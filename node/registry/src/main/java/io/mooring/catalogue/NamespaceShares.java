@@ -170,7 +170,7 @@ public final class NamespaceShares {
     return Math.max(0, usedBytes - poolBytes);
   }
 
-  Snapshot publish() {
+  Snapshot freeze() {
     return new Snapshot(freeBytes(), reserveBytes, Map.copyOf(borrowed), incomplete, refillCount);
   }
 }

@@ -88,7 +88,7 @@ final class OverrideTable {
     return orphanBytes;
   }
 
-  PersistentTree<InstanceOverride> publish() {
+  PersistentTree<InstanceOverride> freeze() {
     return byKey.freeze();
   }
 }

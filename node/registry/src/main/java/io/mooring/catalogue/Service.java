@@ -75,7 +75,7 @@ public record Service(
       byte[] end =
           Check.present(KeyRange.ofPrefix(directory).to(), "instance key contains no slash");
       if (rest.value().source().idIsAddress()) {
-        addWithAddress(instances.cursor(from, end), id, found);
+        collectMatchingAddress(instances.cursor(from, end), id, found);
       } else {
         Instance named = instances.get(directory.concat(ByteString.copyFromUtf8(id)).toByteArray());
         if (named != null) {
@@ -92,7 +92,7 @@ public record Service(
     return found;
   }
 
-  private static void addWithAddress(TreeCursor<Instance> all, String id, List<Instance> found) {
+  private static void collectMatchingAddress(TreeCursor<Instance> all, String id, List<Instance> found) {
     Endpoint address = Endpoint.parse(id);
     byte[] ip = address == null ? null : address.ip();
     while (address != null && all.next()) {

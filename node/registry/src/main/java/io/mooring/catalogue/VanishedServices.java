@@ -46,7 +46,7 @@ final class VanishedServices {
     return bytes;
   }
 
-  PersistentTree<Change> publish() {
+  PersistentTree<Change> freeze() {
     return byName.freeze();
   }
 }

@@ -60,7 +60,7 @@ public final class KvService {
   /** Serves KV.Put. */
   public Future<ReplyBuffer> put(CallContext context, PutRequest request) {
     WireError rejection =
-        admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.reserveClaim());
+        admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.noSpaceClaim());
     if (rejection == null) {
       rejection = RequestValidation.put(request);
     }
@@ -86,14 +86,14 @@ public final class KvService {
   public Future<ReplyBuffer> txn(CallContext call, TxnRequest request) {
     Claim statusChangeClaim = InstanceTransactions.claimOf(request);
     return txn(
-        statusChangeClaim == Claim.NONE ? call : call.withReserveClaim(statusChangeClaim),
+        statusChangeClaim == Claim.NONE ? call : call.withNoSpaceClaim(statusChangeClaim),
         request,
         limits.maxTxnOps());
   }
 
   /**
    * Runs a transaction that the member itself built, with the context's {@link
-   * CallContext#reserveClaim}. {@code max-txn-ops} does not apply, because the originating request
+   * CallContext#noSpaceClaim}. {@code max-txn-ops} does not apply, because the originating request
    * has its own limit and may need several operations per key.
    */
   Future<ReplyBuffer> internalTxn(CallContext context, TxnRequest request) {
@@ -102,7 +102,7 @@ public final class KvService {
 
   private Future<ReplyBuffer> txn(CallContext context, TxnRequest request, int maxOps) {
     WireError rejection =
-        admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.reserveClaim());
+        admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.noSpaceClaim());
     if (rejection == null) {
       rejection = RequestValidation.txn(request, maxOps);
     }

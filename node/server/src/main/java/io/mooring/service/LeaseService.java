@@ -93,7 +93,7 @@ public final class LeaseService {
 
   /** Serves Lease.LeaseGrant. */
   public Future<ReplyBuffer> grant(CallContext context, LeaseGrantRequest request) {
-    WireError rejection = admission.checkSpace(context.loop(), LEASE_BYTES, context.reserveClaim());
+    WireError rejection = admission.checkSpace(context.loop(), LEASE_BYTES, context.noSpaceClaim());
     if (rejection != null) {
       return Future.failedFuture(rejection.exception());
     }
@@ -134,7 +134,7 @@ public final class LeaseService {
   Future<Void> revokeIfEmpty(CallContext context, long leaseId) {
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(leaseId).build();
     return reader
-        .withManyKeys(consensus.view(), keys -> keys.allMatch(leaseId, anyKey -> false))
+        .withKeysUnbatched(consensus.view(), keys -> keys.allMatch(leaseId, anyKey -> false))
         .compose(
             empty ->
                 empty
@@ -199,7 +199,7 @@ public final class LeaseService {
         proposer.beginReply(context, LeaseLeasesResponse.getDefaultInstance(), view.revision());
     if (!LeaseReader.reserveIds(view, reply)) {
       reply.close();
-      return Future.failedFuture(ReplyBuffer.REJECTION.exception());
+      return Future.failedFuture(ReplyBuffer.TOO_MANY_REPLY_BYTES.exception());
     }
     return access
         .authorize(context, view, () -> Access.readingKeysOf(view.leases().ids()))

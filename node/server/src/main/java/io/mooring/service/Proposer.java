@@ -157,7 +157,7 @@ public final class Proposer {
     }
     if (mayReturnManyValues(built) && isReplyMemoryScarce(context.clientIdentity())) {
       context.clientIdentity().recordRejection(BackPressure.Reason.REPLIES);
-      return Future.failedFuture(ReplyBuffer.REJECTION.exception());
+      return Future.failedFuture(ReplyBuffer.TOO_MANY_REPLY_BYTES.exception());
     }
     if (context.isAbandoned()) { // The call ended while its token was being verified.
       return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
@@ -166,7 +166,7 @@ public final class Proposer {
     Write write = new Write(context, built);
     Future<Outcome> outcome =
         admission
-            .propose(context.loop(), built, context.deadlineNs(), write, context.reserveClaim())
+            .propose(context.loop(), built, context.deadlineNs(), write, context.noSpaceClaim())
             .transform(write);
     if (auditor != null) {
       auditor.recordProposal(context, built, outcome);

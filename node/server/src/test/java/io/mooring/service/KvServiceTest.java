@@ -391,7 +391,7 @@ class KvServiceTest {
     for (int i = 0; i < 500; i++) {
       put(String.format(Locale.ROOT, "k%03d", i), "v".repeat(1_000));
     }
-    assertRefused("KV/Txn", ranges(100, 50).build(), ReplyBuffer.REJECTION);
+    assertRefused("KV/Txn", ranges(100, 50).build(), ReplyBuffer.TOO_MANY_REPLY_BYTES);
     TxnResponse few = txn(ranges(10, 50).build());
     assertThat(few.getResponses(9).getResponseRange().getKvsCount()).isEqualTo(50);
     assertThat(few.getResponses(9).getResponseRange().getCount()).isEqualTo(500);

@@ -118,7 +118,7 @@ public final class BackupRestore {
       checkUnused(target);
       Bootstrap bootstrap = Bootstrap.ofBackup(config, restoredStateId(digest));
       ConfiguredEngine engine = Engines.find().configure(config.engine(), config);
-      FormatFile format = engine.format(bootstrap.identity());
+      FormatFile format = engine.formatFile(bootstrap.identity());
       boolean exists = Files.exists(target);
       Path sibling = target.resolveSibling("." + target.getFileName() + DataFile.RESTORING.path());
       Path staging = exists ? DataFile.RESTORING.in(target) : sibling;
@@ -186,7 +186,7 @@ public final class BackupRestore {
   private Loaded writeStagingDirectory(
       Path staging, ConfiguredEngine engine, Bootstrap bootstrap, BoltReader database)
       throws IOException {
-    FormatFile format = engine.format(bootstrap.identity());
+    FormatFile format = engine.formatFile(bootstrap.identity());
     OfflineDirectory.remove(staging);
     boolean complete = false;
     try (DataDirectory directory = DataDirectory.open(staging, format)) {

@@ -32,7 +32,7 @@ public record ConfiguredEngine(
   }
 
   /** Returns the FORMAT file for a data directory that uses this engine. */
-  public FormatFile format(Identity owner) {
+  public FormatFile formatFile(Identity owner) {
     return FormatFile.of(provider.name(), provider.formatVersion(), owner);
   }
 
@@ -81,7 +81,7 @@ public record ConfiguredEngine(
     while (files.step()) {
       afterStep.run();
     }
-    return openChecked(
+    return openWithCheck(
         config,
         engine -> {
           try (StoreVerifier verifier = new StoreVerifier(engine)) {
@@ -95,7 +95,7 @@ public record ConfiguredEngine(
   /**
    * Opens a store and runs a check. If that fails, closes the store without notifying its listener.
    */
-  public MvccEngine openChecked(EngineConfig config, Consumer<MvccEngine> check) {
+  public MvccEngine openWithCheck(EngineConfig config, Consumer<MvccEngine> check) {
     StandbyListener listener = new StandbyListener(config.listener());
     MvccEngine engine =
         open(

@@ -268,7 +268,7 @@ public final class DataDirectory implements AutoCloseable {
    */
   public void switchEngine(ConfiguredEngine engine) throws IOException {
     FormatFile converted =
-        engine.format(format.identity()).withCorruptionMarker(format.corruptionMarker());
+        engine.formatFile(format.identity()).withCorruptionMarker(format.corruptionMarker());
     engines.markConversionComplete(converted.engine());
     converted.write(DataFile.FORMAT.in(root), syncs);
     format = converted;

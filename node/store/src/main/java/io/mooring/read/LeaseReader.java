@@ -69,7 +69,7 @@ public final class LeaseReader {
               try (Snapshot snapshot = view.engine().snapshot()) {
                 if (!LeaseRows.allAttachedMatch(snapshot, leaseId, key -> append(reply, key))
                     || !reply.reserve()) {
-                  throw ReplyBuffer.REJECTION.exception();
+                  throw ReplyBuffer.TOO_MANY_REPLY_BYTES.exception();
                 }
                 return reply;
               }
@@ -116,7 +116,7 @@ public final class LeaseReader {
   private void runWaiting(View view) {
     List<Work<?>> batch = waiting;
     waiting = new ArrayList<>();
-    withManyKeys(view, keys -> batch.stream().map(work -> work.run(keys)).toList())
+    withKeysUnbatched(view, keys -> batch.stream().map(work -> work.run(keys)).toList())
         .onSuccess(results -> results.forEach(Runnable::run))
         .onFailure(cause -> batch.forEach(work -> work.promise().fail(cause)));
   }
@@ -125,7 +125,7 @@ public final class LeaseReader {
    * Like {@link #withKeys}, but for a computation that needs the keys of many leases, which gets
    * its own reader task.
    */
-  public <T extends @Nullable Object> Future<T> withManyKeys(
+  public <T extends @Nullable Object> Future<T> withKeysUnbatched(
       View view, Function<Authorizer.AttachedKeys, T> work) {
     return readers.submit(
         loop,

@@ -334,7 +334,7 @@ public final class RangeReader {
       // Bytes that are waiting for a reader thread also count toward the budget.
       if (!reply.reserve(reply.size() + scan.heldBytes())) {
         reply.close();
-        return Future.failedFuture(ReplyBuffer.REJECTION.exception());
+        return Future.failedFuture(ReplyBuffer.TOO_MANY_REPLY_BYTES.exception());
       }
       Promise<ReplyBuffer> promise = loop.promise();
       submitted = readers.offer(() -> finishOnReader(request, snapshot, scan, reply, promise));
@@ -408,7 +408,7 @@ public final class RangeReader {
   private static boolean advance(RangeScan scan, ReplyBuffer reply, int maxKeys) {
     boolean done = scan.advance(maxKeys, READER_SLICE_BYTES);
     if (!reply.reserve(reply.size() + scan.heldBytes())) {
-      throw ReplyBuffer.REJECTION.exception();
+      throw ReplyBuffer.TOO_MANY_REPLY_BYTES.exception();
     }
     return done;
   }
@@ -425,7 +425,7 @@ public final class RangeReader {
       return Future.succeededFuture(reply);
     }
     reply.close();
-    return Future.failedFuture(ReplyBuffer.REJECTION.exception());
+    return Future.failedFuture(ReplyBuffer.TOO_MANY_REPLY_BYTES.exception());
   }
 
   private void checkDeadline(long deadlineNs) {
@@ -491,7 +491,7 @@ public final class RangeReader {
             .exception();
       }
       ReplyBuffer reply = ReplyBuffer.forRead(new WireBuffer(POINT_CHUNK_BYTES), budget, client);
-      return encode(reply, view.revision(), reads, snapshot, ReplyBuffer.REJECTION);
+      return encode(reply, view.revision(), reads, snapshot, ReplyBuffer.TOO_MANY_REPLY_BYTES);
     }
   }
 

@@ -40,11 +40,11 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    * Rejects a read, or a write that has not been proposed yet, while the memory for responses is
    * exhausted.
    */
-  public static final WireError REJECTION = MooringError.TOO_MANY_REPLY_BYTES.error();
+  public static final WireError TOO_MANY_REPLY_BYTES = MooringError.TOO_MANY_REPLY_BYTES.error();
 
   /**
    * The error for a write that was applied, but whose response did not fit or could not be read in
-   * time. Its text differs from {@link #REJECTION}, because the client must not conclude that the
+   * time. Its text differs from {@link #TOO_MANY_REPLY_BYTES}, because the client must not conclude that the
    * write was rejected.
    */
   public static final WireError WRITE_APPLIED =

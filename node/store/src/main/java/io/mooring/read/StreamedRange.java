@@ -157,7 +157,7 @@ public final class StreamedRange implements AutoCloseable {
   private Chunk readSorted(PartitionedSort parts, Snapshot snapshot, ReplyBuffer reply) {
     RangeResult result = parts.next(snapshot, chunkBytes, reply);
     if (!replaceReservation(result == null ? parts.heldBytes() : 0)) {
-      throw ReplyBuffer.REJECTION.exception();
+      throw ReplyBuffer.TOO_MANY_REPLY_BYTES.exception();
     }
     return result == null ? finishChunk(reply, false) : finishLastChunk(reply, result);
   }
@@ -208,7 +208,7 @@ public final class StreamedRange implements AutoCloseable {
 
   private static void reserve(ReplyBuffer reply) {
     if (!reply.reserve()) {
-      throw ReplyBuffer.REJECTION.exception();
+      throw ReplyBuffer.TOO_MANY_REPLY_BYTES.exception();
     }
   }
 

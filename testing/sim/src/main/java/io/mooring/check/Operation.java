@@ -63,7 +63,7 @@ public record Operation(
      * The comparison of a compare-and-set failed. The operation then counts as a read of the actual
      * value.
      */
-    REFUSED,
+    COMPARE_FAILED,
     /** An error that guarantees that the operation was not applied and never will be. */
     FAILED,
     /**
@@ -85,8 +85,8 @@ public record Operation(
   }
 
   /** Returns whether the operation received a response that depends on the state of the store. */
-  public boolean responded() {
-    return outcome == Outcome.DONE || outcome == Outcome.REFUSED;
+  public boolean hasResult() {
+    return outcome == Outcome.DONE || outcome == Outcome.COMPARE_FAILED;
   }
 
   /**

@@ -55,7 +55,7 @@ final class OutcomeResolver {
     List<Operation> known = new ArrayList<>();
     List<Operation> open = new ArrayList<>();
     for (Operation operation : operations) {
-      if (operation.responded()) {
+      if (operation.hasResult()) {
         known.add(operation);
       } else if (operation.outcome() == Outcome.UNKNOWN && operation.kind() == Kind.DELETE) {
         open.add(operation);
@@ -92,7 +92,7 @@ final class OutcomeResolver {
       Operation writer = writers.get(version.value());
       if (writer == null) {
         fail("P1 seen but never written: " + version);
-      } else if (writer.outcome() == Outcome.FAILED || writer.outcome() == Outcome.REFUSED) {
+      } else if (writer.outcome() == Outcome.FAILED || writer.outcome() == Outcome.COMPARE_FAILED) {
         fail("P7 seen though it was refused: " + version);
       } else if (writer.callNs() > operation.returnNs()) {
         fail("P1 seen before it was written: " + version);

@@ -26,7 +26,7 @@ final class RegisterModel implements ObjectModel<List<Version>> {
       case DELETE -> List.of();
       case PUT -> written(operation);
       case CAS -> {
-        if (operation.outcome() == Outcome.REFUSED) {
+        if (operation.outcome() == Outcome.COMPARE_FAILED) {
           yield mod == operation.expectedMod() ? null : state;
         }
         yield mod == operation.expectedMod() ? written(operation) : null;

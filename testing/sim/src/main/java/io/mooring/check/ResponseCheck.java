@@ -24,7 +24,7 @@ public final class ResponseCheck {
       if (operation.isWrite()) {
         checkWrite(operation, log, report);
       }
-      if (operation.responded()) {
+      if (operation.hasResult()) {
         replayed++;
         checkResponse(operation, log, report);
       }

@@ -23,7 +23,7 @@ public final class RevisionOrder {
   public static void check(List<Operation> history, Report report) {
     List<Operation> responded =
         history.stream()
-            .filter(each -> each.responded() && each.mode() == Mode.LINEARIZABLE)
+            .filter(each -> each.hasResult() && each.mode() == Mode.LINEARIZABLE)
             .toList();
     report.addChecked("ordered revisions", responded.size());
     checkUnique(responded, report);

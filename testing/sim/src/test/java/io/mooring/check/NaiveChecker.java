@@ -59,7 +59,7 @@ final class NaiveChecker {
   }
 
   private boolean anyOrder(List<Operation> remaining, List<Version> state) {
-    if (remaining.stream().noneMatch(Operation::responded)) {
+    if (remaining.stream().noneMatch(Operation::hasResult)) {
       return true;
     }
     for (Operation next : remaining) {
@@ -88,7 +88,7 @@ final class NaiveChecker {
       }
       case APPEND -> after.add(written(operation));
       case CAS -> {
-        if (holds == (operation.outcome() == Outcome.REFUSED)) {
+        if (holds == (operation.outcome() == Outcome.COMPARE_FAILED)) {
           return null;
         }
         if (holds) {

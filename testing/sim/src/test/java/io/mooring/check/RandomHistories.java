@@ -88,7 +88,7 @@ final class RandomHistories {
     }
     long expected = chance(70) ? mod : pick(mods);
     if (expected != mod) {
-      return operation(i, Kind.CAS, "v" + i, expected, Outcome.REFUSED, before);
+      return operation(i, Kind.CAS, "v" + i, expected, Outcome.COMPARE_FAILED, before);
     }
     change(List.of(new Version("v" + i, revision + 1)));
     return operation(i, Kind.CAS, "v" + i, expected, Outcome.DONE, null);
@@ -142,7 +142,7 @@ final class RandomHistories {
       List<Version> seen = states.get(random.nextInt(states.size()));
       return with(of, of.callNs(), of.returnNs(), of.outcome(), seen, of.revision());
     }
-    if (dice < 75 && of.responded()) {
+    if (dice < 75 && of.hasResult()) {
       int shift = random.nextInt(8 * STEP_NS) - 4 * STEP_NS;
       return with(
           of,

@@ -56,7 +56,7 @@ final class Script {
             expected,
             nowNs++,
             nowNs++,
-            holds ? Outcome.DONE : Outcome.REFUSED,
+            holds ? Outcome.DONE : Outcome.COMPARE_FAILED,
             holds ? null : before,
             revision));
   }

@@ -90,7 +90,7 @@ public final class ConsulDialect implements Dialect {
   }
 
   private static WebApi createApi(RegistryAccess registry, DialectLoop loop, Shared shared) {
-    IndexedReads indexed = new IndexedReads(registry, loop);
+    IndexedReads indexedReads = new IndexedReads(registry, loop);
     AgentIndex agents = new AgentIndex(registry, loop, shared.agents());
     CheckOutputCache checkOutputs = new CheckOutputCache(shared.budget());
     KvWriter kv = new KvWriter(registry.store().transactions());
@@ -99,17 +99,17 @@ public final class ConsulDialect implements Dialect {
     CallerNodeResolver callerNodes = new CallerNodeResolver(loop, agents, shared.budget());
     ConsulApi api = new ConsulApi(registry, shared.settings(), callerNodes::nameOf);
     new ClusterRoutes(registry).addTo(api);
-    new CatalogRoutes(registry, loop, indexed, shared.caches(), shared.json()).addTo(api);
+    new CatalogRoutes(registry, loop, indexedReads, shared.caches(), shared.json()).addTo(api);
     new AgentReads(registry, loop, agents, shared.json(), checkOutputs).addTo(api);
     NodeWrites nodes = new NodeWrites(registry, loop, agents);
     AgentWrites writes = new AgentWrites(registry, agents, nodes, checkOutputs);
     writes.addTo(api);
     new CatalogWrites(registry, loop, agents, shared.caches(), writes, nodes).addTo(api);
-    new KvRoutes(registry, indexed, kv).addTo(api);
-    new TxnRoute(registry.store(), indexed).addTo(api);
+    new KvRoutes(registry, indexedReads, kv).addTo(api);
+    new TxnRoute(registry.store(), indexedReads).addTo(api);
     SessionChecks sessionChecks = new SessionChecks(registry, loop, agents, sessions);
     SessionFeeds sessionFeeds = new SessionFeeds(registry.store(), loop);
-    new SessionRoutes(registry.store(), indexed, sessionFeeds, sessions, sessionChecks).addTo(api);
+    new SessionRoutes(registry.store(), indexedReads, sessionFeeds, sessions, sessionChecks).addTo(api);
 
     if (loop.isFirst()) {
       loop.scheduleLeaderTask(LEADER_TASK_PERIOD_NS, new NodeEffectsReconciler(loop, nodes));

@@ -102,7 +102,7 @@ public final class Requester {
 
   /** Returns the context for a write that may use a full store's reserve, up to the given claim. */
   CallContext context(Claim claim) {
-    return claim == Claim.NONE ? context : context.withReserveClaim(claim);
+    return claim == Claim.NONE ? context : context.withNoSpaceClaim(claim);
   }
 
   /** Returns the context to pass to the member's services. */

@@ -206,7 +206,7 @@ final class MessageReader {
   private void requestReservation(int length) {
     reservation = largeRequests.request(length, loop, () -> onReservationGranted(length));
     if (reservation == null) {
-      receiver.onError(LargeRequestQueue.REJECTION);
+      receiver.onError(LargeRequestQueue.TOO_MANY_LARGE_REQUESTS);
     } else if (reservation.isGranted()) {
       beginBody(length);
     } else {

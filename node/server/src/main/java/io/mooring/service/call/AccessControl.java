@@ -132,7 +132,7 @@ public final class AccessControl {
     }
     Function<Authorizer.AttachedKeys, @Nullable WireError> check =
         keys -> Authorizer.check(view.auth(), caller, access, keys);
-    return leaseCount == 1 ? leases.withKeys(view, check) : leases.withManyKeys(view, check);
+    return leaseCount == 1 ? leases.withKeys(view, check) : leases.withKeysUnbatched(view, check);
   }
 
   /** Returns whether authentication is currently enabled. */

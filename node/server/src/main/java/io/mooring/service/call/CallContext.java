@@ -117,30 +117,30 @@ public sealed class CallContext {
    * Returns how much of the store's space reserve this call's writes may use when the store is
    * full. An ordinary client call may use none.
    */
-  public NoSpaceBypass.Claim reserveClaim() {
+  public NoSpaceBypass.Claim noSpaceClaim() {
     return NoSpaceBypass.Claim.NONE;
   }
 
-  /** Returns a copy of this context with the given {@link #reserveClaim}. */
-  public final CallContext withReserveClaim(NoSpaceBypass.Claim claim) {
-    CallContext claiming = new WithReserveClaim(this, claim);
+  /** Returns a copy of this context with the given {@link #noSpaceClaim}. */
+  public final CallContext withNoSpaceClaim(NoSpaceBypass.Claim claim) {
+    CallContext claiming = new WithNoSpaceClaim(this, claim);
     claiming.origin = origin;
     claiming.healthCheck = healthCheck;
     return claiming;
   }
 
-  private static final class WithReserveClaim extends CallContext {
+  private static final class WithNoSpaceClaim extends CallContext {
     private final CallContext call;
     private final NoSpaceBypass.Claim claim;
 
-    WithReserveClaim(CallContext call, NoSpaceBypass.Claim claim) {
+    WithNoSpaceClaim(CallContext call, NoSpaceBypass.Claim claim) {
       super(call.loop, call.deadlineNs, call.credentials, call.requireLeader);
       this.call = call;
       this.claim = claim;
     }
 
     @Override
-    public NoSpaceBypass.Claim reserveClaim() {
+    public NoSpaceBypass.Claim noSpaceClaim() {
       return claim;
     }
 

@@ -48,7 +48,7 @@ public interface ReplyStream {
 
   /** Closes the stream immediately, and discards the messages that its client has not read. */
   default void reset() {
-    fail(ReplyBuffer.REJECTION);
+    fail(ReplyBuffer.TOO_MANY_REPLY_BYTES);
   }
 
   /** Sets the action to run each time a {@link #isFull} stream becomes writable again. */

@@ -122,7 +122,7 @@ final class KvClient {
         id,
         operation.revision(),
         operation.outcome().ordinal());
-    if (operation.responded()) {
+    if (operation.hasResult()) {
       trackRevisions(operation);
     } else {
       server = world.anyMember();
@@ -285,7 +285,7 @@ final class KvClient {
     }
 
     Operation rejected(List<Version> observed, long revision) {
-      return newOperation(Outcome.REFUSED, world.nowNs(), observed, revision);
+      return newOperation(Outcome.COMPARE_FAILED, world.nowNs(), observed, revision);
     }
 
     Operation withoutResponse(Outcome outcome) {

@@ -89,7 +89,7 @@ final class LoadClient implements Runnable {
       while (stop.getCount() > 0) {
         Operation operation = next();
         history.add(operation);
-        if (operation.responded()) {
+        if (operation.hasResult()) {
           answered.incrementAndGet();
           remember(operation);
           stop.await(thinkTimeMs.getAsLong(), TimeUnit.MILLISECONDS);
@@ -267,7 +267,7 @@ final class LoadClient implements Runnable {
     }
 
     Operation refused(List<Version> observed, long revision) {
-      return with(Outcome.REFUSED, returnNs, observed, revision);
+      return with(Outcome.COMPARE_FAILED, returnNs, observed, revision);
     }
 
     Operation without(Outcome outcome) {

@@ -118,7 +118,7 @@ public final class CatalogRoutes {
 
   private final RegistryAccess registry;
   private final DialectLoop loop;
-  private final IndexedReads indexed;
+  private final IndexedReads indexedReads;
   private final CatalogFeeds feeds;
   private final Caches caches;
   private final JsonParts json;
@@ -126,12 +126,12 @@ public final class CatalogRoutes {
   public CatalogRoutes(
       RegistryAccess registry,
       DialectLoop loop,
-      IndexedReads indexed,
+      IndexedReads indexedReads,
       Caches caches,
       JsonParts json) {
     this.registry = registry;
     this.loop = loop;
-    this.indexed = indexed;
+    this.indexedReads = indexedReads;
     this.feeds = new CatalogFeeds(registry, loop, caches.nodes);
     this.caches = caches;
     this.json = json;
@@ -221,7 +221,7 @@ public final class CatalogRoutes {
     EntryRenderer renderer = entry -> checks.render(entry).filter(inState);
     return serveAllServices(
         call,
-        indexed::ofCatalogue,
+        indexedReads::ofCatalogue,
         revisionedReading -> {
           Stream<JsonObject> nodeChecks =
               storedNodes(revisionedReading.reading, call)
@@ -244,7 +244,7 @@ public final class CatalogRoutes {
     PartEncoder encoder = (name, entries) -> encodeNameAndTags(name, entries, renderer);
     return serveAllServices(
         call,
-        indexed::ofCatalogueWithExactIndex,
+        indexedReads::ofCatalogueWithExactIndex,
         revisionedReading -> JsonParts.object(encodeParts(call, revisionedReading, encoder)));
   }
 
@@ -453,7 +453,7 @@ public final class CatalogRoutes {
 
   private Future<HttpReply> serve(
       ConsulRequest call, Feed feed, Function<CatalogReading, Future<IndexedResult>> query) {
-    return serve(call, feed, indexed::ofCatalogue, query);
+    return serve(call, feed, indexedReads::ofCatalogue, query);
   }
 
   private Future<HttpReply> serve(
@@ -471,7 +471,7 @@ public final class CatalogRoutes {
               BlockingQueries.Source source = sources.of(feed, () -> reread(call).compose(query));
               return query
                   .apply(reading)
-                  .compose(first -> indexed.reply(call, variant, first, source));
+                  .compose(first -> indexedReads.reply(call, variant, first, source));
             });
   }
 
@@ -484,7 +484,7 @@ public final class CatalogRoutes {
   private Future<CatalogReading> read(ConsulRequest call) {
     Requester requester = call.requester();
     if (call.mode() == ReadMode.CONSISTENT) {
-      indexed.requireLeader(call);
+      indexedReads.requireLeader(call);
       return registry.read(requester, Consistency.LINEARIZABLE);
     }
     if (call.mode() == ReadMode.STALE || registry.leaderId() == 0) {

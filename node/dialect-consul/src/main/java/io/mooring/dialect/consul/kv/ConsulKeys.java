@@ -53,13 +53,13 @@ public final class ConsulKeys {
   private ConsulKeys() {}
 
   /** Returns the directory that contains all KV values of a namespace. */
-  public static String valuesOf(Namespace namespace) {
+  public static String kvRoot(Namespace namespace) {
     return namespace.root() + VALUES;
   }
 
   /** Returns whether a store key is a KV value or a directory of values. */
   public static boolean isValue(String key) {
-    return key.startsWith(valuesOf(Namespace.ofKey(key)));
+    return key.startsWith(kvRoot(Namespace.ofKey(key)));
   }
 
   public static String meta(String key) {

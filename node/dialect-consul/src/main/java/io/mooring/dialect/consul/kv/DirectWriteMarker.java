@@ -118,7 +118,7 @@ public final class DirectWriteMarker implements LeaderTask.Job, KeyWatch.Listene
   }
 
   private Future<?> watchValues(long fromRevision) {
-    return watch(ConsulKeys.valuesOf(Namespace.DEFAULT), fromRevision)
+    return watch(ConsulKeys.kvRoot(Namespace.DEFAULT), fromRevision)
         .compose(opened -> watch(Namespace.DIRECTORY, fromRevision));
   }
 

@@ -35,13 +35,13 @@ import org.jspecify.annotations.Nullable;
 public final class KvRoutes {
 
   private final StoreAccess store;
-  private final IndexedReads indexed;
+  private final IndexedReads indexedReads;
   private final KvReader reader;
   private final KvWriter writer;
 
-  public KvRoutes(RegistryAccess registry, IndexedReads indexed, KvWriter writer) {
+  public KvRoutes(RegistryAccess registry, IndexedReads indexedReads, KvWriter writer) {
     this.store = registry.store();
-    this.indexed = indexed;
+    this.indexedReads = indexedReads;
     this.reader = new KvReader(registry);
     this.writer = writer;
   }
@@ -55,12 +55,12 @@ public final class KvRoutes {
   /** Returns the requested prefix without leading slashes, which Consul removes with a redirect. */
   private static Scope prefixOf(ConsulRequest call) {
     return new Scope(
-        ConsulKeys.valuesOf(call.namespace()) + call.pathSuffix().replaceFirst("^/+", ""), true);
+        ConsulKeys.kvRoot(call.namespace()) + call.pathSuffix().replaceFirst("^/+", ""), true);
   }
 
   private static Scope keyOf(ConsulRequest call) {
     String key = prefixOf(call).key();
-    if (key.equals(ConsulKeys.valuesOf(call.namespace()))) {
+    if (key.equals(ConsulKeys.kvRoot(call.namespace()))) {
       throw Exchange.invalid("Missing key name");
     }
     return new Scope(key, false);
@@ -72,9 +72,9 @@ public final class KvRoutes {
     Scope scope = call.has("recurse") || call.has("keys") ? prefixOf(call) : keyOf(call);
     Content content = call.has("keys") ? Content.KEYS : Content.KEYS_AND_VALUES;
     Query query = new Query(scope, content, call.mode().storeConsistency(), call.clientIndex());
-    indexed.requireLeader(call);
+    indexedReads.requireLeader(call);
     return read(call.requester(), call, query)
-        .compose(first -> indexed.reply(call, first, source(call, query, first)));
+        .compose(first -> indexedReads.reply(call, first, source(call, query, first)));
   }
 
   /**
@@ -86,7 +86,7 @@ public final class KvRoutes {
     Keys watched = isEmptyPrefix ? Keys.key(ConsulKeys.LAST_WRITE) : query.scope().keys();
     // Omit the client's index: a topic reads for many clients, and detects deletes by comparing
     // results.
-    return indexed.ofKeys(
+    return indexedReads.ofKeys(
         watched, () -> read(call.requesterWithNewDeadline(), call, query.withoutClientIndex()));
   }
 
@@ -102,7 +102,7 @@ public final class KvRoutes {
   }
 
   private static IndexedResult encode(ConsulRequest call, Scope scope, Listing<Pair> found) {
-    String kvRoot = ConsulKeys.valuesOf(call.namespace());
+    String kvRoot = ConsulKeys.kvRoot(call.namespace());
     boolean listsAllNames = call.has("keys") && scope.key().equals(kvRoot);
     if (found.keyCount() == 0 && !listsAllNames) {
       return found.toResult(HttpReply.empty(404));
@@ -212,7 +212,7 @@ public final class KvRoutes {
    */
   private Future<HttpReply> write(
       ConsulRequest call, Scope scope, Function<Requester, Future<Boolean>> asRoot) {
-    indexed.requireLeader(call);
+    indexedReads.requireLeader(call);
     return store
         .requireWrite(call.requester(), scope.keys())
         .compose(allowed -> asRoot.apply(store.asRoot(call.requester())))

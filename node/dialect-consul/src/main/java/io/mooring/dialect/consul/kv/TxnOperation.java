@@ -101,7 +101,7 @@ public record TxnOperation(
 
   /** Returns the key as the client sent it. */
   String name() {
-    return key.substring(ConsulKeys.valuesOf(Namespace.ofKey(key)).length());
+    return key.substring(ConsulKeys.kvRoot(Namespace.ofKey(key)).length());
   }
 
   /** Returns the keys for which the caller needs permission. */

@@ -31,11 +31,11 @@ import java.util.stream.Stream;
 public final class TxnRoute {
 
   private final StoreAccess store;
-  private final IndexedReads indexed;
+  private final IndexedReads indexedReads;
 
-  public TxnRoute(StoreAccess store, IndexedReads indexed) {
+  public TxnRoute(StoreAccess store, IndexedReads indexedReads) {
     this.store = store;
-    this.indexed = indexed;
+    this.indexedReads = indexedReads;
   }
 
   public void addTo(ConsulApi api) {
@@ -43,9 +43,9 @@ public final class TxnRoute {
   }
 
   private Future<HttpReply> serve(ConsulRequest call) {
-    String kvRoot = ConsulKeys.valuesOf(call.namespace());
+    String kvRoot = ConsulKeys.kvRoot(call.namespace());
     List<TxnOperation> operations = parse(call, kvRoot);
-    indexed.requireLeader(call);
+    indexedReads.requireLeader(call);
     KvTransaction transaction = new KvTransaction(operations);
     return Future.all(operations.stream().map(one -> authorize(call.requester(), one)).toList())
         .compose(allowed -> run(store.asRoot(call.requester()), transaction, kvRoot));

@@ -36,7 +36,7 @@ import java.util.function.Predicate;
 public final class SessionRoutes {
 
   private final StoreAccess store;
-  private final IndexedReads indexed;
+  private final IndexedReads indexedReads;
   private final SessionFeeds feeds;
   private final SessionStore sessions;
   private final SessionChecks checks;
@@ -59,13 +59,13 @@ public final class SessionRoutes {
 
   public SessionRoutes(
       StoreAccess store,
-      IndexedReads indexed,
+      IndexedReads indexedReads,
       SessionFeeds feeds,
       SessionStore sessions,
       SessionChecks checks) {
     this.checks = checks;
     this.store = store;
-    this.indexed = indexed;
+    this.indexedReads = indexedReads;
     this.feeds = feeds;
     this.sessions = sessions;
   }
@@ -84,14 +84,14 @@ public final class SessionRoutes {
    */
   private Future<?> requireSessionPermission(ConsulRequest call) {
     return store.requireWriteOfAny(
-        call.requester(), Keys.prefix(ConsulKeys.valuesOf(call.namespace())));
+        call.requester(), Keys.prefix(ConsulKeys.kvRoot(call.namespace())));
   }
 
   private Future<HttpReply> create(ConsulRequest call) {
     Fields body = call.body();
     String namespace = call.namespace().name();
     String id = ConsulSession.newId(namespace);
-    indexed.requireLeader(call);
+    indexedReads.requireLeader(call);
     return requireSessionPermission(call)
         .compose(allowed -> store.user(call.requester()))
         .map(
@@ -139,7 +139,7 @@ public final class SessionRoutes {
 
   /** Finds the session that a write targets. Fails if it belongs to another user. */
   private Future<Optional<ConsulSession>> findOwned(ConsulRequest call, Lookup lookup) {
-    indexed.requireLeader(call);
+    indexedReads.requireLeader(call);
     return callerOf(call.requester(), call)
         .compose(
             caller ->
@@ -185,9 +185,9 @@ public final class SessionRoutes {
                             .readAs(store.asRoot(requester))
                             .map(found -> encode(found, selected.and(caller::owns))));
     BlockingQueries.Source source =
-        indexed.ofStore(feed, () -> read.apply(call.requesterWithNewDeadline()));
-    indexed.requireLeader(call);
-    return read.apply(call.requester()).compose(first -> indexed.reply(call, first, source));
+        indexedReads.ofStore(feed, () -> read.apply(call.requesterWithNewDeadline()));
+    indexedReads.requireLeader(call);
+    return read.apply(call.requester()).compose(first -> indexedReads.reply(call, first, source));
   }
 
   private static IndexedResult encode(
