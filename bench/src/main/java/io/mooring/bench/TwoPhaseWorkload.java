@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * A workload whose turns have two phases. The first runs at the same fixed rate for all targets,
- * which makes their latencies comparable. The second runs at full load and measures throughput.
+ * A workload that measures each target once per round (the target's turn), in two phases. The first
+ * runs at the same fixed rate for all targets, which makes their latencies comparable. The second
+ * runs at full load and measures throughput.
  *
  * <p>Turns are short, so that all targets in a round see the same noise, and so that there are
  * enough rounds to narrow the confidence intervals. Each target finishes its deferred work at the
@@ -79,16 +80,18 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
 
   /**
    * Runs unrecorded rounds until the JIT compilers are idle, and then the measured rounds. The
-   * warm-up runs only at full load, so the JVM recompiles when it first sees the fixed-rate phase
-   * and the end of a turn.
+   * unrecorded rounds are needed because the earlier {@code --warm-up} phase runs only at full
+   * load, so the fixed-rate phase and the end of a turn trigger recompilation.
    */
   @Override
   final void measure(List<ConnectedTarget> targets) throws IOException {
     Rounds.runOnce(
         targets, ConnectedTarget::compactAll); // don't charge the warm-up's history to a turn
     ConnectedTarget.awaitIdle(targets);
-    double warmUpSecondsPerRound = 4 * Math.max(1, seconds); // a shorter phase doesn't settle any faster
-    int warmUpRounds = Math.min(MAX_WARM_UP_ROUNDS, (int) (warmUp.maxSeconds() / warmUpSecondsPerRound));
+    double warmUpSecondsPerRound =
+        4 * Math.max(1, seconds); // a shorter phase doesn't settle any faster
+    int warmUpRounds =
+        Math.min(MAX_WARM_UP_ROUNDS, (int) (warmUp.maxSeconds() / warmUpSecondsPerRound));
     double remainingSeconds =
         BUDGET_WITH_STARTUP_SECONDS - (double) progress.elapsedSeconds() / targets.size();
     remainingSeconds =

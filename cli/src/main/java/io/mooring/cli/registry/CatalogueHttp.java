@@ -167,6 +167,7 @@ final class CatalogueHttp {
       RemoteCluster cluster, String route, @Nullable JsonObject body, Duration timeout)
       throws IOException {
     return MemberHttp.read(
-        MemberHttp.sendWithFailover(cluster, "/catalogue/v1/" + route, body, timeout, skipped -> {}));
+        MemberHttp.sendWithFailover(
+            cluster, "/catalogue/v1/" + route, body, timeout, skipped -> {}));
   }
 }

@@ -17,8 +17,9 @@ interface OverrideClient {
 
   /**
    * Returns an implementation that uses the catalog API, unless the API requires credentials and
-   * the command has only a client certificate. No HTTP API authenticates users by certificate,
-   * because all clients of a proxy would get the proxy's identity.
+   * the command has only a client certificate. In that case, returns one that edits the key over
+   * gRPC. Mooring's HTTP APIs don't authenticate users by certificate, because every client behind
+   * a proxy would get the proxy's identity.
    *
    * @param timeout the timeout for each catalog API call
    */
@@ -35,7 +36,10 @@ interface OverrideClient {
   /** Returns the instance's status, such as {@code UP}, or null if it is not registered. */
   @Nullable String status();
 
-  /** Returns whether an instance that is no longer registered still has a drain override. */
+  /**
+   * Returns whether the instance still has a drain override. Call this only if {@link #status}
+   * returned null.
+   */
   boolean hasOrphanedDrain();
 
   /** Returns the IDs of all instances of the same service. */

@@ -55,7 +55,7 @@ final class Dialer {
   }
 
   /**
-   * Connects to an endpoint. If all addresses fail, the future fails with the preferred address's
+   * Connects to an endpoint. If all addresses fail, the future fails with the first address's
    * error.
    */
   Future<Connection> dial(Endpoint endpoint) {
@@ -160,7 +160,8 @@ final class Dialer {
         .onFailure(cause -> connecting.onSuccess(HttpClientConnection::close));
   }
 
-  private Future<Connection> verifyAndTrack(Endpoint endpoint, String host, HttpClientConnection http) {
+  private Future<Connection> verifyAndTrack(
+      Endpoint endpoint, String host, HttpClientConnection http) {
     if (closed || http.protocolVersion() != HttpVersion.HTTP_2) {
       return Future.failedFuture(
           new IOException(closed ? "client closed" : "the endpoint does not support HTTP/2"));

@@ -15,8 +15,8 @@ import java.util.Objects;
 /**
  * All instances that share a service name, regardless of framework. Immutable.
  *
- * @param revision the revision of the last instance change, including departures. If the service
- *     has not changed since it was loaded, this is the revision of the load.
+ * @param revision the revision at which an instance was last added, changed or removed, or the
+ *     revision at which the catalog was loaded if there has been no change since
  * @param instances all instances in any status, by store key
  * @param up the instances that are up, by store key
  * @param counts the instance counts by status and by framework
@@ -92,7 +92,8 @@ public record Service(
     return found;
   }
 
-  private static void collectMatchingAddress(TreeCursor<Instance> all, String id, List<Instance> found) {
+  private static void collectMatchingAddress(
+      TreeCursor<Instance> all, String id, List<Instance> found) {
     Endpoint address = Endpoint.parse(id);
     byte[] ip = address == null ? null : address.ip();
     while (address != null && all.next()) {

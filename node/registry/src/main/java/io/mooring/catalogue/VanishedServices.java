@@ -7,8 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Remembers the final departure from each service that has no instances left. The oldest entries
- * are evicted first. Not thread-safe.
+ * For each service that has no instances left, remembers the change that removed its last instance.
+ * The oldest entries are evicted first. Not thread-safe.
  */
 final class VanishedServices {
 

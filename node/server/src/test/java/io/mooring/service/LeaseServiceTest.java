@@ -165,7 +165,8 @@ class LeaseServiceTest {
       assertThat(response.getKeysList()).map(ByteString::toStringUtf8).isEqualTo(keys);
       assertThat(response.getGrantedTTL()).isEqualTo(60);
       member.apply(Commands.put("c".repeat(40_000), new byte[0], 7).toBuilder());
-      assertThat(ask.get().status().getDescription()).isEqualTo(ReplyBuffer.TOO_MANY_REPLY_BYTES.text());
+      assertThat(ask.get().status().getDescription())
+          .isEqualTo(ReplyBuffer.TOO_MANY_REPLY_BYTES.text());
       MemberFixture.await(() -> member.budget.usedBytes() == 0);
     }
   }

@@ -139,7 +139,8 @@ public final class StoppedMember implements AutoCloseable {
     }
     ConfiguredEngine engine = Engines.find().configureStored(stored.engine(), config).asReadOnly();
     DataDirectory directory =
-        DataDirectory.openReadOnly(root, engine.formatFile(stored.identity()), config.disk().walDir());
+        DataDirectory.openReadOnly(
+            root, engine.formatFile(stored.identity()), config.disk().walDir());
     try {
       return new StoppedMember(config, engine, directory, purpose);
     } catch (IOException | LogException | EngineException e) {

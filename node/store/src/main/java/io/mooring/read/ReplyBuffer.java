@@ -44,8 +44,8 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
 
   /**
    * The error for a write that was applied, but whose response did not fit or could not be read in
-   * time. Its text differs from {@link #TOO_MANY_REPLY_BYTES}, because the client must not conclude that the
-   * write was rejected.
+   * time. Its text differs from {@link #TOO_MANY_REPLY_BYTES}, because the client must not conclude
+   * that the write was rejected.
    */
   public static final WireError WRITE_APPLIED =
       new TransportError(

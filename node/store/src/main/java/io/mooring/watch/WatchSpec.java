@@ -26,8 +26,8 @@ public record WatchSpec(
     boolean fragment) {
 
   /**
-   * Heap used by a watcher, excluding its keys: the object itself, and its entries in the session
-   * and the tree.
+   * Heap used by a watcher, excluding its keys: the object itself, and its entries in the {@link
+   * WatchSession} and the {@link KeyRangeTree}.
    */
   private static final int WATCHER_BYTES = 450;
 

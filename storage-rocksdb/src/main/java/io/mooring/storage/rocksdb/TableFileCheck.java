@@ -18,7 +18,7 @@ import org.rocksdb.SstFileReader;
 /**
  * Verifies all blocks of RocksDB's table files, one file per step. Ordinary reads would miss
  * corruption in blocks that are cached or whose rows have been overwritten, until a compaction or
- * startup failed on those blocks. The caller of a step must hold a reference to the database.
+ * startup failed on those blocks. The caller must keep the database open during each step.
  */
 final class TableFileCheck implements FileCheck {
 

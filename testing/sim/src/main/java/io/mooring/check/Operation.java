@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param expectedMod the mod revision that a compare-and-set requires; 0 requires the key to be
  *     absent
  * @param callNs the time just before the client sent the request
- * @param returnNs the time just after the response arrived; {@link #NEVER} if there was none,
+ * @param returnNs the time just after the call returned; {@link #NEVER} if the outcome is unknown,
  *     because the request may still take effect at any time
  * @param outcome what the client knows about the result
  * @param observed the versions in the response, or null if it reports no state. A read or an

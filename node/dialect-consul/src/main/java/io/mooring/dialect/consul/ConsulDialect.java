@@ -109,7 +109,8 @@ public final class ConsulDialect implements Dialect {
     new TxnRoute(registry.store(), indexedReads).addTo(api);
     SessionChecks sessionChecks = new SessionChecks(registry, loop, agents, sessions);
     SessionFeeds sessionFeeds = new SessionFeeds(registry.store(), loop);
-    new SessionRoutes(registry.store(), indexedReads, sessionFeeds, sessions, sessionChecks).addTo(api);
+    new SessionRoutes(registry.store(), indexedReads, sessionFeeds, sessions, sessionChecks)
+        .addTo(api);
 
     if (loop.isFirst()) {
       loop.scheduleLeaderTask(LEADER_TASK_PERIOD_NS, new NodeEffectsReconciler(loop, nodes));

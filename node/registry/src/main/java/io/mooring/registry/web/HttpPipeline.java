@@ -318,7 +318,8 @@ public final class HttpPipeline implements Handler<RoutingContext> {
           StatusMapper.errorOf(cause, route == null ? "an unknown route" : route.pattern());
       // The store's response budget is exhausted. To the client, that is the same overload as
       // running out of HTTP memory.
-      replyWithError(error.equals(ReplyBuffer.TOO_MANY_REPLY_BYTES) ? EtcdError.TOO_MANY_REQUESTS : error);
+      replyWithError(
+          error.equals(ReplyBuffer.TOO_MANY_REPLY_BYTES) ? EtcdError.TOO_MANY_REQUESTS : error);
     }
 
     private void replyWithError(WireError error) {

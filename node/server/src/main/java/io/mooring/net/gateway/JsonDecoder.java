@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts a JSON object to a protobuf message by the rules of etcd's gateway: field names are as
  * in the proto file or in lower camel case, numbers may be strings, bytes may use any Base64
- * variant, enums are names or numbers, and unknown fields are ignored. Everything else is strict.
- * An error names the field but never its value, which may be a password.
+ * variant, enums are names or numbers, and unknown fields and enum names are ignored. Any other
+ * mismatch is an error. An error names the field but never its value, which may be a password.
  *
- * <p>The decoder writes the wire format while it reads the text, and builds no message objects. As
- * with gRPC, the call checks later whether the member has memory for those objects.
+ * <p>The decoder writes the wire format while it reads the text, and builds no message objects. The
+ * result is parsed later, subject to the same memory check as a gRPC request.
  */
 final class JsonDecoder {
 

@@ -25,7 +25,8 @@ public final class LargeRequestQueue {
    * The error for a call that is rejected because too many others are waiting for memory. No part
    * of the call was executed.
    */
-  public static final WireError TOO_MANY_LARGE_REQUESTS = MooringError.TOO_MANY_LARGE_REQUESTS.error();
+  public static final WireError TOO_MANY_LARGE_REQUESTS =
+      MooringError.TOO_MANY_LARGE_REQUESTS.error();
 
   /** A message is in memory twice: as received, and as parsed. */
   private static final int COPIES = 2;

@@ -191,7 +191,8 @@ class LargeRequestQueueTest {
     for (CompletableFuture<Status> call : calls) {
       if (call.isDone()) {
         assertThat(call.get().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-        assertThat(call.get().getDescription()).isEqualTo(LargeRequestQueue.TOO_MANY_LARGE_REQUESTS.text());
+        assertThat(call.get().getDescription())
+            .isEqualTo(LargeRequestQueue.TOO_MANY_LARGE_REQUESTS.text());
       }
     }
     answerHeld();

@@ -10,7 +10,9 @@ import io.mooring.api.internalpb.Command;
  */
 public record Caller(String user, long authRevision) {
 
-  /** The caller of a request that had no token, or that was sent with authentication disabled. */
+  /**
+   * The caller of a request that had no credentials, or that was sent with authentication disabled.
+   */
   public static final Caller ANONYMOUS = new Caller("", 0);
 
   /**

@@ -26,8 +26,9 @@ public interface StoreTxn extends AutoCloseable {
   void delete(Space space, byte[] key);
 
   /**
-   * Deletes a range of rows at the front of a space with short keys. The engine keeps these ranges
-   * small enough that even row-by-row deletion takes only a few milliseconds.
+   * Deletes a range of rows from the start of a space. Used only on spaces for which {@link
+   * Space#shortKeys} is true. The engine keeps these ranges small enough that even row-by-row
+   * deletion takes only a few milliseconds.
    *
    * @param from the first key, inclusive
    * @param to the end of the range, exclusive
@@ -35,8 +36,8 @@ public interface StoreTxn extends AutoCloseable {
   void deleteRange(Space space, byte[] from, byte[] to);
 
   /**
-   * Returns a key's value as of the <em>last commit</em>, or null. Whether this transaction's own
-   * writes are visible is up to the store, and the engine does not rely on it. The buffer is valid
+   * Returns a key's committed value, or null. If this transaction has written the key, the store
+   * may return either the old or the new value; the engine relies on neither. The buffer is valid
    * until the next call.
    */
   @Nullable ByteBuffer get(Space space, byte[] key);
@@ -45,8 +46,8 @@ public interface StoreTxn extends AutoCloseable {
    * Makes the transaction visible to new views. It becomes durable either before this call returns
    * or later, and the store reports that through {@link OrderedStore.Listener#durable}.
    *
-   * @param sequence the number of the newest engine commit in this transaction, which never
-   *     decreases. A transaction that contains no new commit passes the previous number again
+   * @param sequence the sequence number of the newest engine-level commit batched into this store
+   *     transaction, or the previous number if there is none. Never decreases
    */
   void commit(long sequence);
 

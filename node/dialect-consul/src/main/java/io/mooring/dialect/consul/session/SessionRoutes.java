@@ -30,8 +30,9 @@ import java.util.function.Predicate;
 /**
  * The routes under {@code session}. A session is visible only in its own namespace, where users can
  * list, renew and destroy their own sessions, and root can access all of them. A session created
- * before authentication was enabled belongs to the user named in its token. If the token named no
- * user, any user who knows the session ID may use it.
+ * before authentication was enabled belongs to the user in the request's Consul token ({@code
+ * user:password}). A session with no owner can be renewed or destroyed by any user who knows its ID
+ * and is allowed to create sessions.
  */
 public final class SessionRoutes {
 
