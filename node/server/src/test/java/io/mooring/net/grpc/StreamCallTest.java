@@ -71,7 +71,7 @@ class StreamCallTest {
           if (method.getName().equals("clientIdentity")) {
             return ClientIdentity.MEMBER;
           }
-          if (method.getName().equals("closed")) {
+          if (method.getName().equals("onCallClosed")) {
             return null;
           }
           throw new IllegalStateException("Response has already been written");
