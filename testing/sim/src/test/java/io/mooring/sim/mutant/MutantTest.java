@@ -36,8 +36,8 @@ class MutantTest {
   /** A change of the program that displaces a bug shows here, not only in a long run. */
   @ParameterizedTest
   @EnumSource(Mutant.class)
-  void everyBugFitsTheSource(Mutant mutant) throws IOException {
-    assertThat(mutant.change.source()).isNotEmpty();
+  void everyBugCompiles(Mutant mutant) throws IOException {
+    assertThat(mutant.change.compile(directory)).isNotEmptyDirectory();
   }
 
   @Test

@@ -16,7 +16,7 @@ import javax.tools.ToolProvider;
 public record SourceChange(String className, String correct, String wrong) {
 
   /** Returns the source text of the class with the bug. */
-  public String source() throws IOException {
+  private String source() throws IOException {
     String text = squeezed(Files.readString(file()));
     String wanted = squeezed(correct).strip();
     int at = text.indexOf(wanted);

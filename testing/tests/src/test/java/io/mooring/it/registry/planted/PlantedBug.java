@@ -43,7 +43,7 @@ enum PlantedBug {
       "G5: .* SERVFAIL",
       "registry.dns.Zone",
       "!view.isIncomplete(namespace)",
-      "!view.incomplete()"),
+      "!view.hasIncompleteNamespace()"),
 
   /** A blocking query goes on waiting when its member has lost the leader. */
   G6_QUERY_OUTLASTS_THE_LEADER(

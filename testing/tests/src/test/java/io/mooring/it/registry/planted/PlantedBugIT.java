@@ -30,8 +30,8 @@ class PlantedBugIT {
   @ParameterizedTest
   @EnumSource(PlantedBug.class)
   @Tag("gate")
-  void everyBugFitsTheSourceAndHasItsTest(PlantedBug bug) throws IOException {
-    assertThat(bug.change().source()).isNotEmpty();
+  void everyBugCompilesAndHasItsTest(PlantedBug bug, @TempDir Path directory) throws IOException {
+    assertThat(bug.change().compile(directory)).isNotEmptyDirectory();
     assertThat(DiscoverySelectors.selectMethod(bug.test()).getJavaMethod()).isNotNull();
   }
 
