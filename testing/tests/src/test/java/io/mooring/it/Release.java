@@ -40,14 +40,17 @@ public enum Release {
   /** The first that serves TLS with BoringSSL. It adds no format. */
   BORING_SSL("642677bf"),
 
-  /** The first whose followers forward renewals on their Raft stream. It adds no format. */
-  STREAMED_RENEWALS("2009057b");
+  /** Version 0.1.1, the first whose followers forward renewals on their Raft stream. */
+  STREAMED_RENEWALS("2009057b"),
+
+  /** Version 0.2.0, the first with follower commit and the file {@code member/departures}. */
+  FOLLOWER_COMMIT("6be12e19");
 
   /**
    * The only release that can share a cluster with this build, and the only one in the gate. A test
    * that needs another has the tag "releases".
    */
-  public static final Release NEWEST = STREAMED_RENEWALS;
+  public static final Release NEWEST = FOLLOWER_COMMIT;
 
   private final String commit;
 
