@@ -745,11 +745,6 @@
                   <include>io.mooring.client.vertx</include>
                   <include>io.mooring.testkit</include>
                 </includes>
-                <!-- Removed since that release; see the changelog. -->
-                <excludes>
-                  <exclude>io.mooring.api.storage.MvccEngine#coldReads()</exclude>
-                  <exclude>io.mooring.api.storage.ordered.OrderedEngine#coldReads()</exclude>
-                </excludes>
                 <!-- An anonymous class of the release may implement an internal type that is gone. -->
                 <ignoreMissingClassesByRegularExpressions>
                   <ignoreMissingClassesByRegularExpression>io\.mooring\..*</ignoreMissingClassesByRegularExpression>

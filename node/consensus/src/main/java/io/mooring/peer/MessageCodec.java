@@ -40,7 +40,7 @@ public final class MessageCodec {
         out.setAppended(
             PeerMessage.Appended.newBuilder()
                 .setMatchIndex(appended.matchIndex())
-                .setAcceptsAnnouncements(appended.acceptsAnnouncements()));
+                .setAcceptsAnnouncements(true));
       }
       case APPEND_REFUSED -> {
         Message.AppendRejected rejected = (Message.AppendRejected) message;
@@ -55,7 +55,7 @@ public final class MessageCodec {
             PeerMessage.Heartbeat.newBuilder()
                 .setCommitIndex(heartbeat.commitIndex())
                 .setRound(heartbeat.round())
-                .setChecksLagLimits(heartbeat.checksLagLimits()));
+                .setChecksLagLimits(true));
       }
       case HEARTBEAT_REPLY ->
           out.setHeartbeatReply(
@@ -80,7 +80,7 @@ public final class MessageCodec {
         out.setReadIndex(
             PeerMessage.ReadIndex.newBuilder()
                 .setContext(read.context())
-                .setAcceptsAnnouncements(read.acceptsAnnouncements()));
+                .setAcceptsAnnouncements(true));
       }
       case READ_INDEX_REPLY -> {
         Message.ReadIndexReply reply = (Message.ReadIndexReply) message;
@@ -108,13 +108,7 @@ public final class MessageCodec {
     long term = in.getTerm();
     return switch (in.getBodyCase()) {
       case APPEND_ENTRIES -> decodeAppend(in, in.getAppendEntries());
-      case APPENDED ->
-          new Message.Appended(
-              from,
-              to,
-              term,
-              in.getAppended().getMatchIndex(),
-              in.getAppended().getAcceptsAnnouncements());
+      case APPENDED -> new Message.Appended(from, to, term, in.getAppended().getMatchIndex());
       case APPEND_REJECTED ->
           new Message.AppendRejected(
               from,
@@ -124,12 +118,7 @@ public final class MessageCodec {
               decodePosition(in.getAppendRejected().getHint()));
       case HEARTBEAT ->
           new Message.Heartbeat(
-              from,
-              to,
-              term,
-              in.getHeartbeat().getCommitIndex(),
-              in.getHeartbeat().getRound(),
-              in.getHeartbeat().getChecksLagLimits());
+              from, to, term, in.getHeartbeat().getCommitIndex(), in.getHeartbeat().getRound());
       case HEARTBEAT_REPLY ->
           new Message.HeartbeatReply(from, to, term, in.getHeartbeatReply().getRound());
       case VOTE_REQUEST ->
@@ -155,13 +144,7 @@ public final class MessageCodec {
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
       case PROPOSE -> decodePropose(in, in.getPropose());
       case PROPOSALS_REJECTED -> decodeProposalsRejected(in, in.getProposalsRejected());
-      case READ_INDEX ->
-          new Message.ReadIndex(
-              from,
-              to,
-              term,
-              in.getReadIndex().getContext(),
-              in.getReadIndex().getAcceptsAnnouncements());
+      case READ_INDEX -> new Message.ReadIndex(from, to, term, in.getReadIndex().getContext());
       case READ_INDEX_REPLY ->
           new Message.ReadIndexReply(
               from,

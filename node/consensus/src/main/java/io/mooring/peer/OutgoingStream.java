@@ -239,12 +239,8 @@ final class OutgoingStream implements FrameChannel.Listener {
   /** A rejection can also arrive on an open stream, if this member was removed or replaced. */
   private void handleWelcome(GreetingResponse welcome) {
     if (welcome.getRejection() == GreetingResponse.Rejection.NONE) {
-      if (ReleaseCheck.isTooOld(welcome)) {
-        rejectAsTooOld();
-      } else {
-        peerVersion = welcome.getVersion();
-        welcomed.tryComplete(this);
-      }
+      peerVersion = welcome.getVersion();
+      welcomed.tryComplete(this);
       return;
     }
     network
@@ -258,14 +254,6 @@ final class OutgoingStream implements FrameChannel.Listener {
     } else if (welcome.getRejection() == GreetingResponse.Rejection.OTHER_DIRECTORY) {
       network.mergeDirectoryIds(memberId, welcome.getDirectories());
     }
-  }
-
-  private void rejectAsTooOld() {
-    String reason = ReleaseCheck.TOO_OLD.getText();
-    network
-        .warnings()
-        .warn("rejected member %s %s: %s".formatted(network.name(memberId), route, reason));
-    onClosed(new RejectedException(ReleaseCheck.TOO_OLD));
   }
 
   private void onWelcomeTimeout() {

@@ -6,6 +6,7 @@ import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.base.MemberUrl;
+import io.mooring.base.Version;
 import io.mooring.net.dial.Connector;
 import io.mooring.net.tls.TlsSupport;
 import io.vertx.core.http.HttpClientOptions;
@@ -35,11 +36,11 @@ public record PeerIdentity(
     List<URI> peerUrls,
     TlsSupport tls) {
 
-  /** The oldest peer protocol version that this release supports. */
-  static final int OLDEST_PROTOCOL = 1;
+  /** The oldest peer protocol version that this release supports: that of the previous release. */
+  static final int OLDEST_PROTOCOL = 2;
 
-  /** The newest peer protocol version. Version 2 differs only in skipping {@link ReleaseCheck}. */
-  static final int NEWEST_PROTOCOL = 2;
+  /** Each release raises this, so that a later one can tell it from its predecessor. */
+  static final int NEWEST_PROTOCOL = 3;
 
   public PeerIdentity {
     peerUrls = List.copyOf(peerUrls);
@@ -87,24 +88,30 @@ public record PeerIdentity(
     }
     int protocol = Math.min(greeting.getNewestProtocol(), NEWEST_PROTOCOL);
     if (protocol < Math.max(greeting.getOldestProtocol(), OLDEST_PROTOCOL)) {
-      return rejection(
-          Rejection.NO_COMMON_PROTOCOL,
-          "member "
-              + toHexString(greeting.getFrom())
-              + " ("
-              + greeting.getVersion()
-              + ") supports peer protocol versions "
-              + greeting.getOldestProtocol()
-              + " to "
-              + greeting.getNewestProtocol()
-              + ", but this member ("
-              + version
-              + ") supports "
-              + OLDEST_PROTOCOL
-              + " to "
-              + NEWEST_PROTOCOL);
+      return rejection(Rejection.NO_COMMON_PROTOCOL, describeMismatch(greeting));
     }
     return GreetingResponse.newBuilder().setProtocol(protocol).setVersion(version).build();
+  }
+
+  /** Both members log this text. */
+  private String describeMismatch(PeerGreeting greeting) {
+    String advice =
+        greeting.getNewestProtocol() < OLDEST_PROTOCOL
+            ? "first upgrade all members to Mooring " + Version.OLDEST_PEER
+            : "upgrade one release at a time";
+    return ("the releases are too far apart for a rolling upgrade; %s. Member %s (%s) supports peer"
+            + " protocol versions %s to %s, and member %s (%s) supports %s to %s; see"
+            + " docs/operate/upgrades.md")
+        .formatted(
+            advice,
+            toHexString(greeting.getFrom()),
+            greeting.getVersion(),
+            greeting.getOldestProtocol(),
+            greeting.getNewestProtocol(),
+            toHexString(memberId),
+            version,
+            OLDEST_PROTOCOL,
+            NEWEST_PROTOCOL);
   }
 
   /**

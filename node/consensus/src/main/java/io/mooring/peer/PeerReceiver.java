@@ -191,9 +191,6 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
     greeted = true;
     memberId = greeting.getFrom();
-    if (result.getProtocol() == ReleaseCheck.AMBIGUOUS_PROTOCOL) {
-      channel.write(ReleaseCheck.REJECTION_IF_TOO_OLD);
-    }
     respond(
         PeerFrame.newBuilder().setGreetingResponse(result.toBuilder().setAcceptsRequests(true)));
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);

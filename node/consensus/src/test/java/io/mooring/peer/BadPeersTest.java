@@ -16,6 +16,7 @@ import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.CapturedLog;
+import io.mooring.base.Version;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
@@ -194,11 +195,13 @@ class BadPeersTest {
     GreetingResponse newer = refusalOf(frame(greeting().setOldestProtocol(5).setNewestProtocol(6)));
     assertThat(newer.getRejection()).isEqualTo(Rejection.NO_COMMON_PROTOCOL);
     assertThat(newer.getText())
-        .isEqualTo(
-            "member 3 (9.9.9) supports peer protocol versions 5 to 6, but this member (test)"
-                + " supports 1 to 2");
-    GreetingResponse older = refusalOf(frame(greeting().setOldestProtocol(0).setNewestProtocol(0)));
+        .contains(
+            "Member 3 (9.9.9) supports peer protocol versions 5 to 6, and member 2 (test)"
+                + " supports 2 to 3");
+    GreetingResponse older = refusalOf(frame(greeting().setOldestProtocol(1).setNewestProtocol(1)));
     assertThat(older.getRejection()).isEqualTo(Rejection.NO_COMMON_PROTOCOL);
+    assertThat(older.getText())
+        .contains("first upgrade all members to Mooring " + Version.OLDEST_PEER);
     assertTwoStillWorks();
   }
 

@@ -113,9 +113,9 @@ class MessageCodecTest {
         new Message.AppendEntries(from, to, term, position(), List.of(), index()),
         new Message.AppendEntries(from, to, term, position(), List.of(), index(), index(), true),
         append(from, to, term),
-        new Message.Appended(from, to, term, index(), random.nextBoolean()),
+        new Message.Appended(from, to, term, index()),
         new Message.AppendRejected(from, to, term, index(), position()),
-        new Message.Heartbeat(from, to, term, index(), index(), random.nextBoolean()),
+        new Message.Heartbeat(from, to, term, index(), index()),
         new Message.HeartbeatReply(from, to, term, index()),
         new Message.VoteRequest(
             from, to, term, position(), random.nextBoolean(), random.nextBoolean()),
@@ -144,7 +144,7 @@ class MessageCodecTest {
             index(),
             1 + random.nextInt(9),
             Rejection.values()[random.nextInt(Rejection.values().length)]),
-        new Message.ReadIndex(from, to, term, id(), random.nextBoolean()),
+        new Message.ReadIndex(from, to, term, id()),
         new Message.ReadIndexReply(from, to, term, id(), index() + 1, 1));
   }
 

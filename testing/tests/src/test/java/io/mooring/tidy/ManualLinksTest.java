@@ -52,6 +52,7 @@ class ManualLinksTest {
           "docs/internals/writing-an-engine.md",
           "docs/operate/cluster.md",
           "docs/operate/kubernetes.md",
+          "docs/operate/production.md",
           "docs/operate/recovery.md",
           "docs/operate/upgrades.md",
           "docs/reference/catalogue.md",
@@ -59,8 +60,10 @@ class ManualLinksTest {
           "docs/reference/engines.md",
           "docs/reference/flags.md",
           "docs/reference/guarantees.md",
+          "docs/reference/limits.md",
           "docs/reference/membership.md#a-lost-disk",
           "docs/reference/outages.md",
+          "docs/reference/platforms.md",
           "docs/reference/sizing.md");
 
   @Test

@@ -35,9 +35,6 @@ final class Follower implements Role {
    */
   private long announcedIndex;
 
-  /** False until a heartbeat has shown that the leader enforces a {@link LagLimit}. */
-  private boolean leaderChecksLagLimits;
-
   /** Whether an append has been accepted but not yet acknowledged. */
   private boolean ackDue;
 
@@ -61,10 +58,6 @@ final class Follower implements Role {
   @Override
   public boolean hasLiveLeader() {
     return leaderId != 0 && !leaderSeemsDown && elapsedTicks < raft.config().electionTicks();
-  }
-
-  boolean leaderChecksLagLimits() {
-    return leaderChecksLagLimits;
   }
 
   /**
@@ -185,7 +178,6 @@ final class Follower implements Role {
   }
 
   private void handleHeartbeat(Message.Heartbeat heartbeat) {
-    leaderChecksLagLimits = heartbeat.checksLagLimits();
     raft.send(
         new Message.HeartbeatReply(raft.memberId(), leaderId, raft.term(), heartbeat.round()));
     if (!raft.isInstalling()) {

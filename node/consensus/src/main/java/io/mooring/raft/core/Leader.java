@@ -211,7 +211,7 @@ final class Leader implements Role {
       case HEARTBEAT_REPLY ->
           reads.onAcknowledged(message.from(), ((Message.HeartbeatReply) message).round());
       case PROPOSE -> handleForwardedProposals((Message.Propose) message);
-      case READ_INDEX -> handleReadIndex((Message.ReadIndex) message, from);
+      case READ_INDEX -> handleReadIndex((Message.ReadIndex) message);
       case VOTE_REPLY -> {} // the election is over
       case APPEND_ENTRIES,
           HEARTBEAT,
@@ -228,7 +228,6 @@ final class Leader implements Role {
     if (message.matchIndex() > log.lastIndex()) {
       return; // malformed: no member can have an entry that was never sent (B90)
     }
-    from.setAcceptsAnnouncements(message.acceptsAnnouncements());
     if (from.onAcknowledged(message.matchIndex(), log.base().index())) {
       advanceCommit();
     }
@@ -359,11 +358,7 @@ final class Leader implements Role {
    * the request proves as much as a heartbeat response would. It proves nothing about any other
    * read, because the request may have been delayed.
    */
-  private void handleReadIndex(Message.ReadIndex request, Progress from) {
-    from.setAcceptsAnnouncements(request.acceptsAnnouncements());
-    if (!request.acceptsAnnouncements() && announcedIndex > log.committedIndex()) {
-      return; // the follower will retry, and nothing more is announced in the meantime
-    }
+  private void handleReadIndex(Message.ReadIndex request) {
     ReadIndexQueue.Read read = new ReadIndexQueue.Read(request.from(), request.context());
     if (completesQuorum(request.from())) {
       confirm(read, readIndex());
@@ -535,28 +530,16 @@ final class Leader implements Role {
    * (R34).
    *
    * <p>Nothing is announced while a configuration change is pending, because the entries after it
-   * may need a different quorum. The last two conditions protect availability, since reads wait for
-   * announced entries. With only two voters, one stalled disk would block reads. Likewise, a member
-   * that does not accept announcements would keep waiting for an announced index that is never
-   * committed.
+   * may need a different quorum. The last condition protects availability: reads wait for announced
+   * entries, so with only two voters, one stalled disk would block them.
    */
   private long indexToAnnounce(long member) {
     boolean mayAnnounce =
         log.persistedIndex() > log.committedIndex()
             && !isConfigChangePending()
             && completesQuorum(member)
-            && raft.configuration().voters().size() > 2
-            && allAcceptAnnouncements();
+            && raft.configuration().voters().size() > 2;
     return mayAnnounce ? log.persistedIndex() : 0;
-  }
-
-  private boolean allAcceptAnnouncements() {
-    for (Progress each : progress.values()) {
-      if (!each.acceptsAnnouncements()) {
-        return false;
-      }
-    }
-    return true;
   }
 
   private long matchIndex(long member) {

@@ -147,16 +147,8 @@ public sealed interface Message {
    * Acknowledges entries (R11).
    *
    * @param matchIndex the highest index that is durable on the sender and matches the leader's log
-   * @param acceptsAnnouncements false if the sender's release ignores announced indexes
    */
-  record Appended(long from, long to, long term, long matchIndex, boolean acceptsAnnouncements)
-      implements Message {
-
-    /** Creates an acknowledgement from this release, which accepts announcements. */
-    public Appended(long from, long to, long term, long matchIndex) {
-      this(from, to, term, matchIndex, true);
-    }
-
+  record Appended(long from, long to, long term, long matchIndex) implements Message {
     @Override
     public Kind kind() {
       return Kind.APPENDED;
@@ -193,17 +185,8 @@ public sealed interface Message {
    *
    * @param commitIndex an index that is committed and known to be in the receiver's log
    * @param round increases with each round of heartbeats in a term, and is never reused (R13)
-   * @param checksLagLimits false if the sender's release ignores a proposal's {@link LagLimit}
    */
-  record Heartbeat(
-      long from, long to, long term, long commitIndex, long round, boolean checksLagLimits)
-      implements Message {
-
-    /** Creates a heartbeat from this release, which checks lag limits. */
-    public Heartbeat(long from, long to, long term, long commitIndex, long round) {
-      this(from, to, term, commitIndex, round, true);
-    }
-
+  record Heartbeat(long from, long to, long term, long commitIndex, long round) implements Message {
     @Override
     public Kind kind() {
       return Kind.HEARTBEAT;
@@ -382,16 +365,8 @@ public sealed interface Message {
    * Asks the leader for the lowest index at which a follower's reads are linearizable.
    *
    * @param context chosen by the follower; see {@link Raft#readIndex}
-   * @param acceptsAnnouncements as in {@link Appended}
    */
-  record ReadIndex(long from, long to, long term, long context, boolean acceptsAnnouncements)
-      implements Message {
-
-    /** Creates a request from this release, which accepts announcements. */
-    public ReadIndex(long from, long to, long term, long context) {
-      this(from, to, term, context, true);
-    }
-
+  record ReadIndex(long from, long to, long term, long context) implements Message {
     @Override
     public Kind kind() {
       return Kind.READ_INDEX;

@@ -47,9 +47,6 @@ final class Progress {
    */
   private long commitSent;
 
-  /** Taken from the member's last acknowledgement or read request; true until one arrives. */
-  private boolean acceptsAnnouncements = true;
-
   /**
    * Whether the member was sent a snapshot, and has since neither caught up nor become
    * unresponsive.
@@ -111,14 +108,6 @@ final class Progress {
 
   long commitSent() {
     return commitSent;
-  }
-
-  boolean acceptsAnnouncements() {
-    return acceptsAnnouncements;
-  }
-
-  void setAcceptsAnnouncements(boolean accepts) {
-    acceptsAnnouncements = accepts;
   }
 
   /** For the leader's own progress: records that its log is durable up to {@code index}. */

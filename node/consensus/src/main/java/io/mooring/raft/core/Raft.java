@@ -363,11 +363,6 @@ public final class Raft {
         rejection = Rejection.TOO_LARGE;
         break;
       }
-      if (payload.lagLimit() != null
-          && !(role instanceof Follower follower && follower.leaderChecksLagLimits())) {
-        rejection = Rejection.STALE;
-        break;
-      }
       if (!batch.isEmpty() && bytes + payload.sizeBytes() > limits().maxMessageBytes()) {
         long number = firstNumber + acceptedCount - batch.size();
         send(new Message.Propose(memberId(), role.leaderId(), term(), number, batch));

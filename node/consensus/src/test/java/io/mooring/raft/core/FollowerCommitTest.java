@@ -129,41 +129,6 @@ class FollowerCommitTest {
 
   @Test
   @Covers("R34")
-  void nothingIsAnnouncedWhileAMemberIgnoresAnnouncements() {
-    c.raft(1).step(new Message.Appended(3, 1, 1, 1, false));
-    c.propose(1);
-    assertThat(recipientsOfAnnouncements()).isEmpty();
-
-    c.raft(1).step(new Message.Appended(2, 1, 1, 2));
-    assertThat(c.sent(1, Message.AppendEntries.class))
-        .extracting(Message.AppendEntries::commitIndex)
-        .containsExactly(2L, 2L);
-
-    c.raft(1).step(new Message.Appended(3, 1, 1, 2));
-    c.propose(1);
-    assertThat(recipientsOfAnnouncements()).containsExactly(2L, 3L);
-  }
-
-  @Test
-  @Covers({"R34", "R13"})
-  void aMemberThatIgnoresAnnouncementsGetsOnlyCommittedReadIndexes() {
-    c.propose(1);
-    assertThat(recipientsOfAnnouncements()).isNotEmpty();
-
-    c.raft(1).step(new Message.ReadIndex(3, 1, 1, 7, false));
-    assertThat(c.sent(1, Message.ReadIndexReply.class)).isEmpty();
-
-    c.propose(1);
-    c.work(1);
-    c.raft(1).step(new Message.Appended(2, 1, 1, 2));
-    c.raft(1).step(new Message.ReadIndex(3, 1, 1, 8, false));
-    assertThat(c.sent(1, Message.ReadIndexReply.class))
-        .extracting(Message.ReadIndexReply::index)
-        .containsExactly(c.raft(1).commitIndex());
-  }
-
-  @Test
-  @Covers("R34")
   void aFollowerThatNeverRespondsDoesNotStopTheAnnouncements() {
     c = new PaperCluster(1, 2, 3);
     c.raft(1).campaign();

@@ -44,7 +44,6 @@ class LagLimitTest {
   @Test
   @Covers({"M16", "R26"})
   void aFollowersOtherProposalsAreUnaffected() {
-    c.raft(2).step(new Message.Heartbeat(1, 2, 1, 1, 1));
     ProposedEntry plain = new ProposedEntry(Entry.Kind.COMMAND, DATA);
     c.raft(2).propose(10, List.of(plain, limited(1, 0), plain));
     c.sent(2, Message.Propose.class).forEach(c.raft(1)::step);
@@ -52,16 +51,6 @@ class LagLimitTest {
     assertThat(c.sent(1, Message.ProposalsRejected.class))
         .containsExactly(new Message.ProposalsRejected(1, 2, 1, 11, 1, Rejection.STALE));
     assertThat(c.raft(1).lastIndex()).isEqualTo(3);
-  }
-
-  @Test
-  @Covers("M16")
-  void aFollowerDoesNotRelyOnALeaderThatIgnoresTheLimit() {
-    c.raft(2).step(new Message.Heartbeat(1, 2, 1, 1, 1, false));
-
-    assertThat(c.raft(2).propose(10, List.of(limited(1, 1 << 30))))
-        .isEqualTo(new ProposeResult(0, Rejection.STALE));
-    assertThat(c.sent(2, Message.Propose.class)).isEmpty();
   }
 
   private static ProposedEntry limited(long appliedIndex, long maxBytes) {

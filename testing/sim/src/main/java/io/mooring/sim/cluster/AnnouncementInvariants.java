@@ -2,14 +2,12 @@ package io.mooring.sim.cluster;
 
 import static io.mooring.sim.cluster.ReferenceStore.that;
 
-import io.mooring.machine.cluster.MemberTable;
 import io.mooring.raft.RaftStatus;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Checks each condition of R34: when a leader may announce an index, and when a follower may be the
@@ -31,12 +29,6 @@ final class AnnouncementInvariants {
 
     /** The highest announced index that has reached each member. */
     final Map<Long, Long> received = new HashMap<>();
-
-    /**
-     * The members that don't accept announcements, each mapped to whether the leader has processed
-     * the message in which that member said so.
-     */
-    final Map<Long, Boolean> declined = new TreeMap<>();
   }
 
   AnnouncementInvariants(RaftInvariants raft) {
@@ -91,12 +83,6 @@ final class AnnouncementInvariants {
         leader,
         "R34 %s announces to member " + append.to(),
         voter -> voter == append.from() || voter == append.to());
-    MemberTable members = leader.apply.view().members();
-    term.declined.forEach(
-        (member, isKnownToLeader) ->
-            that(
-                !isKnownToLeader || members.get(member) == null,
-                () -> violation(append, "although member " + member + " accepts none")));
   }
 
   private static String violation(Message.AppendEntries append, String reason) {
@@ -105,23 +91,9 @@ final class AnnouncementInvariants {
   }
 
   /** Observes a message that has just been added to a member's inbox. */
-  void onArrival(Incarnation incarnation, Message message) {
+  void onArrival(Message message) {
     if (message instanceof Message.AppendEntries append) {
       termState(append.term()).received.merge(append.to(), append.announcedIndex(), Math::max);
-    } else if (message instanceof Message.Appended ack) {
-      recordSupport(incarnation, ack, ack.acceptsAnnouncements());
-    } else if (message instanceof Message.ReadIndex read) {
-      recordSupport(incarnation, read, read.acceptsAnnouncements());
-    }
-  }
-
-  private void recordSupport(Incarnation leader, Message message, boolean accepts) {
-    Map<Long, Boolean> declined = termState(message.term()).declined;
-    if (accepts) {
-      declined.remove(message.from());
-    } else if (declined.putIfAbsent(message.from(), false) == null) {
-      leader.raftLoop.execute(
-          () -> declined.replace(message.from(), true)); // runs after the inbox is drained
     }
   }
 

@@ -81,9 +81,6 @@ final class Incarnation {
   final World world;
   final PinRegistry pins = new PinRegistry();
 
-  /** Whether this process behaves like the {@link PreviousRelease}. */
-  final boolean previousRelease;
-
   /**
    * The ledger has a fixed size, so that a seed gives the same result on every host. With these
    * limits, runs reach the watcher limit, and about twenty writes are applied during a large
@@ -150,7 +147,6 @@ final class Incarnation {
     this.member = member;
     this.world = member.world;
     this.clockOriginNs = member.nextClockOriginNs();
-    this.previousRelease = world.settings.switches().mixedReleases() && member.random.nextBoolean();
     raftLoop = createLoop("raft");
     logLoop = createLoop("log");
     filesLoop = createLoop("files");
@@ -169,12 +165,7 @@ final class Incarnation {
 
   /** Opens the member's files and joins the cluster. May throw a simulated disk crash. */
   void open() {
-    world.trace.recordEvent(
-        previousRelease ? "member %d starts with the previous release" : "member %d starts",
-        member.id);
-    if (previousRelease) {
-      world.count("previous release");
-    }
+    world.trace.recordEvent("member %d starts", member.id);
     resetDiskLatency();
     MvccEngine engine = openStores();
     restored = new RestoredReplica(environment(engine), config());

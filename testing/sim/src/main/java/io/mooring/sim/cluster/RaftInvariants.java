@@ -60,11 +60,6 @@ final class RaftInvariants {
   /** The highest index that had been applied or announced when each ReadIndex request was sent. */
   private final Map<Round, Long> visibleAtRequest = new HashMap<>();
 
-  /** The ReadIndex requests that came from the {@link PreviousRelease}. */
-  private final Set<Round> requestsFromPreviousRelease = new HashSet<>();
-
-  private final Set<Long> termsOfPreviousRelease = new HashSet<>();
-
   private final Map<SimulatedMember, RaftStatus> previousStatus = new HashMap<>();
 
   /** The applied index that each member's Raft core knew before the current step. */
@@ -122,22 +117,14 @@ final class RaftInvariants {
       visibleAtRequest.put(
           request,
           Math.max(world.reference.last().index(), announcements.announcedIndex(read.term())));
-      if (incarnation.previousRelease) {
-        requestsFromPreviousRelease.add(request);
-      }
     } else if (message instanceof Message.ReadIndexReply reply) {
       checkReadIndexReply(incarnation, reply);
-    } else if (message instanceof Message.Propose propose) {
-      that(
-          !termsOfPreviousRelease.contains(propose.term())
-              || propose.payloads().stream().allMatch(payload -> payload.lagLimit() == null),
-          () -> "M16 " + member + " sends a lag limit to a leader that ignores it");
     }
   }
 
   /** Observes a message that has just been added to a member's inbox. */
-  void onArrival(Incarnation incarnation, Message message) {
-    announcements.onArrival(incarnation, message);
+  void onArrival(Message message) {
+    announcements.onArrival(message);
     if (message instanceof Message.HeartbeatReply reply) {
       Long beganNs = roundStartNs.get(new Round(reply.to(), reply.term(), reply.round()));
       if (beganNs != null) {
@@ -161,13 +148,6 @@ final class RaftInvariants {
     that(
         reply.index() >= visibleAtRequest.getOrDefault(request, 0L),
         () -> "R13 " + reply + " is stale");
-    if (requestsFromPreviousRelease.contains(request)) {
-      incarnation.raftLoop.execute( // the status is published at the end of this turn
-          () ->
-              that(
-                  reply.index() <= incarnation.raft.status().commitIndex(),
-                  () -> "R34 " + reply + " gives the previous release an uncommitted index"));
-    }
     checkQuorum(
         incarnation,
         "R13 %s confirms a read",
@@ -261,9 +241,6 @@ final class RaftInvariants {
     world.count("leader");
     world.trace.recordEvent("member %s leads in term %s", member.id, term);
     Incarnation incarnation = java.util.Objects.requireNonNull(member.incarnation());
-    if (incarnation.previousRelease) {
-      termsOfPreviousRelease.add(term);
-    }
     Set<Long> voted = new HashSet<>(votes.getOrDefault(new EntryId(term, member.id), Set.of()));
     if (incarnation.log.hardState().equals(new HardState(term, member.id))) {
       voted.add(member.id); // a sole voter sends no vote request, so only its disk shows its vote

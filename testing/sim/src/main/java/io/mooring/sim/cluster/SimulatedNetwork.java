@@ -145,9 +145,8 @@ final class SimulatedNetwork {
     }
     world.trace.recordDetail(
         TRACE_FORMATS.get(message.kind().ordinal()), link.from(), link.to(), message.term());
-    Message filtered = PreviousRelease.filter(incarnation, message);
-    if (incarnation.raft.receive(List.of(filtered), filtered.sizeBytes())) {
-      world.invariants.onArrival(incarnation, filtered);
+    if (incarnation.raft.receive(List.of(message), message.sizeBytes())) {
+      world.invariants.onArrival(message);
     }
   }
 

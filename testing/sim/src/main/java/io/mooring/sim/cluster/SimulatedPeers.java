@@ -56,7 +56,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
   public void send(List<Message> messages) {
     for (Message message : messages) {
       world.invariants.onSend(incarnation, message);
-      world.network.send(PreviousRelease.filter(incarnation, message));
+      world.network.send(message);
       world.injector.onSend(incarnation, message);
     }
   }
@@ -156,8 +156,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
                 : Future.failedFuture(EtcdError.NOT_LEADER.exception()));
   }
 
-  private Future<long[]> renewAt(Incarnation leader, long sentTerm, long[] ids, long sentNs) {
-    long term = incarnation.previousRelease || leader.previousRelease ? 0 : sentTerm;
+  private Future<long[]> renewAt(Incarnation leader, long term, long[] ids, long sentNs) {
     return RenewalInvariants.serve(
         leader, new RenewalInvariants.Forwarded(member.id, term, ids, sentNs));
   }

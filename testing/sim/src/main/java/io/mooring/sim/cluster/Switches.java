@@ -16,9 +16,6 @@ import java.util.SplittableRandom;
  *   <li>One in four seeds restarts members gracefully during the faults. A leader transfers
  *       leadership first.
  *   <li>In half of the seeds, a removed member exits, and is restarted until it is deleted.
- *   <li>In one in six seeds, half of the processes act as the previous release, and a restart may
- *       upgrade or roll back a member. They run the current code, but the network clears the
- *       message fields that the previous release doesn't know.
  * </ul>
  *
  * @param quotaBytes each member's quota; 0 for none
@@ -26,17 +23,15 @@ import java.util.SplittableRandom;
  * @param compactionBySpace whether the leader compacts history that does not fit
  * @param cleanRestarts whether the operator restarts members gracefully
  * @param exitOnRemoval whether a member exits when it detects its own removal
- * @param mixedReleases whether half of the processes behave like the {@link PreviousRelease}
  */
 record Switches(
     long quotaBytes,
     long retentionNs,
     boolean compactionBySpace,
     boolean cleanRestarts,
-    boolean exitOnRemoval,
-    boolean mixedReleases) {
+    boolean exitOnRemoval) {
 
-  static final Switches OFF = new Switches(0, 0, false, false, false, false);
+  static final Switches OFF = new Switches(0, 0, false, false, false);
 
   /** Small enough for a run's history to fill it within seconds. */
   static final long MIN_QUOTA_BYTES = 16 << 10;
@@ -48,7 +43,6 @@ record Switches(
         random.nextInt(4) == 0 ? (1 + random.nextInt(5)) * Settings.SECOND : 0,
         hasQuota && random.nextInt(4) > 0,
         random.nextInt(4) == 0,
-        random.nextBoolean(),
-        random.nextInt(6) == 0);
+        random.nextBoolean());
   }
 }

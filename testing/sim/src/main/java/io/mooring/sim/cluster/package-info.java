@@ -22,7 +22,6 @@
  *
  *   SimulatedNetwork        delivers peer messages, and drops, duplicates and delays them
  *   SimulatedTransfer       sends one Raft snapshot between members
- *   PreviousRelease         clears the message fields that the previous release doesn't know
  *   ClientTransport         delivers client requests to members, and their responses
  *   FaultInjector           injects crashes, power failures, partitions, pauses and disk faults
  *   IdleScenarios           scripted faults around announcements and expiries, after the workload

@@ -59,7 +59,6 @@ class ClusterSimTest {
           "announcement durable after its term",
           "deadline without heartbeats",
           "one kind of message lost",
-          "previous release",
           "lost",
           "doubled",
           "power loss",

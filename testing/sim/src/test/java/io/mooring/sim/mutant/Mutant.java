@@ -70,12 +70,6 @@ enum Mutant {
       "raft.core.Leader",
       "return Rejection.STALE;",
       ""),
-  LAG_LIMIT_SENT_DURING_UPGRADE(
-      "a follower relies on a lag limit that its leader of the previous release ignores",
-      "M16",
-      "raft.core.Follower",
-      "leaderChecksLagLimits = heartbeat.checksLagLimits();",
-      "leaderChecksLagLimits = true;"),
 
   // Votes and commits.
 
@@ -181,18 +175,6 @@ enum Mutant {
       "raft.core.Leader",
       "return mayAnnounce ? log.persistedIndex() : 0;",
       "return mayAnnounce ? log.lastIndex() : 0;"),
-  ANNOUNCED_DURING_UPGRADE(
-      "a leader announces an index although a member does not accept announcements",
-      "R34",
-      "raft.core.Leader",
-      "&& allAcceptAnnouncements();",
-      "&& progress.get(member).acceptsAnnouncements();"),
-  ANNOUNCED_READ_INDEX_DURING_UPGRADE(
-      "a member of the previous release gets a read index that may never be committed",
-      "R34",
-      "raft.core.Leader",
-      "if (!request.acceptsAnnouncements() && announcedIndex > log.committedIndex()) {",
-      "if (false) {"),
   ANNOUNCEMENT_COMMITTED_BEFORE_SYNC(
       "a follower commits announced entries that are not durable on its disk",
       "R34",

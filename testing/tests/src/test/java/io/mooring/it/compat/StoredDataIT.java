@@ -110,7 +110,12 @@ class StoredDataIT {
     "BORING_SSL, lmdb, 3, " + SEPARATE,
     "BORING_SSL, rocksdb, 2, " + INLINE,
     "BORING_SSL, rocksdb, 3, " + SEPARATE,
-    "BORING_SSL, memory, 0,"
+    "BORING_SSL, memory, 0,",
+    "STREAMED_RENEWALS, lmdb, 2, " + INLINE,
+    "STREAMED_RENEWALS, lmdb, 3, " + SEPARATE,
+    "STREAMED_RENEWALS, rocksdb, 2, " + INLINE,
+    "STREAMED_RENEWALS, rocksdb, 3, " + SEPARATE,
+    "STREAMED_RENEWALS, memory, 0,"
   })
   @Tag("releases")
   void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
@@ -192,7 +197,8 @@ class StoredDataIT {
     "SEPARATE_VALUES, " + SEPARATE,
     "AUTO_MEMBERSHIP,",
     "LOG_OWNER,",
-    "BORING_SSL,"
+    "BORING_SSL,",
+    "STREAMED_RENEWALS,"
   })
   @Tag("releases")
   void usersAndABackupOpenWhole(Release release, String flag) {

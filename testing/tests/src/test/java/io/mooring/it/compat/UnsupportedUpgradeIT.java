@@ -22,8 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("releases")
 class UnsupportedUpgradeIT {
 
-  /** Its greeting is identical to that of the previous release. */
-  private static final Release TOO_OLD = Release.BORING_SSL;
+  private static final Release TOO_OLD = Release.STREAMED_RENEWALS;
 
   private static final String ADVICE =
       "first upgrade all members to Mooring " + Version.OLDEST_PEER;
