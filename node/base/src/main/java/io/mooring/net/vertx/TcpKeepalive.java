@@ -24,13 +24,14 @@ public final class TcpKeepalive {
   private static final int IDLE_SECONDS = 30;
 
   /**
-   * Together with {@link #PROBE_COUNT}, this tolerates an outage of over two minutes. If the member
+   * Together with {@link #PROBE_COUNT}, this tolerates an outage of half an hour. If the member
    * closed a connection during an outage, a client that sends no probes of its own would never find
-   * out.
+   * out, which is far worse than keeping a dead client's connection for that long.
    */
   private static final int INTERVAL_SECONDS = 15;
 
-  private static final int PROBE_COUNT = 9;
+  /** Linux allows at most 127. */
+  private static final int PROBE_COUNT = 120;
 
   private TcpKeepalive() {}
 

@@ -27,16 +27,28 @@ class TcpKeepaliveTest {
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "older JDKs cannot set the idle time")
   void nio() throws Exception {
-    assertKeepalive(Transport.NIO, NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE));
+    assertKeepalive(
+        Transport.NIO,
+        NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE),
+        NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL),
+        NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT));
   }
 
   @Test
   void epoll() throws Exception {
     assumeTrue(Transport.EPOLL != null && Transport.EPOLL.available(), "needs epoll");
-    assertKeepalive(Transport.EPOLL, EpollChannelOption.TCP_KEEPIDLE);
+    assertKeepalive(
+        Transport.EPOLL,
+        EpollChannelOption.TCP_KEEPIDLE,
+        EpollChannelOption.TCP_KEEPINTVL,
+        EpollChannelOption.TCP_KEEPCNT);
   }
 
-  private static void assertKeepalive(Transport transport, ChannelOption<Integer> idleSeconds)
+  private static void assertKeepalive(
+      Transport transport,
+      ChannelOption<Integer> idleSeconds,
+      ChannelOption<Integer> intervalSeconds,
+      ChannelOption<Integer> probes)
       throws Exception {
     Vertx vertx =
         Vertx.builder().withTransport(AcceptingTransport.wrap(transport, new AcceptAll())).build();
@@ -60,6 +72,9 @@ class TcpKeepaliveTest {
         Channel channel = NettyChannel.of(end);
         assertThat(channel.config().getOption(ChannelOption.SO_KEEPALIVE)).isTrue();
         assertThat(channel.config().getOption(idleSeconds)).isEqualTo(30);
+        assertThat(channel.config().getOption(intervalSeconds) * channel.config().getOption(probes))
+            .as("the seconds of an outage that a quiet connection survives")
+            .isEqualTo(1_800);
       }
       client.close().await(20, TimeUnit.SECONDS);
     } finally {
