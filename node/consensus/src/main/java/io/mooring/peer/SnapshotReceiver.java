@@ -6,7 +6,9 @@ import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
 import io.mooring.api.internalpb.TransferResponse;
 import io.mooring.eventloop.Loop;
+import io.mooring.net.vertx.NettyChannel;
 import io.mooring.raft.core.Message;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.grpc.server.GrpcServerRequest;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,7 +29,7 @@ final class SnapshotReceiver {
   private final GrpcServerRequest<TransferFrame, TransferResponse> request;
   private final SnapshotSink sink;
 
-  /** Expires if the sender disappears. A live sender keeps pinging. */
+  /** Expires if the sender disappears. A live sender keeps sending chunks or pings. */
   private final LivenessTimer liveness;
 
   /** The snapshot and its meter; null before the header. */
@@ -62,7 +64,7 @@ final class SnapshotReceiver {
     request.errorHandler(error -> onInterrupted(error.toString()));
     request.invalidMessageHandler(invalid -> reject(Rejection.MALFORMED, "unreadable frame"));
     request.endHandler(end -> onSenderFinished());
-    request.connection().pingHandler(ping -> liveness.reset());
+    NettyChannel.onBytesRead(request.connection(), liveness::reset);
     loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
     request.fetch(1);
   }
@@ -75,6 +77,8 @@ final class SnapshotReceiver {
       onInterrupted("the sender is unresponsive");
       request.connection().close();
     } else {
+      // On a slow link, the sender's own pings are queued behind its chunks, so it gets no pongs.
+      request.connection().ping(Buffer.buffer(new byte[SnapshotSender.PING_BYTES]));
       loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
     }
   }
@@ -83,7 +87,6 @@ final class SnapshotReceiver {
     if (ended) {
       return;
     }
-    liveness.reset();
     switch (frame.getBodyCase()) {
       case HEADER -> handleHeader(frame.getHeader());
       case CHUNK -> handleChunk(frame.getChunk().toByteArray());

@@ -7,6 +7,7 @@ import io.mooring.api.internalpb.TransferHeader;
 import io.mooring.api.internalpb.TransferResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.dial.ConnectFailure;
+import io.mooring.net.vertx.NettyChannel;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -43,7 +44,7 @@ final class SnapshotSender {
   private static final int MAX_DELAY_FACTOR = 16;
 
   private static final int STREAM_QUEUE_BYTES = 1 << 20;
-  private static final int PING_BYTES = 8;
+  static final int PING_BYTES = 8;
 
   private final PeerNetwork network;
   private final Loop loop;
@@ -313,7 +314,7 @@ final class SnapshotSender {
 
       private final PeerClient client = network.newClient(warnings);
 
-      /** Expires when the receiver stops responding to pings. */
+      /** Expires when nothing arrives from the receiver. */
       private final LivenessTimer liveness =
           new LivenessTimer(config.streamTimeoutNs(), config.pingIntervalNs());
 
@@ -350,6 +351,7 @@ final class SnapshotSender {
           return;
         }
         stream = call;
+        NettyChannel.onBytesRead(call.connection(), liveness::reset);
         call.setWriteQueueMaxSize(STREAM_QUEUE_BYTES);
         call.exceptionHandler(cause -> onConnectionFailed(cause.getMessage()));
         openSnapshot().onSuccess(opened -> sendHeader(call, opened));
@@ -457,8 +459,7 @@ final class SnapshotSender {
         if (liveness.tick()) {
           onConnectionFailed("it is not responding");
         } else {
-          Buffer payload = Buffer.buffer(new byte[PING_BYTES]);
-          stream.connection().ping(payload).onSuccess(pong -> liveness.reset());
+          stream.connection().ping(Buffer.buffer(new byte[PING_BYTES]));
         }
       }
 

@@ -67,6 +67,24 @@ class SnapshotStreamTest {
     }
   }
 
+  /** One chunk takes longer than either end's timeout, and every ping is queued behind it. */
+  @Test
+  void aSlowTransferIsNotInterrupted() {
+    StuckSink sink = receive(0);
+    sink.loadedChunks = 1;
+    Link forth = new Link();
+    try (TcpProxy proxy =
+        new TcpProxy(two.url().getPort(), socket -> new TcpProxy.Route(forth, new Link()))) {
+      forth.delay(bytes -> bytes / 100);
+      connect(one, proxy.url());
+      one.network.sendSnapshot(2, 3, new Endless(320 << 10), () -> {});
+      await().until(() -> sink.chunks.get() > 0 || sink.abandoned.get() > 0);
+      assertThat(sink.abandoned).hasValue(0);
+      assertThat(sink.begun).hasValue(1);
+      assertThat(meter(one, 2).snapshotsSent.failed.sum()).isZero();
+    }
+  }
+
   @Test
   void aSnapshotReachesAMemberThatHasMoved() {
     StuckSink sink = receive(0);
@@ -241,7 +259,16 @@ class SnapshotStreamTest {
 
   /** A snapshot without an end. */
   private static final class Endless implements SnapshotSource, SnapshotSource.Outgoing {
+    private final int chunkBytes;
     volatile boolean refused;
+
+    Endless() {
+      this(64 << 10);
+    }
+
+    Endless(int chunkBytes) {
+      this.chunkBytes = chunkBytes;
+    }
 
     @Override
     public void onRejected() {
@@ -265,7 +292,7 @@ class SnapshotStreamTest {
 
     @Override
     public Future<byte @Nullable []> next() {
-      return Future.succeededFuture(new byte[64 << 10]);
+      return Future.succeededFuture(new byte[chunkBytes]);
     }
 
     @Override

@@ -1,8 +1,10 @@
 package io.mooring.net.vertx;
 
+import io.mooring.base.Check;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
@@ -34,6 +36,20 @@ public final class NettyChannel {
   public static @Nullable Http2ConnectionHandler http2(HttpConnection connection) {
     Channel channel = of(connection);
     return channel == null ? null : channel.pipeline().get(Http2ConnectionHandler.class);
+  }
+
+  /** Runs an action whenever bytes arrive, even if they do not complete a frame. */
+  public static void onBytesRead(HttpConnection connection, Runnable action) {
+    Check.present(of(connection), "no channel")
+        .pipeline()
+        .addFirst(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object bytes) {
+                action.run();
+                context.fireChannelRead(bytes);
+              }
+            });
   }
 
   /** Adds handlers, in order, immediately before Vert.x's handler. */
