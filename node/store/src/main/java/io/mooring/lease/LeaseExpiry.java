@@ -267,7 +267,7 @@ public final class LeaseExpiry implements LeaseSink {
    * @return for each lease, its TTL in seconds, 0 if it does not exist, or {@link #EXPIRING}
    */
   public Future<long[]> renew(Loop caller, long[] ids) {
-    return submit(caller, Kind.RENEW, ids, null);
+    return submit(caller, Kind.RENEW, ids, clock.nowNs(), null);
   }
 
   /**
@@ -278,10 +278,11 @@ public final class LeaseExpiry implements LeaseSink {
    * @param term the follower's term, read after the renewals arrived there
    */
   public Future<long[]> renewForwarded(Loop caller, long[] ids, long followerId, long term) {
+    long requestedNs = clock.nowNs(); // the Raft event loop may take a while to respond
     return consensus
         .unappliedCommands(caller, followerId, term)
         .map(unapplied -> unapplied == null ? null : new Confirmation(term, unapplied))
-        .compose(confirmation -> submit(caller, Kind.RENEW, ids, confirmation));
+        .compose(confirmation -> submit(caller, Kind.RENEW, ids, requestedNs, confirmation));
   }
 
   /**
@@ -292,14 +293,15 @@ public final class LeaseExpiry implements LeaseSink {
    *     the lease does not exist
    */
   public Future<Long> remainingNs(Loop caller, long leaseId) {
-    return submit(caller, Kind.REMAINING, new long[] {leaseId}, null).map(results -> results[0]);
+    return submit(caller, Kind.REMAINING, new long[] {leaseId}, clock.nowNs(), null)
+        .map(results -> results[0]);
   }
 
   private Future<long[]> submit(
-      Loop caller, Kind kind, long[] ids, @Nullable Confirmation confirmation) {
+      Loop caller, Kind kind, long[] ids, long requestedNs, @Nullable Confirmation confirmation) {
     Reply<long[]> reply = Reply.on(caller);
     long deadlineNs = loop.nowNs() + timing.requestTimeoutNs();
-    if (!requests.offer(new Request(kind, ids, clock.nowNs(), deadlineNs, confirmation, reply))) {
+    if (!requests.offer(new Request(kind, ids, requestedNs, deadlineNs, confirmation, reply))) {
       reply.promise().fail(BackPressure.Reason.RENEWALS.exception());
     }
     return reply.promise().future();

@@ -10,6 +10,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.machine.Commands;
 import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,6 +99,19 @@ class ForwardedRenewalTest {
     assertThat(local.isComplete()).isFalse();
     assertThat(world.proposals).noneMatch(Command::hasExpireLeases);
     assertThat(afterHeartbeats(local)).containsExactly(2);
+  }
+
+  @Test
+  @Covers("P18")
+  void aStalledRaftLoopDoesNotMakeItLate() {
+    world.apply(Commands.grant(8, 2), world.term);
+    Promise<Void> stall = Promise.promise();
+    world.raftLoopTurn = stall.future();
+    Future<long[]> renewal = forward(world.term, 8);
+    world.sim.advance(3 * SECOND);
+    stall.complete();
+
+    assertThat(afterHeartbeats(renewal)).containsExactly(2);
   }
 
   private Future<long[]> forward(long term, long... ids) {

@@ -82,6 +82,9 @@ public final class LeaseWorld {
   /** Commands that a follower may have acknowledged, but that the leader has not applied. */
   public final List<Command> unapplied = new ArrayList<>();
 
+  /** Forwarded renewals wait for this, as they do for a busy Raft event loop. */
+  Future<Void> raftLoopTurn = Future.succeededFuture();
+
   /** Leases that have been revoked by expiry. */
   public final Set<Long> expired = new HashSet<>();
 
@@ -336,10 +339,11 @@ public final class LeaseWorld {
 
     @Override
     public Future<List<byte[]>> unappliedCommands(Loop loop, long followerId, long followerTerm) {
-      return Future.succeededFuture(
-          followerTerm == term && leader == id
-              ? unapplied.stream().map(LeaseWorld::encode).toList()
-              : null);
+      return raftLoopTurn.map(
+          turn ->
+              followerTerm == term && leader == id
+                  ? unapplied.stream().map(LeaseWorld::encode).toList()
+                  : null);
     }
 
     @Override
