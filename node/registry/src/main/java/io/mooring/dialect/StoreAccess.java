@@ -104,7 +104,7 @@ public final class StoreAccess {
    */
   public Future<Boolean> isRoot(Requester requester) {
     return access
-        .authorizeLocal(requester.context(), () -> Access.need(Access.Privilege.ROOT))
+        .authorize(requester.context(), consensus.view(), () -> Access.need(Access.Privilege.ROOT))
         .map(true)
         .otherwise(false);
   }

@@ -194,7 +194,10 @@ public final class LeaseService {
    * expiry.
    */
   public Future<ReplyBuffer> leases(CallContext context, LeaseLeasesRequest request) {
-    View view = consensus.view();
+    return access.currentView(context).compose(view -> leases(context, view));
+  }
+
+  private Future<ReplyBuffer> leases(CallContext context, View view) {
     ReplyBuffer reply =
         proposer.beginReply(context, LeaseLeasesResponse.getDefaultInstance(), view.revision());
     if (!LeaseReader.reserveIds(view, reply)) {

@@ -44,7 +44,6 @@ import io.vertx.core.Promise;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -59,9 +58,6 @@ public final class MaintenanceService {
 
   /** The version formats that etcd accepts: {@code 3.6}, {@code 3.6.1} or {@code 3.6.1-rc.1}. */
   private static final Pattern VERSION = Pattern.compile("\\d+\\.\\d+(\\.\\d+([-+].*)?)?");
-
-  /** How long a backup waits for ReadIndex before it proceeds with this member's own state. */
-  private static final long BACKUP_READ_INDEX_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
 
   private final Consensus consensus;
   private final AccessControl access;
@@ -164,6 +160,7 @@ public final class MaintenanceService {
       CallContext context, HashKVRequest request, BooleanSupplier canceled) {
     return access
         .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
+        .compose(allowed -> access.currentView(context))
         .compose(
             view ->
                 runUntilShutdown(
@@ -179,6 +176,7 @@ public final class MaintenanceService {
       CallContext context, HashRequest request, BooleanSupplier canceled) {
     return access
         .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
+        .compose(allowed -> access.currentView(context))
         .compose(
             view ->
                 runUntilShutdown(
@@ -225,7 +223,7 @@ public final class MaintenanceService {
   public void snapshot(CallContext context, SnapshotRequest request, ReplyStream replies) {
     long startUnixSeconds = unixSeconds.getAsLong();
     authorizeBackup(context)
-        .compose(permitted -> runUntilShutdown(() -> catchUp(context)))
+        .compose(permitted -> runUntilShutdown(() -> access.catchUp(context)))
         .onFailure(replies::fail)
         .onSuccess(
             upToDate ->
@@ -249,23 +247,6 @@ public final class MaintenanceService {
     return auditor == null
         ? check.get()
         : auditor.runAdminCall(context, AuditChanges.ofBackup(), check);
-  }
-
-  /**
-   * Waits briefly for a linearizable read (ReadIndex), and returns whether this member has every
-   * acknowledged write. Never fails.
-   */
-  private Future<Boolean> catchUp(CallContext context) {
-    if (consensus.status().leaderId() == 0) {
-      return Future.succeededFuture(false);
-    }
-    long nowNs = context.loop().nowNs();
-    long waitNs = BACKUP_READ_INDEX_TIMEOUT_NS;
-    if (context.deadlineNs() != CallContext.NO_DEADLINE) {
-      // Leave most of the time for the download.
-      waitNs = Math.min(waitNs, (context.deadlineNs() - nowNs) / 4);
-    }
-    return consensus.linearizable(context.loop(), nowNs + waitNs).map(true).otherwise(false);
   }
 
   private void sendBackup(CallContext context, ReplyStream replies, Runnable onSent) {

@@ -199,7 +199,8 @@ public final class ServiceFactory {
   public Core createCore(Loop loop) {
     long seed = settings.seeds().getAsLong();
     LeaseReader leases = new LeaseReader(loop, store.readers());
-    AccessControl access = new AccessControl(consensus, tokens, leases, renewals);
+    AccessControl access =
+        new AccessControl(consensus, settings.member().memberId(), tokens, leases, renewals);
     Admission admission = new Admission(cluster.admission(), ~seed);
     Auditor auditor = auditLog == null ? null : new Auditor(auditLog, access, consensus::view);
     Proposer proposer =

@@ -203,12 +203,11 @@ public final class WatchService {
         createOrReject(spec);
         return;
       }
-      Future<Caller> allowed =
-          access.authenticateAndAuthorize(context, consensus.view(), Access.reading(range));
+      Future<Caller> allowed = access.authenticateAndAuthorize(context, Access.reading(range));
       boolean authorizationPending = !allowed.isComplete();
       if (authorizationPending) {
-        // The token is newer than this member's state. Pause, so that requests are handled in
-        // order.
+        // The token or the permission may be newer than this member's state. Pause, so that
+        // requests are handled in order.
         replies.pauseRequests();
       }
       allowed.onComplete(

@@ -528,7 +528,7 @@ class WatchServiceTest {
         };
     AccessControl access =
         new AccessControl(
-            consensus, tokens, new LeaseReader(world.client, task -> false), new RenewalCache());
+            consensus, 1, tokens, new LeaseReader(world.client, task -> false), new RenewalCache());
     return new WatchService(consensus, access, world.hub, WatchService.Bounds.of(CHECK_NS), memory);
   }
 

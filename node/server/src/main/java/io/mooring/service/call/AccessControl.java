@@ -1,6 +1,7 @@
 package io.mooring.service.call;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.auth.Tokens;
 import io.mooring.machine.View;
@@ -10,8 +11,10 @@ import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.mooring.machine.lease.Lease;
 import io.mooring.raft.Consensus;
+import io.mooring.raft.RaftStatus;
 import io.mooring.read.LeaseReader;
 import io.vertx.core.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +31,11 @@ public final class AccessControl {
 
   private static final Future<Caller> ANONYMOUS = Future.succeededFuture(Caller.ANONYMOUS);
 
+  /** How long {@link #catchUp} waits for ReadIndex. */
+  private static final long CATCH_UP_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
+
   private final Consensus consensus;
+  private final long memberId;
   private final Tokens tokens;
   private final LeaseReader leases;
   private final RenewalCache renewals;
@@ -40,7 +47,12 @@ public final class AccessControl {
    * @param renewals shared by all event loops
    */
   public AccessControl(
-      Consensus consensus, Tokens tokens, LeaseReader leases, RenewalCache renewals) {
+      Consensus consensus,
+      long memberId,
+      Tokens tokens,
+      LeaseReader leases,
+      RenewalCache renewals) {
+    this.memberId = memberId;
     this.consensus = consensus;
     this.tokens = tokens;
     this.leases = leases;
@@ -54,7 +66,56 @@ public final class AccessControl {
    * @return the view; fails if the caller lacks permission
    */
   public Future<View> authorizeLocal(CallContext context, Supplier<Access> access) {
-    return authorize(context, consensus.view(), access);
+    View view = consensus.view();
+    return view.auth().enabled()
+        ? recheckIfDenied(context, latest -> authorize(context, latest, access))
+        : Future.succeededFuture(view);
+  }
+
+  /** Runs a permission check again if the leader denies it while it may be missing a grant. */
+  private <T> Future<T> recheckIfDenied(CallContext context, Function<View, Future<T>> check) {
+    boolean mayBeStale = isLeaderWithUnappliedEntries();
+    Future<T> result = check.apply(consensus.view());
+    return !mayBeStale || result.succeeded()
+        ? result
+        : result.recover(
+            cause ->
+                EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
+                    ? catchUp(context).compose(upToDate -> check.apply(consensus.view()))
+                    : Future.failedFuture(cause));
+  }
+
+  /**
+   * Returns this member's latest view, for a request that has no consistency option. A follower can
+   * acknowledge a write before the leader applies it (R34), but etcd's clients expect the leader to
+   * be current. A leader with writes in progress therefore {@linkplain #catchUp catches up} first.
+   */
+  public Future<View> currentView(CallContext context) {
+    return isLeaderWithUnappliedEntries()
+        ? catchUp(context).map(upToDate -> consensus.view())
+        : Future.succeededFuture(consensus.view());
+  }
+
+  private boolean isLeaderWithUnappliedEntries() {
+    RaftStatus status = consensus.status();
+    return status.leaderId() == memberId && status.lastIndex() > status.appliedIndex();
+  }
+
+  /**
+   * Waits briefly for a linearizable read (ReadIndex), and returns whether this member has every
+   * acknowledged write. Never fails.
+   */
+  public Future<Boolean> catchUp(CallContext context) {
+    if (consensus.status().leaderId() == 0) {
+      return Future.succeededFuture(false);
+    }
+    long nowNs = context.loop().nowNs();
+    long waitNs = CATCH_UP_TIMEOUT_NS;
+    if (context.deadlineNs() != CallContext.NO_DEADLINE) {
+      // Leave most of the time for the request itself.
+      waitNs = Math.min(waitNs, (context.deadlineNs() - nowNs) / 4);
+    }
+    return consensus.linearizable(context.loop(), nowNs + waitNs).map(true).otherwise(false);
   }
 
   /**
@@ -89,6 +150,11 @@ public final class AccessControl {
    */
   public Future<Caller> authenticateAndAuthorize(CallContext context, View view, Access access) {
     return authenticate(context).compose(caller -> require(view, caller, access));
+  }
+
+  /** Like the other overload, against this member's latest view. */
+  public Future<Caller> authenticateAndAuthorize(CallContext context, Access access) {
+    return recheckIfDenied(context, view -> authenticateAndAuthorize(context, view, access));
   }
 
   /**

@@ -205,7 +205,7 @@ public final class LocalClient {
    */
   public Future<Session> open(CallContext call, KeyRange keys) {
     return access
-        .authenticateAndAuthorize(call, consensus.view(), Access.reading(keys))
+        .authenticateAndAuthorize(call, Access.reading(keys))
         .map(caller -> new Session(call, caller, keys));
   }
 

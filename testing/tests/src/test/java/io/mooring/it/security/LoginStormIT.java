@@ -110,7 +110,11 @@ class LoginStormIT {
   private AuthService service(Accounts accounts, PasswordHasher passwords, SimpleTokens tokens) {
     AccessControl access =
         new AccessControl(
-            accounts.consensus, tokens, new LeaseReader(loop, task -> false), new RenewalCache());
+            accounts.consensus,
+            1,
+            tokens,
+            new LeaseReader(loop, task -> false),
+            new RenewalCache());
     Proposer proposer =
         new Proposer(
             accounts.consensus,
