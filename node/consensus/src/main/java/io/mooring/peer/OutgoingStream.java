@@ -10,7 +10,6 @@ import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -52,11 +51,10 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   /**
-   * The stream is congested while more than this many bytes are not known to be delivered. Channel
-   * writability doesn't reveal congestion, because socket buffers accept megabytes. This amount
-   * takes 0.5 s to send at 1 Mbit/s.
+   * How many bytes of requests a full connection still accepts. Messages refill a saturated
+   * connection as soon as it drains, so requests would otherwise never find room.
    */
-  private static final int CONGESTION_THRESHOLD_BYTES = 64 << 10;
+  private static final int MAX_OVERFLOW_BYTES = 256 << 10;
 
   private final PeerNetwork network;
   private final Loop loop;
@@ -74,15 +72,8 @@ final class OutgoingStream implements FrameChannel.Listener {
   private boolean sentPortsOpen;
   private boolean closed;
 
-  /** The size of all frames written so far, which is the stream's current offset. */
-  private long writtenBytes;
-
-  /** The offset up to which a pong or a response has confirmed delivery. */
-  private long deliveredBytes;
-
-  // The value of the latest ping, and the offset at which it was written.
-  private long pingNs;
-  private long pingOffset;
+  /** The size of the requests written since the connection became full. */
+  private long overflowBytes;
 
   /** The directory IDs last sent on this stream. */
   private DirectoryIds sentDirectoryIds = DirectoryIds.getDefaultInstance();
@@ -139,33 +130,28 @@ final class OutgoingStream implements FrameChannel.Listener {
       PeerFrame frame =
           PeerFrame.newBuilder().setBatch(outbox.poll(config.maxBatchBytes())).build();
       meter.sentBytes.add(frame.getSerializedSize());
-      write(frame);
+      channel.write(frame);
     }
-  }
-
-  private void write(PeerFrame frame) {
-    writtenBytes += frame.getSerializedSize();
-    channel.write(frame);
-  }
-
-  /** Whether a frame written now could wait behind large messages. */
-  boolean isCongested() {
-    return writtenBytes - deliveredBytes > CONGESTION_THRESHOLD_BYTES;
   }
 
   /**
-   * Sends a request, unless the stream is full.
+   * Sends a request, unless too many are outstanding.
    *
    * @param response completed later if this method returns true
    */
-  boolean tryRequest(ByteString payload, long timeoutNs, Promise<Optional<ByteString>> response) {
-    if (channel.isFull() || requests.isFull()) {
+  boolean tryRequest(ByteString payload, long timeoutNs, Promise<ByteString> response) {
+    if (overflowBytes > MAX_OVERFLOW_BYTES || requests.isFull()) {
       return false;
     }
-    long id = writtenBytes; // unique, and its response confirms delivery up to this offset
-    requests.add(id, timeoutNs, response);
-    RenewalRequest.Builder request = RenewalRequest.newBuilder().setId(id).setPayload(payload);
-    write(PeerFrame.newBuilder().setRequest(request).build());
+    long id = requests.add(timeoutNs, response);
+    PeerFrame frame =
+        PeerFrame.newBuilder()
+            .setRequest(RenewalRequest.newBuilder().setId(id).setPayload(payload))
+            .build();
+    if (channel.isFull()) {
+      overflowBytes += frame.getSerializedSize();
+    }
+    channel.write(frame);
     return true;
   }
 
@@ -200,15 +186,9 @@ final class OutgoingStream implements FrameChannel.Listener {
       case PONG -> {
         meter.roundTripsNs.record(Math.max(0, loop.nowNs() - frame.getPong()));
         liveness.reset();
-        if (frame.getPong() == pingNs) {
-          deliveredBytes = Math.max(deliveredBytes, pingOffset);
-        }
       }
       case RECEIVING -> liveness.reset();
-      case RESPONSE -> {
-        deliveredBytes = Math.max(deliveredBytes, frame.getResponse().getId());
-        requests.complete(frame.getResponse());
-      }
+      case RESPONSE -> requests.complete(frame.getResponse());
       case GREETING, BATCH, PING, REQUEST, BODY_NOT_SET -> onUnreadableFrame();
     }
   }
@@ -231,6 +211,7 @@ final class OutgoingStream implements FrameChannel.Listener {
 
   @Override
   public void onWritable() {
+    overflowBytes = 0;
     if (owner != null) {
       owner.onWritable();
     }
@@ -282,9 +263,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   private void writePing() {
-    pingNs = loop.nowNs();
-    pingOffset = writtenBytes;
-    PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(pingNs);
+    PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(loop.nowNs());
     sentPortsOpen = network.clientPortsOpen();
     frame.setClientPortsClosed(!sentPortsOpen);
     if (!sentDirectoryIds.equals(network.directoryIds())) {
@@ -292,6 +271,6 @@ final class OutgoingStream implements FrameChannel.Listener {
       frame.setDirectories(sentDirectoryIds);
     }
     network.events().addToPing(frame);
-    write(frame.build());
+    channel.write(frame.build());
   }
 }

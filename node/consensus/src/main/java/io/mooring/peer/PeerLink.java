@@ -8,7 +8,6 @@ import io.mooring.raft.core.Message;
 import io.vertx.core.Promise;
 import java.net.URI;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -122,15 +121,9 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     }
   }
 
-  /**
-   * Sends a request on the stream, or returns false if the caller should use another connection. A
-   * reverse stream is used even when it is congested, because this member cannot connect.
-   */
-  boolean tryRequest(ByteString payload, long timeoutNs, Promise<Optional<ByteString>> response) {
-    boolean isReverse = reverseDialer == null;
-    return stream != null
-        && (isReverse || !stream.isCongested())
-        && stream.tryRequest(payload, timeoutNs, response);
+  /** See {@link OutgoingStream#tryRequest}. Returns false if there is no stream. */
+  boolean tryRequest(ByteString payload, long timeoutNs, Promise<ByteString> response) {
+    return stream != null && stream.tryRequest(payload, timeoutNs, response);
   }
 
   /** See {@link OutgoingStream#pingIfChanged}. */

@@ -26,7 +26,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -286,17 +285,16 @@ public final class PeerNetwork {
    * Sends a request on the Raft stream, which takes far less CPU time than {@link #call}.
    * Thread-safe.
    *
-   * @return completes on {@code caller}; empty if nothing was sent because the stream is down or
-   *     congested
+   * @return completes on {@code caller}; fails immediately if the stream is down or overloaded
    */
-  public Future<Optional<ByteString>> callOnStream(
+  public Future<ByteString> callOnStream(
       Loop caller, long memberId, ByteString request, long timeoutNs) {
-    Promise<Optional<ByteString>> response = caller.promise();
+    Promise<ByteString> response = caller.promise();
     raftLoop.execute(
         () -> {
           PeerLink link = links.get(memberId);
           if (link == null || !link.tryRequest(request, timeoutNs, response)) {
-            response.complete(Optional.empty());
+            response.fail(new PeerUnavailableException("the stream is down or overloaded"));
           }
         });
     return response.future();

@@ -8,17 +8,17 @@ import io.vertx.core.Promise;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** The requests on one stream that await a response. Confined to the Raft event loop. */
 final class PendingRequests {
 
   private static final int MAX_REQUESTS = 4_096;
 
-  private record Request(Promise<Optional<ByteString>> result, Loop.Timer timeout) {}
+  private record Request(Promise<ByteString> result, Loop.Timer timeout) {}
 
   private final Loop loop;
   private final Map<Long, Request> requests = new HashMap<>();
+  private long lastId;
 
   PendingRequests(Loop loop) {
     this.loop = loop;
@@ -28,10 +28,12 @@ final class PendingRequests {
     return requests.size() == MAX_REQUESTS;
   }
 
-  /** Adds a request that fails after a timeout. */
-  void add(long id, long timeoutNs, Promise<Optional<ByteString>> result) {
+  /** Adds a request that fails after a timeout, and returns its ID. */
+  long add(long timeoutNs, Promise<ByteString> result) {
+    long id = ++lastId;
     requests.put(
         id, new Request(result, loop.timer(timeoutNs, () -> fail(id, "request timed out"))));
+    return id;
   }
 
   /** Completes a request. A response that arrives after the timeout is ignored. */
@@ -43,7 +45,7 @@ final class PendingRequests {
     Request request = requests.remove(response.getId());
     if (request != null) {
       request.timeout.cancel();
-      request.result.complete(Optional.of(response.getPayload()));
+      request.result.complete(response.getPayload());
     }
   }
 

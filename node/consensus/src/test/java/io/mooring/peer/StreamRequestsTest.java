@@ -15,7 +15,6 @@ import io.vertx.core.Promise;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Requests travel on the Raft stream unless it is down or congested. */
+/** Requests travel on the Raft stream whenever it is up. */
 @Tag("gate")
 class StreamRequestsTest {
 
@@ -41,15 +40,15 @@ class StreamRequestsTest {
   @Test
   void responsesMayArriveInAnyOrder() throws InterruptedException {
     connect();
-    Future<Optional<ByteString>> first = call(PATIENCE_NS);
+    Future<ByteString> first = call(PATIENCE_NS);
     Promise<ByteString> firstAtLeader = nextAtLeader();
-    Future<Optional<ByteString>> second = call(PATIENCE_NS);
+    Future<ByteString> second = call(PATIENCE_NS);
 
     nextAtLeader().complete(text("second"));
-    assertThat(await(second)).contains(text("second"));
+    assertThat(await(second)).isEqualTo(text("second"));
     assertThat(first.isComplete()).isFalse();
     firstAtLeader.complete(text("first"));
-    assertThat(await(first)).contains(text("first"));
+    assertThat(await(first)).isEqualTo(text("first"));
   }
 
   @Test
@@ -57,17 +56,17 @@ class StreamRequestsTest {
     connect();
     assertThatThrownBy(() -> await(call(1))).hasMessageContaining("request timed out");
     Promise<ByteString> late = nextAtLeader();
-    Future<Optional<ByteString>> retried = call(PATIENCE_NS);
+    Future<ByteString> retried = call(PATIENCE_NS);
 
     late.complete(text("first"));
     nextAtLeader().complete(text("second"));
-    assertThat(await(retried)).contains(text("second"));
+    assertThat(await(retried)).isEqualTo(text("second"));
   }
 
   @Test
   void aFailureAtTheLeaderFailsTheRequest() throws InterruptedException {
     connect();
-    Future<Optional<ByteString>> request = call(PATIENCE_NS);
+    Future<ByteString> request = call(PATIENCE_NS);
     nextAtLeader().fail("no luck");
     assertThatThrownBy(() -> await(request)).hasMessageContaining("could not handle");
   }
@@ -75,7 +74,7 @@ class StreamRequestsTest {
   @Test
   void aBrokenStreamFailsItsRequestsBeforeTheirTimeout() throws InterruptedException {
     connect();
-    Future<Optional<ByteString>> request = call(PATIENCE_NS);
+    Future<ByteString> request = call(PATIENCE_NS);
     nextAtLeader();
     leader.close();
     assertThatThrownBy(() -> await(request)).hasMessageContaining("connection was closed");
@@ -85,8 +84,7 @@ class StreamRequestsTest {
   void aRemovedMemberCannotSendRequests() {
     connect();
     leader.network.update(new PeerAddresses(Map.of(), Set.of(follower.id)));
-    // The request fails, or is not sent if a retried message has already ended the stream.
-    assertThat(await(call(PATIENCE_NS).otherwise(Optional.empty()))).isEmpty();
+    assertThatThrownBy(() -> await(call(PATIENCE_NS))).hasMessageMatching(".*(closed|down).*");
     assertThat(cluster.answers.onStream).isEmpty();
   }
 
@@ -102,33 +100,44 @@ class StreamRequestsTest {
     follower.deliver(new Message.Appended(follower.id, hidden.id, 1, 1), hidden);
 
     follower.send(largeProposal(hidden));
-    Future<Optional<ByteString>> request = call(hidden, PATIENCE_NS);
+    Future<ByteString> request = call(hidden, PATIENCE_NS);
     nextAtLeader().complete(text("first"));
-    assertThat(await(request)).contains(text("first"));
+    assertThat(await(request)).isEqualTo(text("first"));
   }
 
   @Test
   void withoutAStreamNothingIsSent() {
     follower.network.restrictToRepair(); // it then has no streams
     cluster.connect(follower, leader);
-    assertThat(await(call(PATIENCE_NS))).isEmpty();
+    assertThatThrownBy(() -> await(call(PATIENCE_NS))).hasMessageContaining("stream is down");
     assertThat(cluster.answers.onStream).isEmpty();
   }
 
   @Test
-  void nothingIsSentWhileLargeWritesMayBeAhead() {
+  void aFullStreamStillCarriesRequests() throws InterruptedException {
     connect();
     CompletableFuture<Void> resume = new CompletableFuture<>();
     leader.loop.execute(resume::join);
+    Future<ByteString> request;
     try {
-      follower.send(largeProposal(leader));
-      assertThat(await(call(PATIENCE_NS))).isEmpty();
+      // The outbox overflows only after the connection has become full.
+      follower.unreachable.clear();
+      Awaitility.await("a full outbox")
+          .until(
+              () -> {
+                for (int i = 0; i < 10; i++) {
+                  follower.send(largeProposal(leader));
+                }
+                return !follower.unreachable.isEmpty();
+              });
+      request = call(PATIENCE_NS);
+      await(Future.<Void>future(turn -> follower.loop.execute(turn::complete)));
     } finally {
       resume.complete(null);
     }
 
-    Awaitility.await("a request on the stream, after the leader has received the write")
-        .until(() -> call(PATIENCE_NS) != null && !cluster.answers.onStream.isEmpty());
+    nextAtLeader().complete(text("first"));
+    assertThat(await(request)).isEqualTo(text("first"));
   }
 
   private Message largeProposal(Peer to) {
@@ -141,11 +150,11 @@ class StreamRequestsTest {
     follower.deliver(new Message.Appended(follower.id, leader.id, 1, 1), leader);
   }
 
-  private Future<Optional<ByteString>> call(long timeoutNs) {
+  private Future<ByteString> call(long timeoutNs) {
     return call(leader, timeoutNs);
   }
 
-  private Future<Optional<ByteString>> call(Peer at, long timeoutNs) {
+  private Future<ByteString> call(Peer at, long timeoutNs) {
     return follower.network.callOnStream(follower.peerLoop, at.id, text("request"), timeoutNs);
   }
 

@@ -1,5 +1,6 @@
 package io.mooring.member.peers;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
@@ -15,6 +16,7 @@ import io.mooring.machine.auth.Caller;
 import io.mooring.peer.PeerNetwork;
 import io.mooring.service.leader.LeaderClient;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
@@ -24,6 +26,12 @@ import java.util.function.Function;
  * server side. Thread-safe.
  */
 final class RemoteLeaderClient implements LeaderClient {
+
+  /**
+   * A response is late after this fraction of the attempt's timeout: a quarter of an election
+   * timeout. Clients renew at least one election timeout before the shortest lease expires.
+   */
+  private static final int LATE_DIVISOR = 8;
 
   private final PeerNetwork network;
 
@@ -50,23 +58,36 @@ final class RemoteLeaderClient implements LeaderClient {
             });
   }
 
-  /** Sends renewals on the Raft stream, or by gRPC if that stream is down or congested. */
+  /**
+   * Sends renewals on the Raft stream, which works whenever replication does. On a slow link they
+   * can wait there behind large writes, so if the response is late or the stream fails, they are
+   * also sent on another connection. Renewals are idempotent, and the first response wins.
+   */
   private Future<ForwardedResponse> forward(
       Loop loop, long leaderId, ForwardedRequest.RenewLeases leases, long timeoutNs) {
-    return network
-        .callOnStream(loop, leaderId, leases.toByteString(), timeoutNs)
-        .compose(
-            response -> {
-              if (response.isEmpty()) {
-                ForwardedRequest ask = ForwardedRequest.newBuilder().setRenewLeases(leases).build();
-                return network.call(loop, leaderId, PeerMethods.ASK, ask, timeoutNs);
-              }
-              try {
-                return Future.succeededFuture(ForwardedResponse.parseFrom(response.get()));
-              } catch (InvalidProtocolBufferException malformed) {
-                return Future.failedFuture(malformed);
-              }
-            });
+    long lateNs = timeoutNs / LATE_DIVISOR;
+    Promise<Void> late = Promise.promise();
+    Loop.Timer timer = loop.timer(lateNs, late::tryComplete);
+    Future<ForwardedResponse> streamed =
+        network
+            .callOnStream(loop, leaderId, leases.toByteString(), timeoutNs)
+            .compose(RemoteLeaderClient::parse)
+            .onComplete(done -> timer.cancel())
+            .onFailure(cause -> late.tryComplete());
+    Future<ForwardedResponse> hedged =
+        late.future()
+            .map(now -> ForwardedRequest.newBuilder().setRenewLeases(leases).build())
+            .compose(ask -> network.call(loop, leaderId, PeerMethods.ASK, ask, timeoutNs - lateNs));
+    return Future.any(streamed, hedged)
+        .map(first -> streamed.succeeded() ? streamed.result() : hedged.result());
+  }
+
+  private static Future<ForwardedResponse> parse(ByteString response) {
+    try {
+      return Future.succeededFuture(ForwardedResponse.parseFrom(response));
+    } catch (InvalidProtocolBufferException malformed) {
+      return Future.failedFuture(malformed);
+    }
   }
 
   @Override

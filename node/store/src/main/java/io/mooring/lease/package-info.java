@@ -17,7 +17,7 @@
  *                RenewalForwarder: one message
  *                  per batch, with the Raft term
  *   raft loop    PeerNetwork -- Raft stream --&gt; raft loop   RaftDriver: same term? a quorum?
- *                (gRPC if it is congested)                    which commands are unapplied?
+ *                (also gRPC if it is late)                    which commands are unapplied?
  *                                               lease loop  LeaseExpiry: renew now, if confirmed
  *                                                             and no such command affects the
  *                                                             leases; otherwise ReadIndex first
