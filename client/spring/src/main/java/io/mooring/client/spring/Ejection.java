@@ -3,6 +3,8 @@ package io.mooring.client.spring;
 import io.mooring.client.spring.internal.SpringInstance;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -13,6 +15,7 @@ import org.springframework.cloud.client.loadbalancer.CompletionContext;
 import org.springframework.cloud.client.loadbalancer.LoadBalancerLifecycle;
 import org.springframework.cloud.client.loadbalancer.Request;
 import org.springframework.cloud.client.loadbalancer.Response;
+import org.springframework.util.StringUtils;
 
 /**
  * Temporarily ejects an instance when a load-balanced call fails to connect to it. A killed
@@ -65,6 +68,21 @@ final class Ejection implements LoadBalancerLifecycle<Object, Object, ServiceIns
   private static boolean couldNotConnect(@Nullable Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .limit(MAX_CAUSES)
-        .anyMatch(it -> it instanceof ConnectException || it instanceof NoRouteToHostException);
+        .anyMatch(
+            it ->
+                it instanceof ConnectException
+                    || it instanceof NoRouteToHostException
+                    || it instanceof UnknownHostException
+                    || isConnectTimeout(it));
+  }
+
+  /**
+   * {@code HttpURLConnection}, Apache HttpClient, Jetty and OkHttp throw the same class for connect
+   * and read timeouts. Only the message tells them apart: "Connect timed out", "Connect to HOST
+   * failed" or "Connect Timeout".
+   */
+  private static boolean isConnectTimeout(Throwable failure) {
+    return failure instanceof SocketTimeoutException
+        && StringUtils.startsWithIgnoreCase(failure.getMessage(), "connect ");
   }
 }

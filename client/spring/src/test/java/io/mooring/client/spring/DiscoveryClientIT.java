@@ -8,6 +8,12 @@ import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -99,6 +105,45 @@ class DiscoveryClientIT extends StarterFixture {
     assertThat(chosen(balancer)).hasSize(1).doesNotContain(refused);
     fail(balancer, new ConnectException());
     assertThat(chosen(balancer)).hasSize(2);
+  }
+
+  @Test
+  void aConnectTimeoutEjectsAnInstanceButAReadTimeoutDoesNot() throws IOException {
+    List<IOException> connectFailures =
+        List.of(
+            socketConnectFailure(), // HttpURLConnection and OkHttp
+            new SocketTimeoutException("Connect to http://a:1 failed: 300 MILLISECONDS"), // Apache
+            new SocketTimeoutException("Connect Timeout"), // Jetty
+            new UnknownHostException("a"));
+    for (int i = 0; i <= connectFailures.size(); i++) {
+      register(ServiceInstance.builder("pay", "http://a:" + (i + 1)));
+    }
+    LoadBalancerClient balancer =
+        run(application("mooring.ejection-time=1h")).getBean(LoadBalancerClient.class);
+
+    for (String readTimeout :
+        Arrays.asList("Read timed out", "timeout", "300 MILLISECONDS", null)) {
+      fail(balancer, new SocketTimeoutException(readTimeout));
+    }
+    List<String> ejected = connectFailures.stream().map(it -> fail(balancer, it)).toList();
+
+    assertThat(ejected).doesNotHaveDuplicates();
+    assertThat(chosen(balancer)).hasSize(1).doesNotContainAnyElementsOf(ejected);
+  }
+
+  /**
+   * Connects to a listener until its backlog is full. It then ignores clients, like a dead host.
+   */
+  private static IOException socketConnectFailure() throws IOException {
+    try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      while (true) {
+        try (Socket socket = new Socket()) {
+          socket.connect(listener.getLocalSocketAddress(), 100);
+        } catch (IOException e) {
+          return e;
+        }
+      }
+    }
   }
 
   @Test
