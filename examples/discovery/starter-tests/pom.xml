@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>starter-tests</artifactId>
-  <description>Only tests: the starter with real web servers, with OpenFeign, and in a packaged jar</description>
+  <description>Only tests: the starter with real web servers, with OpenFeign, with Spring AOT, and in a packaged jar</description>
 
   <dependencyManagement>
     <dependencies>

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
+import org.springframework.context.aot.AbstractAotProcessor;
 
 /** Reads the imported directories from Mooring at startup, and logs what it found. */
 final class ConfigReader implements ConfigImport.Reader {
@@ -158,6 +159,9 @@ final class ConfigReader implements ConfigImport.Reader {
             + Diagnosis.of(error, properties, "read " + String.join(" and ", paths));
     if (request.optional()) {
       request.log().warn(problem + ". Starting without it because the import is optional");
+    } else if (Boolean.getBoolean(AbstractAotProcessor.AOT_PROCESSING)) {
+      // A build machine rarely has access to the cluster. The application imports again at startup.
+      request.log().warn(problem + ". Continuing the AOT build without it");
     } else if (Diagnosis.isUnavailable(error, properties)) {
       throw new IllegalStateException(
           problem + ". To start without Mooring, import optional:mooring:", error);

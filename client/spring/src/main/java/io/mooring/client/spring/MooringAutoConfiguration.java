@@ -1,6 +1,7 @@
 package io.mooring.client.spring;
 
 import io.mooring.client.MooringClient;
+import io.mooring.client.spring.internal.WeightedBalancing;
 import java.util.Map;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;

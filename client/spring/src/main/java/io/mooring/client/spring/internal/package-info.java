@@ -1,6 +1,5 @@
 /**
- * Classes that must be public because frameworks access them by reflection. See {@link
- * SpringInstance}.
+ * Classes that must be public because frameworks access them by reflection or from generated code.
  *
  * <p>Internal: not a supported API.
  */

@@ -1,6 +1,5 @@
-package io.mooring.client.spring;
+package io.mooring.client.spring.internal;
 
-import io.mooring.client.spring.internal.SpringInstance;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,8 +23,10 @@ import reactor.core.publisher.Flux;
  * the zone and sticky session configurations, it gives Eureka instances a weight of 1 whereas
  * Mooring's default is 100, and for each request it allocates an array as long as the sum of the
  * weights.
+ *
+ * <p>This class is public because Spring AOT generates code that refers to it from another package.
  */
-final class WeightedBalancing implements BeanPostProcessor {
+public final class WeightedBalancing implements BeanPostProcessor {
 
   private static final String DEFAULT_BALANCER = "reactorServiceInstanceLoadBalancer";
 
