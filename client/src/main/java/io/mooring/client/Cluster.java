@@ -23,7 +23,8 @@ import java.util.concurrent.CompletableFuture;
  * {@code root} role.
  *
  * <p>A call that takes an endpoint contacts only that member, and fails immediately if it cannot
- * connect. Endpoints have the same format as in {@link ClientBuilder#endpoints(String...)}.
+ * connect, or with {@code REFUSED} if the member is a learner and does not serve the call.
+ * Endpoints have the same format as in {@link ClientBuilder#endpoints(String...)}.
  */
 public final class Cluster {
 

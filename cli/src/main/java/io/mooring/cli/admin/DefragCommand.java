@@ -24,8 +24,8 @@ import picocli.CommandLine.Option;
       "Defragment the storage of the members at the given endpoints.",
       "",
       "Returns unused space to the file system, one member at a time. Mooring members keep"
-          + " serving requests. If a member fails, the command continues with the next one and"
-          + " exits with 1.",
+          + " serving requests. If a member fails or is a learner, the command continues with the"
+          + " next one and exits with 1.",
       "",
       "For this command, --command-timeout defaults to 30m per member. A member that does not"
           + " respond within --dial-timeout (default: 10s) is skipped. With authentication enabled,"

@@ -1,6 +1,7 @@
 package io.mooring.cli.command;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.member.bootstrap.RemoteCluster;
 import org.jspecify.annotations.Nullable;
 
@@ -9,8 +10,14 @@ public abstract class AdminCommand extends ClientCommand {
 
   @Override
   protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
-    return rejection == EtcdError.PERMISSION_DENIED
-        ? "permission denied: this command requires the root role (see --user)"
-        : null;
+    if (rejection != EtcdError.PERMISSION_DENIED) {
+      return null;
+    }
+    AuthenticateRequest credentials = cluster.authenticateRequest();
+    return "permission denied: this command requires the root role, which %s does not have"
+        .formatted(
+            credentials == null
+                ? "the user in the client certificate"
+                : "user " + Hints.quote(credentials.getName()));
   }
 }

@@ -55,14 +55,18 @@ class AdminCommandsTest {
     return "http://127.0.0.1:" + Tools.freePort();
   }
 
-  /** Adds a learner, starts it with the flags that the command prints, and promotes it. */
-  private void grow(String name) {
+  /** Adds a learner, and starts it with the flags that the command prints. */
+  private void startLearner(String name) {
     String url = freeUrl();
     String printed = terminal.output("member add " + name + " --learner --peer-urls " + url);
     assertRefused("member promote " + url, "has not caught up");
     List<String> lines = printed.lines().filter(line -> line.startsWith("  --")).toList();
     String flags = String.join(" ", lines).replace("\\", "") + " --listen-peer-urls " + url;
     cluster.start(name, Stream.of(flags.strip().split(" +", -1)).toArray(String[]::new));
+  }
+
+  private void grow(String name) {
+    startLearner(name);
     TestCluster.until(
         () -> {
           try {
@@ -146,6 +150,28 @@ class AdminCommandsTest {
     assertThat(mixed.run("defrag --endpoints " + down + "," + live)).isEqualTo(1);
     assertThat(mixed.err()).contains("failed to defragment " + down).hasLineCount(1);
     assertThat(mixed.out()).contains("Finished defragmenting " + live).hasLineCount(1);
+  }
+
+  @Test
+  void aLearnersRejectionIsRetriedOnlyIfThereIsAnotherEndpoint() {
+    startFirst();
+    startLearner("b");
+    String learner = "http://127.0.0.1:" + cluster.clientPort("b");
+    String voter = "http://127.0.0.1:" + cluster.clientPort("a");
+    String rejection = learner + ": etcdserver: rpc not supported for learner";
+    TestCluster.until(() -> terminal.output("member list").contains(learner));
+
+    Terminal defrag = new Terminal();
+    assertThat(defrag.run("defrag --cluster --command-timeout 1m --endpoints " + voter))
+        .isEqualTo(1);
+    assertThat(defrag.out()).contains("Finished defragmenting " + voter).hasLineCount(1);
+    assertThat(defrag.err()).endsWith("failed to defragment " + rejection + "\n");
+
+    for (String line : List.of("put k v", "get k --user ann:pw", "watch k", "member hash")) {
+      assertThatThrownBy(() -> new Terminal().run(line + " --endpoints " + learner))
+          .hasMessage(rejection);
+    }
+    new Terminal().output("put k v --endpoints " + learner + "," + voter);
   }
 
   @Test

@@ -68,8 +68,10 @@ class UserCommandsTest {
     assertRefused("put /pay/a 1 --user ann", "ETCDCTL_PASSWORD");
     terminal().typing("p ä").output("put /pay/a 1 --user ann");
     terminal().typing("s:1", "new", "new").output("user passwd ann --user root");
-    assertRefused("put /other 1 --user ann:new", "permission denied");
-    assertRefused("user list --user ann:new", "the root role");
+    assertRefused(
+        "put /other 1 --user ann:new",
+        "etcdserver: permission denied for user \"ann\" on key \"/other\"");
+    assertRefused("user list --user ann:new", "the root role, which user ann does not have");
     assertRefused("user delete root --user root:s:1", "must exist");
     assertThat(run("auth status --user root:s:1")).isEqualTo("authentication is enabled\n");
     run("auth disable --user root:s:1");

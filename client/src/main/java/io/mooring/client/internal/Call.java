@@ -333,15 +333,17 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
         return;
       }
       AttemptFailure failure =
-          AttemptFailure.of(
-              connection.endpoint,
-              cause == null ? new IOException("the member sent no response") : cause,
-              sent);
+          transport()
+              .classify(
+                  Call.this,
+                  connection,
+                  cause == null ? new IOException("the member sent no response") : cause,
+                  sent);
       mayBeApplied |= rpc.isWrite() && failure.mayBeApplied();
       lastFailure = failure;
       boolean retryable = transport().applyRemedy(Call.this, failure, connection, token);
       if (!retryable || (mayBeApplied && rpc.kind == Rpc.Kind.WRITE)) {
-        fail(failure.exception());
+        fail(DeniedRequest.explain(failure.exception(), transport().settings, request));
       } else if (attempts.isEmpty()) {
         transport().retry(Call.this);
       }

@@ -69,6 +69,10 @@ final class ConnectionManager {
     long nextDialNs = System.nanoTime();
     boolean dialing;
     boolean triedInRound;
+
+    /** Whether the endpoint has rejected a call as a learner, and has served none since. */
+    boolean learner;
+
     @Nullable AttemptFailure lastFailure;
 
     /** The number of connections that have reached a different cluster during this failover. */
@@ -112,6 +116,9 @@ final class ConnectionManager {
   private boolean failingOver;
 
   private long failoverStartNs;
+
+  /** Whether any member has served a call that needs a leader. */
+  private boolean reachedVoter;
 
   private boolean closed;
 
@@ -168,15 +175,33 @@ final class ConnectionManager {
   /** Records that a member has served a call that needs a leader. */
   void onServed(Connection serving, long nowNs) {
     serving.lastServedNs = nowNs;
+    reachedVoter = true;
     outages.onServed(nowNs, serving.endpoint);
     if (serving == connection && connectedMember != null) {
       suspected = false;
+      connectedMember.learner = false;
       connectedMember.failures = 0;
       connectedMember.lastFailure = null;
       if (failingOver) {
         endFailover(nowNs);
       }
     }
+  }
+
+  /** Records that the member on this connection has rejected a call because it is a learner. */
+  void onLearner(Connection rejecting) {
+    if (rejecting == connection && connectedMember != null) {
+      connectedMember.learner = true;
+    }
+  }
+
+  /**
+   * Returns false if a {@link ClientSettings#failFast} client was given only learners. Other
+   * clients keep trying, because a learner is normally promoted within seconds, and an endpoint may
+   * be a load balancer.
+   */
+  boolean mayReachVoter() {
+    return !settings.failFast || reachedVoter || members.stream().anyMatch(it -> !it.learner);
   }
 
   private void endFailover(long nowNs) {
@@ -328,7 +353,8 @@ final class ConnectionManager {
   private String describeOutage() {
     return connectedMember == null
         ? describeConnectFailures()
-        : connectedMember.endpoint + " is unresponsive or has no leader";
+        : connectedMember.endpoint
+            + (connectedMember.learner ? " is a learner" : " is unresponsive or has no leader");
   }
 
   private void switchTo(Member member, Connection opened) {

@@ -154,14 +154,14 @@ public final class StreamingCall<Q extends MessageLite, R extends MessageLite> e
         }
         return;
       }
-      AttemptFailure failure = AttemptFailure.of(connection.endpoint, cause, sent);
+      AttemptFailure failure = transport().classify(StreamingCall.this, connection, cause, sent);
       lastFailure = failure;
       if (transport().applyRemedy(StreamingCall.this, failure, connection, token)
           && singleRequest != null
           && !responded) {
         transport().retry(StreamingCall.this);
       } else {
-        fail(failure.exception());
+        fail(DeniedRequest.explain(failure.exception(), transport().settings, singleRequest));
       }
     }
   }

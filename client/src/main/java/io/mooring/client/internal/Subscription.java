@@ -1,5 +1,6 @@
 package io.mooring.client.internal;
 
+import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.ResponseHeader;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
@@ -383,6 +384,11 @@ public final class Subscription {
     watches.requestRead(this);
   }
 
+  /** Returns a request for the watched keys. */
+  RangeRequest rangeRequest() {
+    return range.rangeRequest().build();
+  }
+
   /** Performs the read that this watch requested: a listing or a verification. */
   void read() {
     if (ended) {
@@ -390,7 +396,7 @@ public final class Subscription {
     } else if (mustList) {
       clusterId = 0;
       verifiedAtInterruptions = transport.restoreDetector.interruptions();
-      list(new Pager(transport, range.rangeRequest().build(), true), range.new Listing());
+      list(new Pager(transport, rangeRequest(), true), range.new Listing());
     } else {
       verify();
     }

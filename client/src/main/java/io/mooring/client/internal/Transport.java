@@ -1,6 +1,7 @@
 package io.mooring.client.internal;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.MemberListRequest;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
@@ -460,6 +461,26 @@ public final class Transport {
     List<Operation> ready = List.copyOf(waiting);
     waiting.clear();
     ready.forEach(this::dispatch);
+  }
+
+  /**
+   * Classifies a failed attempt. A learner's rejection is final unless a retry can reach a voting
+   * member.
+   */
+  AttemptFailure classify(
+      Operation operation, Connection connection, Throwable cause, boolean sent) {
+    if (StatusException.is(cause, EtcdError.LEARNER_UNSUPPORTED)) {
+      connectionManager.onLearner(connection);
+      if (operation.target != null || !connectionManager.mayReachVoter()) {
+        return new AttemptFailure(
+            connection.endpoint,
+            cause,
+            AttemptFailure.Remedy.NONE,
+            Reason.REFUSED,
+            /* mayBeApplied= */ false);
+      }
+    }
+    return AttemptFailure.of(connection.endpoint, cause, sent);
   }
 
   /** Applies the failure's remedy, and returns whether another attempt can succeed. */

@@ -202,7 +202,8 @@ final class WatchStream implements StreamingCall.Observer<WatchResponse> {
     } else if (failure.reason() == Reason.UNAVAILABLE) {
       watch.retryLater(); // the member is temporarily unable to check the token
     } else {
-      watch.fail(failure.exception());
+      watch.fail(
+          DeniedRequest.explain(failure.exception(), transport.settings, watch.rangeRequest()));
     }
   }
 

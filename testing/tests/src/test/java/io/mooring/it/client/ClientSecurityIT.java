@@ -69,6 +69,8 @@ class ClientSecurityIT {
       await(app.put("/app/a", "1"));
       app.watch(Watch.key("/other"), denied);
       assertFails(denied.end, Reason.PERMISSION_DENIED);
+      assertThatThrownBy(() -> await(denied.end))
+          .hasMessageEndingWith("etcdserver: permission denied for user \"app\" on key \"/other\"");
       assertFails(app.put("/other", ""), Reason.PERMISSION_DENIED);
       await(app.put("/app/a", "2"));
       assertThat(first.await(2)).containsExactly("/app/a=1", "/app/a=2").isEqualTo(second.await(2));
