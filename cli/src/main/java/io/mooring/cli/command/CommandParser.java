@@ -31,10 +31,11 @@ public final class CommandParser {
   private static final String END_OF_OPTIONS = "--";
 
   /**
-   * Replaces {@code --} for picocli, because {@code --} may also be an option value. No real
-   * argument can contain NUL.
+   * Replaces {@code --} for picocli, because {@code --} may also be an option value. No argument
+   * can equal this unpaired high surrogate: it is not valid text, and {@link
+   * OptionValues#encodeArgument} produces only low surrogates.
    */
-  private static final String DELIMITER = "\0";
+  private static final String DELIMITER = "\ud800";
 
   private CommandParser() {}
 

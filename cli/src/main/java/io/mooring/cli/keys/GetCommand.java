@@ -125,6 +125,7 @@ public final class GetCommand extends ClientCommand {
   TxnOperation<GetResult> inTransaction(Invocation invocation, boolean json) {
     checkOutputOptions(json);
     Get get = sorted(request(keys.range()));
+    noteIgnored(invocation, keys.isSingleKey());
     if (countOnly) {
       return new TxnOperation<>(
           get.countOnly(),

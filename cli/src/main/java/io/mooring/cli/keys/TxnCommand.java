@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -96,6 +97,7 @@ public final class TxnCommand extends ClientCommand {
         readSection("success requests (get, put, del):", requestParser, invocation);
     List<TxnOperation<?>> failure =
         readSection("failure requests (get, put, del):", requestParser, invocation);
+    rejectTrailingInput(invocation);
     Txn txn =
         Txn.when(comparisons.toArray(Compare[]::new)).then(ops(success)).otherwise(ops(failure));
     TxnResult result = cluster.client().blocking().execute(txn);
@@ -121,11 +123,40 @@ public final class TxnCommand extends ClientCommand {
         line = readLine(invocation.in());
       }
     } catch (UsageException e) {
-      throw new UsageException("txn: line " + lineNumber + ": " + e.getMessage(), INVALID_INPUT);
+      throw invalidLine(e.getMessage());
     } catch (IOException e) {
-      throw new StartupException("txn: cannot read standard input: " + e.getMessage());
+      throw unreadable(e);
     }
     return items;
+  }
+
+  /**
+   * Fails if anything but white space follows the last section, as it does if a stray empty line
+   * has moved requests into the wrong section. Interactive input has no end to wait for.
+   */
+  private void rejectTrailingInput(Invocation invocation) {
+    InputStream in = invocation.in();
+    boolean prompted = interactive || invocation.host().isStdinTerminal();
+    lineNumber++;
+    try {
+      for (int next; (!prompted || in.available() > 0) && (next = in.read()) >= 0; ) {
+        if (!TxnLine.isSpace(next) || ++inputBytes >= MAX_INPUT_MIB << 20) {
+          throw invalidLine(
+              "unexpected input after the third section; each empty line ends a section");
+        }
+        lineNumber += next == '\n' ? 1 : 0;
+      }
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
+  private UsageException invalidLine(@Nullable String reason) {
+    return new UsageException("txn: line " + lineNumber + ": " + reason, INVALID_INPUT);
+  }
+
+  private static StartupException unreadable(IOException e) {
+    return new StartupException("txn: cannot read standard input: " + e.getMessage());
   }
 
   /**
@@ -161,6 +192,10 @@ public final class TxnCommand extends ClientCommand {
       if (!REQUEST_OPTIONS.contains(option.longestName())) {
         throw UsageException.invalid(option.longestName() + " is not supported in a transaction");
       }
+    }
+    List<String> repeated = CommandParser.overriddenOptions(program);
+    if (!repeated.isEmpty()) {
+      throw UsageException.invalid(repeated.get(0) + " is given twice, with different values");
     }
     if (command instanceof GetCommand get) {
       return get.inTransaction(invocation, isJsonOutput());

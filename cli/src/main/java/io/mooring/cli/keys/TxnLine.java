@@ -44,7 +44,20 @@ final class TxnLine {
   private int position;
 
   TxnLine(byte[] bytes) {
-    line = new String(bytes, ISO_8859_1).strip();
+    int start = 0;
+    int end = bytes.length;
+    while (start < end && isSpace(bytes[start])) {
+      start++;
+    }
+    while (start < end && isSpace(bytes[end - 1])) {
+      end--;
+    }
+    line = new String(bytes, start, end - start, ISO_8859_1);
+  }
+
+  /** Unlike {@link Character#isWhitespace}, treats the bytes 0x1c to 0x1f as data. */
+  static boolean isSpace(int value) {
+    return value == ' ' || (value >= '\t' && value <= '\r');
   }
 
   boolean isBlank() {

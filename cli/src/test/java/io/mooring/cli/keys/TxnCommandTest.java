@@ -92,6 +92,14 @@ class TxnCommandTest {
         .containsAllEntriesOf(Map.of("key_base64", "Yv8=", "value", "\033[2J\néé\""));
   }
 
+  @Test
+  void controlCharactersAreOrdinaryArguments() {
+    terminal("\nput 0 \"\\x00\"\nput 1 x\037\n\n\n \n").output("txn");
+    assertThat(terminal("\nget \"\\x00\" 2\n\n\n").output("txn"))
+        .isEqualTo("SUCCESS\n\n0\n\"\\x00\"\n1\n\"x\\x1f\"\n");
+    assertThat(terminal("\ndel \"\\x00\" 2\n\n\n").output("txn")).isEqualTo("SUCCESS\n\n2\n");
+  }
+
   /** A tilde stands for a newline. */
   @ParameterizedTest
   @CsvSource(
@@ -110,6 +118,10 @@ class TxnCommandTest {
           ~put bad "secret~~~             | closing quote is missing
           ~put bad "secret\\q"~~~         | invalid escape
           ~put bad "\\ud800"~~~           | invalid escape
+          ~~put bad 1~~~put bad secret~~  | line 6: unexpected input after the third section
+          ~put bad 1~~~secret             | line 5: unexpected input after the third section
+          ~put bad 1 "\\x00"~~~           | unexpected argument
+          ~get a --rev 1 --rev 2~~~       | --rev is given twice
           ~put bad~~~                     | put requires VALUE
           ~put bad a secret~~~            | unexpected argument
           ~put bad 1 --ttl 5~~~           | --ttl is not supported in a transaction
