@@ -131,10 +131,7 @@ class LauncherTest {
   }
 
   @Test
-  void aCommandUnderALockKeepsTheCallersUmask() throws Exception {
-    String callers = output(new ProcessBuilder("sh", "-c", "umask").start()).strip();
-    run("off", "lock", "a", "true");
-    assertThat(home.resolve("umask")).hasContent(callers);
+  void aMemberNamedLockStartsWithAPrivateUmask() throws Exception {
     run("off", "--name", "lock");
     assertThat(home.resolve("umask")).content().endsWith("077\n");
   }

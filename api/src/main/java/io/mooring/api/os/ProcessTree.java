@@ -1,43 +1,88 @@
 package io.mooring.api.os;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A process and its descendants. Sending a signal also records the current descendants, so that
- * they are still found after their parent has exited. A process that was orphaned earlier, such as
- * a daemon, is not found. Not thread-safe; all methods may block briefly.
+ * A process and its descendants. A descendant whose parent has exited is still found if it was
+ * {@linkplain #track tracked} before that or, on Linux, if it has inherited a marker in its
+ * environment. Not thread-safe; all methods may block briefly.
  */
 public final class ProcessTree {
 
   /** Bounds the search if a process that this user cannot suspend keeps forking. */
   private static final int MAX_SUSPEND_ROUNDS = 4;
 
-  /** Parents come before their children. */
   private final Set<ProcessHandle> tracked = new LinkedHashSet<>();
 
-  /** Tracks a process and whatever it starts. */
-  public ProcessTree(ProcessHandle root) {
-    tracked.add(root);
+  private final @Nullable ProcessHandle root;
+  private final @Nullable String marker;
+
+  /**
+   * Tracks a process and whatever it starts.
+   *
+   * @param root null if the process has already exited
+   * @param marker an entry such as {@code NAME=value} that only this tree's environments contain
+   */
+  public ProcessTree(@Nullable ProcessHandle root, @Nullable String marker) {
+    this.root = root;
+    this.marker = marker;
+    if (root != null) {
+      tracked.add(root);
+    }
   }
 
-  /** Returns whether the root, or a descendant that has been signaled, is still running. */
-  public boolean isRunning() {
-    return tracked.stream().anyMatch(ProcessTree::isRunning);
+  /** Returns the processes that are running. */
+  public List<ProcessHandle> running() {
+    // A process that forks and exits during one search leaves a child that only the next one finds.
+    List<ProcessHandle> processes = refresh();
+    return processes.isEmpty() ? refresh() : processes;
+  }
+
+  /** Records the current descendants, so that they are found after their parents have exited. */
+  public void track() {
+    Set<ProcessHandle> found = new LinkedHashSet<>();
+    for (ProcessHandle process : tracked) {
+      if (process.isAlive() && found.add(process)) {
+        process.descendants().forEach(found::add);
+      }
+    }
+    tracked.clear();
+    tracked.addAll(found);
   }
 
   /**
-   * Treats a zombie as exited, because an orphan stays a zombie in a container whose first process
-   * does not reap children.
+   * Returns whether a process is running. Treats a zombie as exited, because an orphan stays a
+   * zombie in a container whose first process does not reap children.
    */
-  private static boolean isRunning(ProcessHandle process) {
+  public static boolean isRunning(ProcessHandle process) {
     return process.isAlive()
         && ProcFs.lines(process.pid() + "/status").stream()
             .noneMatch(line -> line.startsWith("State:\tZ"));
+  }
+
+  /** Returns the environment that a process started with, or an empty list if it is unreadable. */
+  public static List<String> environment(ProcessHandle process) {
+    try {
+      byte[] entries = Files.readAllBytes(ProcFs.path(process.pid() + "/environ"));
+      return List.of(new String(entries, StandardCharsets.UTF_8).split("\0", -1));
+    } catch (IOException e) {
+      return List.of();
+    }
+  }
+
+  /** Sends a signal, such as {@code USR1}, to the root process only. */
+  public void signalRoot(String name) {
+    if (root != null && root.isAlive()) {
+      send(name, List.of(root));
+    }
   }
 
   /**
@@ -65,23 +110,22 @@ public final class ProcessTree {
   }
 
   private List<ProcessHandle> refresh() {
-    Set<ProcessHandle> found = new LinkedHashSet<>();
-    for (ProcessHandle process : tracked) {
-      if (process.isAlive() && found.add(process)) {
-        process.descendants().forEach(found::add);
-      }
+    if (marker != null && ProcFs.AVAILABLE) {
+      ProcessHandle.allProcesses()
+          .filter(process -> environment(process).contains(marker))
+          .forEach(tracked::add);
     }
-    tracked.clear();
-    tracked.addAll(found);
-    return List.copyOf(found);
+    track();
+    return tracked.stream().filter(ProcessTree::isRunning).toList();
   }
 
   /**
    * Sends a signal through the shell, because Java can only send SIGTERM and SIGKILL. Returns false
    * if there is no shell.
    */
-  private static boolean send(String name, List<ProcessHandle> processes) {
-    List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", "kill -s \"$@\"", "sh", name));
+  public static boolean send(String name, List<ProcessHandle> processes) {
+    List<String> command =
+        new ArrayList<>(List.of("/bin/sh", "-c", "kill \"$@\"", "sh", "-" + name));
     processes.forEach(process -> command.add(Long.toString(process.pid())));
     try {
       new ProcessBuilder(command)

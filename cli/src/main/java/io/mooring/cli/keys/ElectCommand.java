@@ -25,13 +25,9 @@ import picocli.CommandLine.Parameters;
       "Campaign in a leader election, or observe one.",
       "",
       "With PROPOSAL, waits until it is elected, prints its key and the proposal, and leads until"
-          + " interrupted. Exits with 1 if it loses the leadership. A leader that crashes is"
-          + " replaced after 60 seconds."
+          + " interrupted. Exits with 1 if it loses the leadership."
     })
 public final class ElectCommand extends HoldCommand {
-
-  /** The session TTL, which matches etcdctl's. */
-  private static final Duration TTL = Duration.ofSeconds(60);
 
   @Parameters(
       index = "0",
@@ -52,6 +48,13 @@ public final class ElectCommand extends HoldCommand {
       description = "Print the key and proposal of each leader instead of campaigning")
   private boolean listen;
 
+  @Option(
+      names = "--ttl",
+      order = 2,
+      paramLabel = "DURATION",
+      description = "How long it takes to replace a leader that has crashed (default: 60s)")
+  private @Nullable String ttl;
+
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     if (listen == (proposal != null)) {
@@ -61,11 +64,15 @@ public final class ElectCommand extends HoldCommand {
     }
     Election election = cluster.client().election(checkName(name));
     invocation.host().onTerminationSignal(interrupted::complete);
+    Duration sessionTtl = OptionValues.duration("ttl", ttl == null ? "60s" : ttl);
     if (proposal == null) {
+      if (ttl != null) {
+        invocation.noteIgnored("--ttl", "--listen does not campaign");
+      }
       return observe(cluster, election, invocation.out());
     }
     String value = OptionValues.bytes("PROPOSAL", proposal).toString();
-    Session session = await(cluster, cluster.client().openSession(TTL));
+    Session session = await(cluster, cluster.client().openSession(sessionTtl));
     Hold hold = await(cluster, election.withSession(session).campaign(value));
     return holdUntilInterrupted(cluster, hold, "elect: the leadership was lost", invocation);
   }

@@ -32,9 +32,13 @@ abstract class HoldCommand extends ClientCommand {
   final <T> T await(RemoteCluster cluster, CompletableFuture<T> future) {
     cluster.await(CompletableFuture.anyOf(future, interrupted));
     if (interrupted.isDone()) {
-      throw new StartupException("interrupted by SIG" + interrupted.join() + " while waiting");
+      throw interruptedBy(interrupted.join());
     }
     return cluster.await(future);
+  }
+
+  static StartupException interruptedBy(String signal) {
+    return new StartupException("interrupted by SIG" + signal + " while waiting");
   }
 
   /** Reads the holder's key, and fails if it no longer exists. */

@@ -84,17 +84,6 @@ class LockCommandTest {
     await().until(() -> process.info().command().isEmpty());
   }
 
-  @Test
-  void theCommandGetsTheLocaleThatTheLauncherReplaced() throws IOException {
-    System.setProperty("mooring.callerLocale", "LC_ALL=POSIX");
-    try {
-      assertThat(runLocked("--", "echo \"$LC_ALL\" >locale").join()).isZero();
-    } finally {
-      System.clearProperty("mooring.callerLocale");
-    }
-    assertThat(awaitFile("locale")).isEqualTo("POSIX");
-  }
-
   private List<KeyValue> queue() {
     return client
         .blocking()
@@ -128,6 +117,21 @@ class LockCommandTest {
       assertThat(queue()).extracting(KeyValue::createRevision).containsExactly(first.token());
     }
     assertThat(files).isEmptyDirectory();
+  }
+
+  @Test
+  void givingUpOnAHeldLockLeavesNoKeyOrLease() {
+    try (Hold first = client.blocking().acquire(client.lock("/l"))) {
+      String leases = terminal().output("lease list");
+      assertThat(runLocked("--no-wait --", "touch ran").join()).isEqualTo(75);
+      assertThat(runLocked("--wait 100ms --", "touch ran").join()).isEqualTo(75);
+      assertThat(queue()).extracting(KeyValue::createRevision).containsExactly(first.token());
+      assertThat(terminal().output("lease list")).hasLineCount((int) leases.lines().count());
+      assertThat(files).isEmptyDirectory();
+    }
+    assertThat(runLocked("--no-wait --", "exit 7").join()).isEqualTo(7);
+    assertThatThrownBy(() -> terminal.run("lock /l --no-wait --wait 1"))
+        .hasMessageContaining("mutually exclusive");
   }
 
   @Test
@@ -183,9 +187,11 @@ class LockCommandTest {
     var firstExit = background(terminal, "elect /l one");
     await()
         .until(() -> terminal.out().endsWith("\none\n") && observer.out().equals(terminal.out()));
-    var secondExit = background(second, "elect /l", "two\033");
+    var secondExit = background(second, "elect --ttl 77 /l", "two\033");
     await().until(() -> queue().size() == 2);
     assertThat(second.out()).isEmpty();
+    assertThat(terminal().output("lease timetolive " + Long.toHexString(queue().get(1).lease())))
+        .containsPattern("\\b77s?\\b|1m ?17s");
 
     terminal.signal("INT");
     assertThat(firstExit.join()).isZero();

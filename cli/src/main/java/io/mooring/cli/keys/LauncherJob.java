@@ -1,0 +1,293 @@
+package io.mooring.cli.keys;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.api.os.FileOps;
+import io.mooring.api.os.ProcessTree;
+import io.mooring.base.StartupException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Has the launcher's shell run the command. This is the JVM's side of {@code lock.sh}, which
+ * describes the processes involved. They communicate through files in a private directory, because
+ * a shell cannot create a FIFO without other programs.
+ */
+final class LauncherJob implements LockedJob {
+
+  /** The variable in which the launcher names the directory. */
+  static final String DIRECTORY_VARIABLE = "MOORING_LOCK_DIRECTORY";
+
+  private static final long POLL_INTERVAL_MS = 25;
+
+  /** The number of polls between attempts to wake the launcher. */
+  private static final int WAKE_POLLS = 20;
+
+  /** How far apart the launcher and the witness may report a signal that was sent to both. */
+  private static final long BROADCAST_WINDOW_MS = 250;
+
+  private final Path directory;
+  private final InputStream events;
+  private final SignalListener listener;
+  private final int trailingWords;
+  private final ProcessHandle launcher = ProcessHandle.current().parent().orElseThrow();
+  private final ScheduledExecutorService poller = Executors.newSingleThreadScheduledExecutor();
+  private final CompletableFuture<Started> started = new CompletableFuture<>();
+  private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
+
+  // The remaining fields are guarded by this.
+  private final Map<String, Long> pids = new HashMap<>();
+  private final Map<String, Long> lastBroadcastNs = new HashMap<>();
+  private String incompleteLine = "";
+  private String key = "";
+  private long startPolls;
+  private boolean launcherExited;
+  private boolean closed;
+
+  private LauncherJob(Path directory, int trailingWords, SignalListener listener)
+      throws IOException {
+    this.directory = directory;
+    this.trailingWords = trailingWords;
+    this.listener = listener;
+    events = Files.newInputStream(directory.resolve("events"));
+  }
+
+  /**
+   * Starts to listen for signals.
+   *
+   * @param trailingWords how many of the launcher's last arguments make up the command, or 0 if
+   *     there are options among its words
+   */
+  static LauncherJob open(Path directory, int trailingWords, SignalListener listener) {
+    try {
+      LauncherJob job = new LauncherJob(directory, trailingWords, listener);
+      Files.createFile(directory.resolve("listening"));
+      var unused =
+          job.poller.scheduleWithFixedDelay(job::poll, 0, POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
+      return job;
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  /**
+   * The launcher's helper. Without arguments, creates the directory and prints {@code lock.sh}.
+   * Given the directory of a holder that has died, kills its command.
+   */
+  public static void main(String[] args) throws IOException {
+    if (args.length == 0) {
+      try (InputStream script = LauncherJob.class.getResourceAsStream("lock.sh")) {
+        System.out.write(("_lock_directory=" + quote(createDirectory()) + "\n").getBytes(UTF_8));
+        Objects.requireNonNull(script).transferTo(System.out);
+        System.out.flush();
+      }
+    } else {
+      try (LauncherJob job = new LauncherJob(Path.of(args[0]), 0, (name, forward) -> {})) {
+        job.key = Files.readString(job.directory.resolve("key"));
+        job.abort();
+      }
+    }
+  }
+
+  /** Falls back to other file systems, so that a job can run when one is full or read-only. */
+  private static String createDirectory() {
+    for (String parent : List.of(System.getenv().getOrDefault("TMPDIR", ""), "/tmp", "/dev/shm")) {
+      try {
+        if (parent.startsWith("/")) {
+          Path directory = Files.createTempDirectory(Path.of(parent), "mooring-lock-");
+          try {
+            // The first byte allocates a block, so that events fit even if the disk fills up.
+            Files.writeString(directory.resolve("events"), "\n");
+            return directory.toString();
+          } catch (IOException e) {
+            FileOps.deleteTree(directory);
+          }
+        }
+      } catch (IOException | InvalidPathException e) {
+        // Try the next one.
+      }
+    }
+    System.err.println("mooring: lock: cannot write to /tmp; set TMPDIR to a writable directory");
+    System.exit(1);
+    return "";
+  }
+
+  @Override
+  public synchronized CompletableFuture<Started> start(
+      List<String> command, Map<String, String> variables) {
+    List<String> script = new ArrayList<>();
+    variables.forEach((name, value) -> script.add("export " + name + "=" + quote(value)));
+    // The shell's own arguments are exact, whereas the JVM has decoded its copy.
+    script.add(
+        trailingWords > 0
+            ? "shift $(($# - " + trailingWords + "))"
+            : "set -- " + String.join(" ", command.stream().map(LauncherJob::quote).toList()));
+    if (!command.get(0).contains("=")) { // env would take it for an assignment
+      restoreDroppedVariables(script);
+    }
+    key = Objects.requireNonNull(variables.get(KEY_VARIABLE));
+    try {
+      Files.writeString(directory.resolve("key"), key);
+      Files.move(Files.write(directory.resolve("start.new"), script), directory.resolve("start"));
+    } catch (IOException e) {
+      throw failure(e);
+    }
+    return started;
+  }
+
+  /**
+   * Has env restore variables such as {@code spring.profiles.active}, which dash and BusyBox drop.
+   * With {@code -S}, their values don't appear in its command line, which other users can read.
+   */
+  private void restoreDroppedVariables(List<String> script) {
+    List<String> exports = new ArrayList<>();
+    String unset = "";
+    String assign = "";
+    for (String entry : ProcessTree.environment(launcher)) {
+      if (entry.indexOf('=') > 0 && !entry.matches("(?s)[A-Za-z_]\\w*=.*")) {
+        String carrier = "_lock_variable" + exports.size();
+        exports.add(carrier + "=" + quote(entry));
+        unset += "-u " + carrier + " ";
+        assign += " ${" + carrier + "}";
+      }
+    }
+    if (!exports.isEmpty()) {
+      script.add("if /usr/bin/env -S '/bin/sh -c :'; then");
+      script.add("export " + String.join(" ", exports));
+      script.add("set -- /usr/bin/env -S '" + unset + "--" + assign + "' \"$@\"");
+      script.add("fi");
+    }
+  }
+
+  private synchronized void poll() {
+    if (closed) {
+      return;
+    }
+    // Checked first, because the runner reports the exit status just before it exits.
+    boolean runnerExited = pids.containsKey("runner") && process("runner").isEmpty();
+    readEvents();
+    if (runnerExited && !exitCode.isDone()) {
+      StartupException lost = new StartupException("lock: the command's parent shell was killed");
+      started.completeExceptionally(lost);
+      exitCode.completeExceptionally(lost);
+    }
+    if (!launcherExited && !ProcessTree.isRunning(launcher)) {
+      launcherExited = true;
+      report("KILL", false);
+    }
+    if (!key.isEmpty() && !started.isDone() && pids.isEmpty() && startPolls++ % WAKE_POLLS == 0) {
+      // Repeated, because a shell misses a signal that arrives just before it starts to wait.
+      ProcessTree.send("URG", List.of(launcher));
+    }
+  }
+
+  private void readEvents() {
+    try {
+      String[] lines = (incompleteLine + new String(events.readAllBytes(), UTF_8)).split("\n", -1);
+      incompleteLine = lines[lines.length - 1];
+      for (int i = 0; i < lines.length - 1; i++) {
+        String[] words = lines[i].split(" ", 2);
+        if (words.length == 2 && !words[1].isEmpty()) {
+          onEvent(words[0], words[1]);
+        }
+      }
+    } catch (IOException e) {
+      started.completeExceptionally(failure(e));
+      exitCode.completeExceptionally(failure(e));
+    }
+  }
+
+  private void onEvent(String type, String value) {
+    switch (type) {
+      case "signal" -> onLauncherSignal(value);
+      case "broadcast" -> {
+        lastBroadcastNs.put(value, System.nanoTime());
+        report(value, false);
+      }
+      case "exit" -> exitCode.complete(Integer.parseInt(value));
+      default -> {
+        pids.put(type, Long.parseLong(value));
+        if (type.equals("command") && !started.isDone()) {
+          started.complete(new Started(commandProcesses(), exitCode));
+        }
+      }
+    }
+  }
+
+  private void onLauncherSignal(String name) {
+    report(name, false);
+    long sinceNs = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(BROADCAST_WINDOW_MS);
+    var unused =
+        poller.schedule(
+            () -> forwardUnlessBroadcast(name, sinceNs),
+            BROADCAST_WINDOW_MS,
+            TimeUnit.MILLISECONDS);
+  }
+
+  private synchronized void forwardUnlessBroadcast(String name, long sinceNs) {
+    poll();
+    Long broadcastNs = lastBroadcastNs.get(name);
+    if (broadcastNs == null || broadcastNs - sinceNs < 0) {
+      report(name, true);
+    }
+  }
+
+  /** Reports a signal. One that precedes the command, which has missed it, cancels the start. */
+  private void report(String name, boolean forward) {
+    started.completeExceptionally(HoldCommand.interruptedBy(name));
+    listener.onSignal(name, forward);
+  }
+
+  private Optional<ProcessHandle> process(String role) {
+    return Optional.ofNullable(pids.get(role))
+        .flatMap(ProcessHandle::of)
+        .filter(ProcessTree::isRunning);
+  }
+
+  private ProcessTree commandProcesses() {
+    return new ProcessTree(process("command").orElse(null), KEY_VARIABLE + "=" + key);
+  }
+
+  @Override
+  public synchronized void abort() {
+    var unused = directory.resolve("start").toFile().delete();
+    readEvents();
+    if (pids.containsKey("command")) {
+      commandProcesses().kill();
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    try (events) {
+      process("witness").ifPresent(witness -> new ProcessTree(witness, null).kill());
+      FileOps.deleteTree(directory);
+    } catch (IOException e) {
+      // The launcher removes what is left.
+    } finally {
+      poller.shutdownNow();
+    }
+  }
+
+  private static String quote(String word) {
+    return "'" + word.replace("'", "'\\''") + "'";
+  }
+
+  private static StartupException failure(IOException e) {
+    return new StartupException("lock: cannot use the temporary directory: " + e);
+  }
+}

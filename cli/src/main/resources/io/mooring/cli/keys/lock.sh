@@ -1,0 +1,140 @@
+# shellcheck shell=sh disable=SC2154,SC2317 # LauncherJob sets _lock_directory; eval calls functions
+# Runs `mooring lock` in the launcher's shell, which still has the caller's environment, descriptors
+# and signal dispositions. A JVM cannot pass these on to a command. There are four processes:
+#
+#   this shell    reports the signals that it receives, and exits with the holder's status
+#   the holder    the JVM, which ignores signals, holds the lock and supervises the command
+#   the runner    runs the command, and reports its process ID and exit status
+#   the witness   reports signals that were sent to the whole process group or cgroup, which the
+#                 holder must not forward because the command has already received them
+#
+# Reports are lines in the file "events", which LauncherJob reads. Variables have a prefix so that
+# they don't overwrite the caller's. The container image has no programs other than the shell.
+
+_lock_events=$_lock_directory/events
+_lock_start=$_lock_directory/start
+_lock_signals='HUP INT QUIT TERM USR1 USR2 ALRM PIPE ABRT TRAP SYS IO PROF VTALRM XCPU XFSZ'
+if [ -d /proc/self ]; then
+  # SIGPWR, and the real-time signals that no C library reserves.
+  _lock_signals="$_lock_signals 30" _lock_signal=34
+  while [ $((_lock_signal += 1)) -le 64 ]; do _lock_signals="$_lock_signals $_lock_signal"; done
+fi
+
+# Waits for signals while the holder lives. Its command line must not match `pkill -f mooring`.
+# shellcheck disable=SC2016 # another shell expands it
+_lock_witness='
+  for signal in $SIGNALS; do trap "echo broadcast $signal >>\"\$EVENTS\"" "$signal"; done
+  echo "witness $$" >>"$EVENTS"
+  kill -KILL "$PPID"
+  command -v sleep || sleep() { true | read -r _ <>/proc/self/fd/0; }
+  while kill -0 "$HOLDER"; do sleep 1 & wait; done'
+
+# Prints the process ID of the calling subshell, for which $$ is not updated.
+# shellcheck disable=SC2016
+_lock_pid() { exec /bin/sh -c 'echo "$PPID"'; }
+
+# Starts the witness and the runner. A job started with & would ignore SIGINT and SIGQUIT, which dash
+# and BusyBox cannot undo. Each therefore starts in the foreground, and kills the subshell that waits
+# for it. The shells' messages about killed processes are discarded.
+_lock_run() {
+  (
+    SIGNALS=$_lock_signals EVENTS=$_lock_events HOLDER=$_lock_holder /bin/sh -c "$_lock_witness" \
+      </dev/null >/dev/null
+    :
+  )
+  (
+    _lock_waiter=$(_lock_pid)
+    (
+      # shellcheck disable=SC2086 # a list
+      trap : $_lock_signals
+      echo "runner $(_lock_pid)" >>"$_lock_events"
+      kill -KILL "$_lock_waiter"
+      (
+        # A holder that gives up deletes the start file and then reads the events, so either it
+        # finds this process or the command does not run.
+        echo "command $(_lock_pid)" >>"$_lock_events" && [ -f "$_lock_start" ] || exit
+        # shellcheck disable=SC1090
+        . "$_lock_start"
+        eval "exec 2>&$_lock_stderr $_lock_stderr>&-"
+        exec "$@"
+      )
+      echo "exit $?" >>"$_lock_events"
+    )
+    :
+  )
+}
+
+_lock_remove_directory() { [ ! -d "$_lock_directory" ] || rm -rf "$_lock_directory" 2>/dev/null; }
+
+_lock_on_signal() {
+  _lock_woken=yes
+  if [ -f "$_lock_directory/listening" ] || [ -n "$_lock_started" ]; then
+    [ ! -f "$_lock_events" ] || echo "signal $1" >>"$_lock_events"
+  else
+    # The holder is starting or prompting for a password, and has not contacted the cluster.
+    kill -KILL "${!:-}" 2>/dev/null
+    _lock_remove_directory
+    trap - "$1"
+    kill "-$1" $$
+    exit 1
+  fi
+}
+
+# Finds a descriptor that the caller does not use, to save standard error in.
+true 9>&2 || exec 2>/dev/null
+for _lock_stderr in 9 8 7 6 5 4 3 none; do
+  if [ $_lock_stderr = none ]; then
+    echo 'mooring: lock: file descriptors 3 to 9 are all in use; close one of them' >&2
+    _lock_remove_directory
+    exit 1
+  fi
+  (eval ": 2>&$_lock_stderr") 2>/dev/null || break
+done
+
+_lock_started=''
+for _lock_signal in $_lock_signals; do
+  # shellcheck disable=SC2064 # expanded now, on purpose
+  trap "_lock_on_signal $_lock_signal" "$_lock_signal"
+done
+# The holder sends SIGURG once it has the lock.
+trap '_lock_woken=yes' URG
+
+# Without -Xrs, SIGQUIT prints a thread dump. The JVM uses SIGUSR2 unless it is given another signal.
+_lock_hold() {
+  # shellcheck disable=SC2086 # a list
+  trap '' $_lock_signals TSTP TTIN TTOU
+  export MOORING_LOCK_STAGE=holder MOORING_LOCK_DIRECTORY="$_lock_directory" _JAVA_SR_SIGNUM=16
+  export MOORING_JAVA_OPTS="-Xrs -XX:+DisableAttachMechanism ${MOORING_JAVA_OPTS:-}"
+  exec /bin/sh "$0" "$@"
+}
+if (: 9<&0) 2>/dev/null; then
+  # A background job's input is /dev/null, but the holder may have to prompt for a password.
+  eval "{ _lock_hold \"\$@\" <&$_lock_stderr & } $_lock_stderr<&0"
+else
+  _lock_hold "$@" &
+fi
+_lock_holder=$!
+
+while :; do
+  _lock_woken=''
+  wait "$_lock_holder" 2>/dev/null
+  _lock_status=$?
+  if [ -z "$_lock_woken" ] || [ $_lock_status -le 128 ]; then break; fi
+  if [ -z "$_lock_started" ] && [ -f "$_lock_start" ]; then
+    _lock_started=yes
+    eval "_lock_run \"\$@\" $_lock_stderr>&2 2>/dev/null"
+  fi
+done
+
+if [ -n "$_lock_started" ] && [ -f "$_lock_start" ]; then
+  # The holder was killed or has crashed, and its lease will soon expire.
+  (
+    # shellcheck disable=SC2086 # a list
+    trap '' $_lock_signals TSTP
+    MOORING_LOCK_STAGE=helper exec /bin/sh "$0" "$_lock_directory"
+  )
+  echo 'mooring: lock: the command was stopped because the JVM that held the lock has died' >&2
+  _lock_status=1
+fi
+_lock_remove_directory
+exit "$_lock_status"
