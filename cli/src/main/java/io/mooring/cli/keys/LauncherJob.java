@@ -31,10 +31,10 @@ final class LauncherJob implements LockedJob {
   /** The variable in which the launcher names the directory. */
   static final String DIRECTORY_VARIABLE = "MOORING_LOCK_DIRECTORY";
 
-  private static final long POLL_INTERVAL_MS = 25;
+  private static final long POLL_INTERVAL_MS = 50;
 
   /** The number of polls between attempts to wake the launcher. */
-  private static final int WAKE_POLLS = 20;
+  private static final int WAKE_POLLS = 10;
 
   /** How far apart the launcher and the witness may report a signal that was sent to both. */
   private static final long BROADCAST_WINDOW_MS = 250;
@@ -49,7 +49,7 @@ final class LauncherJob implements LockedJob {
   private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
 
   // The remaining fields are guarded by this.
-  private final Map<String, Long> pids = new HashMap<>();
+  private final Map<String, Optional<ProcessHandle>> processes = new HashMap<>();
   private final Map<String, Long> lastBroadcastNs = new HashMap<>();
   private String incompleteLine = "";
   private String key = "";
@@ -177,7 +177,7 @@ final class LauncherJob implements LockedJob {
       return;
     }
     // Checked first, because the runner reports the exit status just before it exits.
-    boolean runnerExited = pids.containsKey("runner") && process("runner").isEmpty();
+    boolean runnerExited = processes.containsKey("runner") && process("runner").isEmpty();
     readEvents();
     if (runnerExited && !exitCode.isDone()) {
       StartupException lost = new StartupException("lock: the command's parent shell was killed");
@@ -188,7 +188,10 @@ final class LauncherJob implements LockedJob {
       launcherExited = true;
       report("KILL", false);
     }
-    if (!key.isEmpty() && !started.isDone() && pids.isEmpty() && startPolls++ % WAKE_POLLS == 0) {
+    if (!key.isEmpty()
+        && !started.isDone()
+        && processes.isEmpty()
+        && startPolls++ % WAKE_POLLS == 0) {
       // Repeated, because a shell misses a signal that arrives just before it starts to wait.
       ProcessTree.send("URG", List.of(launcher));
     }
@@ -219,7 +222,8 @@ final class LauncherJob implements LockedJob {
       }
       case "exit" -> exitCode.complete(Integer.parseInt(value));
       default -> {
-        pids.put(type, Long.parseLong(value));
+        // Unlike a process ID, a handle never refers to a later process.
+        processes.put(type, ProcessHandle.of(Long.parseLong(value)));
         if (type.equals("command") && !started.isDone()) {
           started.complete(new Started(commandProcesses(), exitCode));
         }
@@ -252,20 +256,19 @@ final class LauncherJob implements LockedJob {
   }
 
   private Optional<ProcessHandle> process(String role) {
-    return Optional.ofNullable(pids.get(role))
-        .flatMap(ProcessHandle::of)
-        .filter(ProcessTree::isRunning);
+    return processes.getOrDefault(role, Optional.empty()).filter(ProcessTree::isRunning);
   }
 
   private ProcessTree commandProcesses() {
-    return new ProcessTree(process("command").orElse(null), KEY_VARIABLE + "=" + key);
+    ProcessHandle root = exitCode.isDone() ? null : process("command").orElse(null);
+    return new ProcessTree(root, KEY_VARIABLE + "=" + key);
   }
 
   @Override
   public synchronized void abort() {
     var unused = directory.resolve("start").toFile().delete();
     readEvents();
-    if (pids.containsKey("command")) {
+    if (processes.containsKey("command")) {
       commandProcesses().kill();
     }
   }
