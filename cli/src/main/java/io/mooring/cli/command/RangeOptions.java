@@ -93,7 +93,8 @@ public final class RangeOptions {
       }
       Bytes first = OptionValues.bytes("KEY", key);
       try {
-        if (fromKey || isEmptyPrefix(key)) {
+        // In etcd's API, a range that ends with a single zero byte has no upper bound.
+        if (fromKey || isEmptyPrefix(key) || "\0".equals(end)) {
           return KeyRange.from(first);
         }
         if (end != null && !end.isEmpty()) {

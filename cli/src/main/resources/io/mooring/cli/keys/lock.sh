@@ -73,6 +73,7 @@ _lock_on_signal() {
   else
     # The holder is starting or prompting for a password, and has not contacted the cluster.
     kill -KILL "${!:-}" 2>/dev/null
+    if [ "$1" = INT ] && [ -t 0 ]; then (trap '' TTOU && stty echo) 2>/dev/null; fi
     _lock_remove_directory
     trap - "$1"
     kill "-$1" $$

@@ -98,6 +98,8 @@ class TxnCommandTest {
     assertThat(terminal("\nget \"\\x00\" 2\n\n\n").output("txn"))
         .isEqualTo("SUCCESS\n\n0\n\"\\x00\"\n1\n\"x\\x1f\"\n");
     assertThat(terminal("\ndel \"\\x00\" 2\n\n\n").output("txn")).isEqualTo("SUCCESS\n\n2\n");
+    terminal("\nput y 1\nput z 1\n\n\n").output("txn");
+    assertThat(terminal("\ndel y \"\\x00\"\n\n\n").output("txn")).isEqualTo("SUCCESS\n\n2\n");
   }
 
   /** A tilde stands for a newline. */
