@@ -10,6 +10,7 @@ import io.mooring.cli.command.GlobalOptions;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
+import io.mooring.cli.keys.LauncherJob;
 import io.mooring.cli.plugin.Plugins;
 import io.mooring.cli.process.CommandProcess;
 import io.mooring.cli.process.JdkSettings;
@@ -61,6 +62,10 @@ public final class Main {
   /** Returns an exit code, or {@link Command#RUNNING}. */
   private static int run(boolean startsMember, String[] args) {
     try {
+      if (Boolean.getBoolean("mooring.lockHelper")) {
+        LauncherJob.runHelper(List.of(args), OUT);
+        return 0;
+      }
       return startsMember ? runMember(args) : runCommand(args);
     } catch (UsageException e) {
       return fail(e, e.exitCode());

@@ -7,6 +7,7 @@ import io.mooring.api.os.ProcessTree;
 import io.mooring.base.StartupException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  * describes the processes involved. They communicate through files in a private directory, because
  * a shell cannot create a FIFO without other programs.
  */
-final class LauncherJob implements LockedJob {
+public final class LauncherJob implements LockedJob {
 
   /** The variable in which the launcher names the directory. */
   static final String DIRECTORY_VARIABLE = "MOORING_LOCK_DIRECTORY";
@@ -84,21 +85,24 @@ final class LauncherJob implements LockedJob {
   }
 
   /**
-   * The launcher's helper. Without arguments, creates the directory and prints {@code lock.sh}.
-   * Given the directory of a holder that has died, kills its command.
+   * Serves the launcher in a JVM of its own. Without arguments, creates the directory and prints
+   * {@code lock.sh}. Given the directory of a holder that has died, kills its command.
    */
-  public static void main(String[] args) throws IOException {
-    if (args.length == 0) {
-      try (InputStream script = LauncherJob.class.getResourceAsStream("lock.sh")) {
-        System.out.write(("_lock_directory=" + quote(createDirectory()) + "\n").getBytes(UTF_8));
-        Objects.requireNonNull(script).transferTo(System.out);
-        System.out.flush();
+  public static void runHelper(List<String> args, PrintStream out) {
+    try {
+      if (args.isEmpty()) {
+        try (InputStream script = LauncherJob.class.getResourceAsStream("lock.sh")) {
+          out.println("_lock_directory=" + quote(createDirectory()));
+          Objects.requireNonNull(script).transferTo(out);
+        }
+      } else {
+        try (LauncherJob job = new LauncherJob(Path.of(args.get(0)), 0, (name, forward) -> {})) {
+          job.key = Files.readString(job.directory.resolve("key"));
+          job.abort();
+        }
       }
-    } else {
-      try (LauncherJob job = new LauncherJob(Path.of(args[0]), 0, (name, forward) -> {})) {
-        job.key = Files.readString(job.directory.resolve("key"));
-        job.abort();
-      }
+    } catch (IOException e) {
+      throw failure(e);
     }
   }
 
@@ -120,9 +124,7 @@ final class LauncherJob implements LockedJob {
         // Try the next one.
       }
     }
-    System.err.println("mooring: lock: cannot write to /tmp; set TMPDIR to a writable directory");
-    System.exit(1);
-    return "";
+    throw new StartupException("lock: cannot write to /tmp; set TMPDIR to a writable directory");
   }
 
   @Override
@@ -282,7 +284,7 @@ final class LauncherJob implements LockedJob {
     } catch (IOException e) {
       // The launcher removes what is left.
     } finally {
-      poller.shutdownNow();
+      poller.shutdown();
     }
   }
 

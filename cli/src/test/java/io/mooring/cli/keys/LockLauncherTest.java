@@ -139,7 +139,7 @@ class LockLauncherTest {
     Files.writeString(
         files.resolve("job"),
         """
-        tr '\\0' '\\n' </proc/$$/environ | grep -av -e ^_= -e ^SHLVL= -e ^OLDPWD= -e _LOCK_[TKR] | sort
+        tr '\\0' '\\n' </proc/$$/environ | grep -Eav '^(_|SHLVL|OLDPWD)=|_LOCK_[TKR]' | sort
         grep ^SigIgn /proc/$$/status
         umask; pwd; cat; ls /proc/self/fd
         printf %s "$1" | od -c >&9
