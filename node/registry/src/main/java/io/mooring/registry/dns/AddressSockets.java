@@ -2,11 +2,13 @@ package io.mooring.registry.dns;
 
 import static java.net.StandardSocketOptions.SO_REUSEADDR;
 
+import io.mooring.api.util.Threads;
 import io.mooring.base.Limits;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.nio.NioDatagramChannel;
 import java.io.IOException;
 import java.net.Inet6Address;
@@ -20,6 +22,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -34,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * The wildcard socket still serves every address that has no socket: one that is new, cannot be
  * bound, or is local only through a route.
  *
- * <p>Runs on the wildcard socket's event loop, and its sockets close with that loop.
+ * <p>Listing thousands of addresses takes seconds, so a separate thread does that. Everything else
+ * runs on the wildcard socket's event loop, and the sockets close with that loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // the next scan retries whatever failed
 final class AddressSockets {
@@ -43,7 +47,7 @@ final class AddressSockets {
 
   private static final long SCAN_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Listing thousands of interfaces is slow, so scans get at most 1/100 of the loop's time. */
+  /** Listing thousands of interfaces is slow, so scans use at most 1/100 of a core. */
   private static final int PAUSE_FACTOR = 100;
 
   /** Lists the addresses to bind, the most important first. */
@@ -64,6 +68,7 @@ final class AddressSockets {
   private final Supplier<Bootstrap> bootstraps;
   private final Addresses addresses;
   private final Map<ScopedAddress, Channel> sockets = new HashMap<>();
+  private final ChannelPromise firstScan;
   private boolean warned;
 
   /**
@@ -77,6 +82,7 @@ final class AddressSockets {
     this.wildcard = wildcard;
     this.bootstraps = bootstraps;
     this.addresses = addresses;
+    this.firstScan = wildcard.newPromise();
   }
 
   /**
@@ -101,23 +107,40 @@ final class AddressSockets {
     return others.size() == interfaceAddresses.size() - 1 ? others : interfaceAddresses;
   }
 
-  /** Binds the current addresses, and then follows their changes until the loop shuts down. */
-  void start() {
-    long startNs = System.nanoTime();
-    scan();
-    long pauseNs = Math.max(SCAN_INTERVAL_NS, PAUSE_FACTOR * (System.nanoTime() - startNs));
-    wildcard.eventLoop().schedule(this::start, pauseNs, TimeUnit.NANOSECONDS);
+  /**
+   * Follows the host's addresses until the wildcard socket closes. Waits for the first scan, unless
+   * the host has so many addresses that this would delay startup.
+   */
+  void start(String threadName) {
+    Threads.daemon(threadName, this::scanUntilClosed).start();
+    firstScan.awaitUninterruptibly(SCAN_INTERVAL_NS, TimeUnit.NANOSECONDS);
+  }
+
+  private void scanUntilClosed() {
+    long pauseNs;
+    do {
+      long startNs = System.nanoTime();
+      scan();
+      pauseNs = Math.max(SCAN_INTERVAL_NS, PAUSE_FACTOR * (System.nanoTime() - startNs));
+    } while (!wildcard.closeFuture().awaitUninterruptibly(pauseNs, TimeUnit.NANOSECONDS));
+  }
+
+  /** Lists the addresses on the calling thread, and passes them to the event loop. */
+  void scan() {
+    try {
+      List<ScopedAddress> current =
+          addresses.list().stream().map(ScopedAddress::of).distinct().toList();
+      wildcard.eventLoop().execute(() -> update(current));
+    } catch (IOException | RejectedExecutionException e) {
+      LOG.debug("cannot update the host's addresses for DNS", e);
+    }
   }
 
   /**
    * Closes the sockets of addresses that have disappeared, and binds addresses without a socket.
    */
-  void scan() {
-    List<ScopedAddress> current;
-    try {
-      current = addresses.list().stream().map(ScopedAddress::of).distinct().toList();
-    } catch (IOException e) {
-      LOG.debug("cannot list the host's addresses for DNS", e);
+  private void update(List<ScopedAddress> current) {
+    if (!wildcard.isOpen()) {
       return;
     }
     if (current.size() > Limits.DNS_ADDRESSES && !warned) {
@@ -141,6 +164,7 @@ final class AddressSockets {
         open(address);
       }
     }
+    firstScan.trySuccess();
   }
 
   private void open(ScopedAddress address) {

@@ -120,7 +120,7 @@ public final class DnsServer implements AutoCloseable {
       String threadName) {
     DnsServer server = new DnsServer(settings, catalogue, authEnabled, labels, ledger, threadName);
     try {
-      server.listen(settings, ledger.account(MemoryUse.DNS_CONNECTIONS));
+      server.listen(settings, ledger.account(MemoryUse.DNS_CONNECTIONS), threadName);
     } catch (RuntimeException e) {
       server.close();
       throw e;
@@ -135,7 +135,7 @@ public final class DnsServer implements AutoCloseable {
     return server;
   }
 
-  private void listen(DnsSettings settings, MemoryAccount connectionMemory) {
+  private void listen(DnsSettings settings, MemoryAccount connectionMemory, String threadName) {
     Responder responder = new Responder(settings, zone, meter);
     TcpConnections connections = new TcpConnections(connectionMemory, meter);
     ResponseRateLimiter rateLimiter =
@@ -157,7 +157,7 @@ public final class DnsServer implements AutoCloseable {
                   socket,
                   () -> udpBootstrap(responder, rateLimiter),
                   AddressSockets::hostAddresses);
-          loop.submit(sockets::start).syncUninterruptibly();
+          sockets.start(threadName + "-addresses");
         }
         address = new InetSocketAddress(address.getAddress(), port);
         return;

@@ -2,6 +2,7 @@ package io.mooring.registry.dns;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.mooring.base.Limits;
 import io.netty.bootstrap.Bootstrap;
@@ -19,6 +20,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,11 +37,12 @@ class AddressSocketsTest {
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private volatile List<InetAddress> addresses = List.of();
   private AddressSockets sockets;
+  private Channel wildcard;
   private int port;
 
   @BeforeEach
   void bindWildcard() {
-    Channel wildcard =
+    wildcard =
         bootstrap().channel(NioDatagramChannel.class).bind(0).syncUninterruptibly().channel();
     port = ((InetSocketAddress) wildcard.localAddress()).getPort();
     sockets = new AddressSockets(wildcard, this::bootstrap, () -> addresses);
@@ -59,6 +62,18 @@ class AddressSocketsTest {
     scan(List.of(loopback(3)));
     assertThat(responder(3)).isEqualTo(loopback(3));
     assertThat(responder(2)).as("the wildcard socket").isEqualTo(loopback(1));
+  }
+
+  @Test
+  void aSlowListingDelaysNeitherStartupNorQueries() throws IOException {
+    CompletableFuture<List<InetAddress>> listing = new CompletableFuture<>();
+    try {
+      new AddressSockets(wildcard, this::bootstrap, listing::join).start("addresses");
+      assertThat(responder(1)).isEqualTo(loopback(1));
+    } finally {
+      listing.complete(List.of(loopback(2)));
+    }
+    await().until(() -> responder(2).equals(loopback(2)));
   }
 
   @Test
@@ -105,7 +120,8 @@ class AddressSocketsTest {
 
   private void scan(List<InetAddress> current) {
     addresses = current;
-    loop.submit(sockets::scan).syncUninterruptibly();
+    sockets.scan();
+    loop.submit(() -> {}).syncUninterruptibly();
     // A socket is only closed once the loop's selector has dropped its key, in the next turn.
     loop.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).syncUninterruptibly();
   }
