@@ -408,7 +408,7 @@ components:
         orphaned: {type: boolean, description: Whether the instance is no longer registered.}
     Change:
       type: object
-      description: "The previous field is present only if type is changed. The cause, user and reason fields are present if type is left, unless the instance merely stopped matching the meta filter."
+      description: "The previous field is present only if type is changed. The cause, user, clientAddress and reason fields are present if type is left, unless the instance merely stopped matching the meta filter."
       required: [type, time, revision, instance]
       properties:
         type: {type: string, enum: [arrived, changed, left]}
@@ -416,8 +416,9 @@ components:
         revision: {type: integer, format: int64}
         instance: {$ref: "#/components/schemas/Instance"}
         previous: {$ref: "#/components/schemas/Instance"}
-        cause: {type: string, enum: [lease-expired, lease-revoked, deregistered, health-check, key-deleted, unknown]}
+        cause: {type: string, enum: [lease-expired, lease-revoked, deregistered, replaced, health-check, key-deleted, unknown]}
         user: {type: [string, "null"], description: "Who removed the instance; null if no user did, or if authentication was disabled."}
+        clientAddress: {type: [string, "null"], description: "The IP address of the client that removed the instance; null if no client did. With authentication enabled, only that user and the root role see it."}
         reason: {type: string, description: "The cause in words, such as: lease revoked by alice."}
     Mark:
       type: object

@@ -129,6 +129,15 @@ class ServicesCommandTest {
         .doesNotContain("cart");
     assertThat(terminal.run("services cart --user root:x")).isEqualTo(3);
     assertThat(terminal.err()).containsPattern("b left at \\S+Z: key deleted by root");
+
+    terminal.output("put /services/pay/c {\"Addr\":\"h:1\"} --user pay:x");
+    terminal.output("del /services/pay/c --user root:x");
+    assertThat(listed("services --departed pay --user root:x", "clientAddress"))
+        .containsExactly("127.0.0.1", "127.0.0.1");
+    assertThat(terminal.output("services --departed --user pay:x"))
+        .as("only root sees the addresses of other users")
+        .containsPattern("key deleted by root +-\n")
+        .containsPattern("key deleted by pay +127.0.0.1\n");
   }
 
   @Test

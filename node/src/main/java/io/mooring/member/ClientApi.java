@@ -123,6 +123,7 @@ final class ClientApi {
   private final HttpTraffic httpTraffic = new HttpTraffic();
   private final MemberActivity activity = new MemberActivity(hubs);
   private final long startedNs = System.nanoTime();
+  private volatile List<String> httpPaths = List.of();
 
   /** Created lazily, when the console, the catalog or a peer query first needs it. */
   private final AtomicReference<@Nullable SharedClusterState> sharedClusterState =
@@ -236,12 +237,19 @@ final class ClientApi {
                 name,
                 new HttpRouter(
                     vertx, router -> addBrowserGuard(router).route().handler(listener))));
-    return new ClientHandlers(
-        grpc,
+    HttpRouter http =
         new HttpRouter(
-            vertx, router -> addRoutes(addBrowserGuard(router), loop, grpc, hub, loopServices)),
-        routers,
-        () -> dialects.values().forEach(DialectServer::shutDown));
+            vertx,
+            router -> addRoutes(addBrowserGuard(router), loop, grpc, hub, loopServices),
+            HttpApi.disabledMessages(opened.config));
+    httpPaths = http.paths();
+    return new ClientHandlers(
+        grpc, http, routers, () -> dialects.values().forEach(DialectServer::shutDown));
+  }
+
+  /** Returns the {@link HttpRouter#paths} of the client URLs, once they are listening. */
+  List<String> httpPaths() {
+    return httpPaths;
   }
 
   private Router addBrowserGuard(Router router) {
@@ -256,14 +264,6 @@ final class ClientApi {
       GrpcHandler grpc,
       WatchHub hub,
       ServiceFactory.Services loopServices) {
-    NodeConfig.Http http = opened.config.http();
-    if (http.gateway()) {
-      new JsonGateway(
-              grpc.calls(),
-              opened.ledger.account(MemoryUse.GATEWAY_REQUESTS),
-              () -> consensus.view().auth().enabled())
-          .addTo(router);
-    }
     CatalogueService catalogService = registry.catalogueService(hub, loopServices);
     CatalogueRoutes catalogueRoutes =
         new CatalogueRoutes(
@@ -276,31 +276,43 @@ final class ClientApi {
                     readers,
                     sharedClusterState().heldLeases(),
                     grpc.calls()));
-    catalogueRoutes.addTo(router);
     Diagnostics diagnostics =
         new Diagnostics(consensus, loopServices.access(), readers, this::sharedClusterState);
-    diagnostics.addTo(router, registry.pipeline(loop, loopServices));
-    if (http.console()) {
-      DnsRoutes dnsRoutes = new DnsRoutes(dns, catalogue, catalogService);
-      new Console(
-              new Console.Dependencies(
-                  loop,
-                  member,
-                  consensus,
-                  loopServices,
-                  readers,
-                  traffic,
-                  contacts,
-                  sharedClusterState(),
-                  catalogService,
-                  catalogueRoutes,
-                  dnsRoutes,
-                  diagnostics),
-              registry.pipeline(loop, loopServices),
-              consoleFiles)
-          .addTo(router);
+    for (HttpApi api : HttpApi.values()) {
+      if (!api.isEnabled(opened.config)) {
+        continue;
+      }
+      switch (api) {
+        case GATEWAY ->
+            new JsonGateway(
+                    grpc.calls(),
+                    opened.ledger.account(MemoryUse.GATEWAY_REQUESTS),
+                    () -> consensus.view().auth().enabled())
+                .addTo(router);
+        case CATALOGUE -> catalogueRoutes.addTo(router);
+        case DIAGNOSTICS -> diagnostics.addTo(router, registry.pipeline(loop, loopServices));
+        case CONSOLE ->
+            new Console(
+                    new Console.Dependencies(
+                        loop,
+                        member,
+                        consensus,
+                        loopServices,
+                        readers,
+                        traffic,
+                        contacts,
+                        sharedClusterState(),
+                        catalogService,
+                        catalogueRoutes,
+                        new DnsRoutes(dns, catalogue, catalogService),
+                        diagnostics),
+                    registry.pipeline(loop, loopServices),
+                    consoleFiles)
+                .addTo(router);
+        case STATUS ->
+            statusPages(loop, () -> true).addTo(router, HttpApi.CONSOLE.isEnabled(opened.config));
+      }
     }
-    statusPages(loop, () -> true).addTo(router, http.console());
   }
 
   RegistryComponents registry() {
@@ -382,7 +394,13 @@ final class ClientApi {
             opened.warnings),
         activity,
         new ServiceWatchers(hubs, httpTraffic, catalogue.sources()),
-        new BusiestClients(peerQueries, opened.shares.traffic(), hubs, httpTraffic, readers),
+        new BusiestClients(
+            peerQueries,
+            opened.shares.traffic(),
+            opened.loops.connections()::countByAddress,
+            hubs,
+            httpTraffic,
+            readers),
         services.maintenanceService(loopServices, administration),
         consensus,
         leases);

@@ -4,6 +4,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.PublishMember;
+import io.mooring.api.util.Threads;
 import io.mooring.audit.AuditFile;
 import io.mooring.audit.Auditor;
 import io.mooring.auth.JwtKeys;
@@ -34,6 +35,7 @@ import io.mooring.net.http.ClientListener;
 import io.mooring.net.http.ClientListener.Traffic;
 import io.mooring.net.http.ClientServer;
 import io.mooring.net.http.OptionalTls;
+import io.mooring.registry.api.DepartureSync;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.registry.dns.LabelFile;
 import io.mooring.service.call.CredentialCache;
@@ -45,6 +47,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -65,12 +68,11 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link DnsServer} listens. It responds with SERVFAIL until the catalog is loaded.
  *   <li>The metrics URLs open, and report the member as alive but not ready, as in etcd.
  *   <li>The member waits for the replay to finish, which may need a quorum.
- *   <li>The member reads its {@link DepartureFile}, and the {@link Catalogue} begins to load in the
- *       background.
+ *   <li>The {@link Catalogue} and the {@link DepartureFile} begin to load in the background.
  *   <li>The member publishes its name and client URLs. If it joined automatically, it waits until
  *       it is a voter.
  *   <li>The {@link BackgroundTasks} start, and the member accepts requests that others forward to
- *       the leader. It copies the recent instance departures from the other members.
+ *       the leader.
  *   <li>{@link PasswordSync} fetches the passwords that the others have verified.
  *   <li>{@link Hooks#beforeClients} runs, which is where the server warms up.
  *   <li>{@link ClientServer} opens the client ports, and the member tells the others.
@@ -114,7 +116,7 @@ final class MemberStartup {
   private final StartedComponents components;
 
   /** Null until the file has been read, so that a failed startup does not overwrite it. */
-  private volatile @Nullable DepartureFile departureFile;
+  private volatile Runnable saveDepartures = () -> {};
 
   private MemberStartup(MemberCore core, StartedComponents components) {
     this.opened = core.opened;
@@ -182,14 +184,14 @@ final class MemberStartup {
       LOG.warn(
           "no leader yet; serving registry reads from this member's local state, which may be"
               + " stale");
-      startCatalogue(catalogue);
+      startCatalogue(catalogue, api);
       sharePasswords(passwords);
       clientPorts = listenForClients(api);
       awaitReplay(logins);
       joinCluster(background, api);
     } else {
       awaitReplay(logins);
-      startCatalogue(catalogue);
+      startCatalogue(catalogue, api);
       joinCluster(background, api);
       sharePasswords(passwords);
       opened.host.hooks().beforeClients(core.raft()::othersCanServe);
@@ -199,7 +201,8 @@ final class MemberStartup {
     corruption.start();
     RegistryVerticle registry = api.registry().verticle();
     deploy(registry, "health checks");
-    return new RunningMember(core, components, background.replicaTasks, registry, dns, clientPorts);
+    return new RunningMember(
+        core, components, background.replicaTasks, registry, dns, clientPorts, api.httpPaths());
   }
 
   private void deploy(VerticleBase verticle, String name) {
@@ -217,15 +220,32 @@ final class MemberStartup {
         .setTokenSink(logins.tokens()::onIssued); // skips the old tokens in the replayed log
   }
 
-  private void startCatalogue(Catalogue catalogue) {
+  private void startCatalogue(Catalogue catalogue, ClientApi api) {
     if (config.catalogue().enabled()) {
-      DataDirectory directory = opened.storage.directory();
-      DepartureFile saved = new DepartureFile(directory.departures(), directory::replace);
-      saved.readInto(catalogue.departureLog());
-      departureFile = saved;
       catalogue.start(core.apply()::addEventSink);
+      restoreDepartures(catalogue, api.registry().departures());
       closeOnShutdown("recording the last departures", () -> pendingDeletes(catalogue));
     }
+  }
+
+  /** Reads the saved departures in the background, and then copies the missing ones. */
+  private void restoreDepartures(Catalogue catalogue, DepartureSync sync) {
+    DataDirectory directory = opened.storage.directory();
+    DepartureFile file = new DepartureFile(directory.departures(), directory::replace);
+    CompletableFuture<Void> restored =
+        CompletableFuture.runAsync(
+            () -> {
+              file.readInto(catalogue.departureLog());
+              sync.start();
+            },
+            task -> Threads.daemon("mooring-departures", task).start());
+    saveDepartures =
+        () -> {
+          restored.join();
+          if (catalogue.view().loaded()) {
+            file.write(catalogue.departureLog(), catalogue.view().revision());
+          }
+        };
   }
 
   /** Completes once the catalog has processed all applied deletes, or after a short timeout. */
@@ -240,9 +260,7 @@ final class MemberStartup {
 
   private void closeCatalogue(Catalogue catalogue) {
     catalogue.close();
-    if (departureFile != null) {
-      departureFile.write(catalogue.departureLog(), core.apply().view().revision());
-    }
+    saveDepartures.run();
   }
 
   /**
@@ -262,12 +280,6 @@ final class MemberStartup {
         .open(
             core.raft(), background.replicaTasks.leases(), api.clusterService(), api.joinService());
     core.network().peers().serve(PeerMethods.INQUIRE, api::handlePeerQuery);
-    if (config.catalogue().enabled()) {
-      // Wait, because the next member may restart as soon as this one is ready.
-      BlockingFutures.awaitWithoutTimeout(
-          opened.fatal.failOnFatalError(api.registry().departures().pull(loops.caller())),
-          "fetching the recent departures");
-    }
   }
 
   private boolean anyMemberServes() {

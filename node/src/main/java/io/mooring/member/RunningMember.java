@@ -31,6 +31,7 @@ public final class RunningMember implements AutoCloseable {
   private final RegistryVerticle registry;
   private final @Nullable DnsServer dns;
   private final List<Integer> clientPorts;
+  private final List<String> httpPaths;
 
   private boolean closed;
 
@@ -40,13 +41,15 @@ public final class RunningMember implements AutoCloseable {
       ReplicaTasks tasks,
       RegistryVerticle registry,
       @Nullable DnsServer dns,
-      List<Integer> clientPorts) {
+      List<Integer> clientPorts,
+      List<String> httpPaths) {
     this.core = core;
     this.components = components;
     this.tasks = tasks;
     this.registry = registry;
     this.dns = dns;
     this.clientPorts = clientPorts;
+    this.httpPaths = httpPaths;
   }
 
   /**
@@ -87,6 +90,11 @@ public final class RunningMember implements AutoCloseable {
 
   public MemberCore core() {
     return core;
+  }
+
+  /** Returns the path of every HTTP route on the client URLs. */
+  List<String> httpPaths() {
+    return httpPaths;
   }
 
   /** Returns the DNS server, or null if DNS is disabled. */

@@ -19,7 +19,8 @@ import java.util.function.Consumer;
 final class DiagnosticsHttp {
 
   private static final String UNSUPPORTED =
-      "the server does not support this command; it may be etcd or an older Mooring release";
+      "this endpoint does not serve top and du: it may be etcd, an older Mooring release, or a port"
+          + " for gRPC or metrics only; if the member has --listen-client-http-urls, use those URLs";
 
   private DiagnosticsHttp() {}
 
@@ -79,9 +80,7 @@ final class DiagnosticsHttp {
       return "this command requires --user and a password; it does not accept client certificates"
           + " as credentials";
     }
-    return message.isEmpty() || error.status() == HttpURLConnection.HTTP_NOT_FOUND
-        ? UNSUPPORTED
-        : cleanMessage(message);
+    return message.isEmpty() ? UNSUPPORTED : cleanMessage(message);
   }
 
   private static String cleanMessage(String text) {

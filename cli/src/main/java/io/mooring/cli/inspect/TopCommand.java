@@ -12,6 +12,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
@@ -31,7 +32,7 @@ public final class TopCommand extends ClientCommand {
       names = "--sort",
       order = 10,
       paramLabel = "COLUMN",
-      description = "Sort by bytes, requests, watchers or rejections (default: bytes)")
+      description = "Sort by bytes, requests, watchers, rejections or connections (default: bytes)")
   private String sort = "bytes";
 
   @Option(
@@ -48,8 +49,9 @@ public final class TopCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    if (!sort.matches("bytes|requests|watchers|rejections")) {
-      throw UsageException.invalid("sort", sort, "must be bytes, requests, watchers or rejections");
+    if (!sort.matches("bytes|requests|watchers|rejections|connections")) {
+      throw UsageException.invalid(
+          "sort", sort, "must be bytes, requests, watchers, rejections or connections");
     }
     JsonObject query =
         JsonObject.of("sort", sort, "limit", OptionValues.number("limit", limit, 1, 1000));
@@ -57,7 +59,14 @@ public final class TopCommand extends ClientCommand {
 
     TextTable table =
         new TextTable(
-            "USER", "ADDRESS", "REQUESTS/S", "RECEIVED/S", "SENT/S", "WATCHERS", "REJECTIONS/S");
+            "USER",
+            "ADDRESS",
+            "REQUESTS/S",
+            "RECEIVED/S",
+            "SENT/S",
+            "WATCHERS",
+            "REJECTIONS/S",
+            "CONNECTIONS");
     JsonArray clients = result.getJsonArray("clients");
     for (int i = 0; i < clients.size(); i++) {
       if (isJsonOutput()) {
@@ -88,7 +97,8 @@ public final class TopCommand extends ClientCommand {
         MemberFormat.scaledSize(client.getLong("received_bytes_per_second")),
         MemberFormat.scaledSize(client.getLong("sent_bytes_per_second")),
         Long.toString(client.getLong("watchers")),
-        rate(client.getDouble("rejections_per_second")));
+        rate(client.getDouble("rejections_per_second")),
+        Objects.toString(client.getLong("connections"), ""));
   }
 
   private static String rate(double perSecond) {

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +72,7 @@ final class DepartureList {
         .put("revision", change.getLong("revision"))
         .put("cause", change.getString("cause"))
         .put("user", change.getString("user"))
+        .put("clientAddress", change.getString("clientAddress"))
         .put("reason", change.getString("reason"))
         .put("endpoints", instance.getJsonArray("endpoints"))
         .put("framework", instance.getString("framework"));
@@ -82,14 +84,15 @@ final class DepartureList {
     } else if (json) {
       rows.forEach(row -> invocation.out().println(SafeText.json(row)));
     } else {
-      TextTable table = new TextTable("TIME", "SERVICE", "ID", "CAUSE");
+      TextTable table = new TextTable("TIME", "SERVICE", "ID", "CAUSE", "CLIENT");
       for (JsonObject row : rows) {
         table.add(
             List.of(
                 time(row).toString(),
                 row.getString("name"),
                 row.getString("id"),
-                row.getString("reason")));
+                row.getString("reason"),
+                Objects.requireNonNullElse(row.getString("clientAddress"), "")));
       }
       invocation.out().print(table);
     }

@@ -14,7 +14,11 @@ import io.mooring.cli.Terminal;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestCluster;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -79,6 +83,33 @@ class TopCommandTest {
         .containsExactlyInAnyOrder(
             "mooring: member b did not respond, so its clients are not included",
             "mooring: member c did not respond, so its clients are not included");
+  }
+
+  @Test
+  void itShowsAClientThatOnlyHoldsConnections() throws IOException {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    List<Socket> idle = new ArrayList<>();
+    try {
+      for (int i = 0; i < 20; i++) {
+        idle.add(new Socket(loopback, cluster.clientPort(i % 2 == 0 ? "b" : "c")));
+      }
+      TestCluster.until(() -> busiest("--sort=connections").getLong("connections") > 20);
+    } finally {
+      for (Socket socket : idle) {
+        socket.close();
+      }
+    }
+  }
+
+  @Test
+  void itSaysWhatToEnable() {
+    cluster.stop("a");
+    cluster.flags().put("enable-grpc-gateway", "false");
+    cluster.start("a");
+    for (String command : List.of("top", "du")) {
+      assertThatThrownBy(() -> terminal().run(command))
+          .hasMessageContaining("--enable-grpc-gateway=true");
+    }
   }
 
   @Test

@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -40,17 +41,32 @@ public final class BusiestClients {
 
   private static final Map<String, ToDoubleFunction<Load>> SORT_KEYS =
       Map.of(
-          "bytes", load -> load.receivedBytes + load.sentBytes,
-          "requests", Load::requests,
-          "watchers", Load::watchers,
-          "rejections", Load::rejections);
+          "bytes",
+          load -> load.receivedBytes + load.sentBytes,
+          "requests",
+          Load::requests,
+          "watchers",
+          Load::watchers,
+          "connections",
+          Load::connections,
+          "rejections",
+          Load::rejections);
 
-  /** A client's open watchers, and its rates per second. */
+  /** A client's open watchers and connections, and its rates per second. */
   private record Load(
-      double requests, double receivedBytes, double sentBytes, long watchers, double rejections) {
+      double requests,
+      double receivedBytes,
+      double sentBytes,
+      long watchers,
+      double rejections,
+      long connections) {
 
     static Load ofWatchers(long count) {
-      return new Load(0, 0, 0, count, 0);
+      return new Load(0, 0, 0, count, 0, 0);
+    }
+
+    static Load ofConnections(long count) {
+      return new Load(0, 0, 0, 0, 0, count);
     }
 
     static Load of(ClientTraffic.Totals totals, double seconds) {
@@ -59,7 +75,8 @@ public final class BusiestClients {
           totals.receivedBytes() / seconds,
           totals.sentBytes() / seconds,
           0,
-          totals.rejections() / seconds);
+          totals.rejections() / seconds,
+          0);
     }
 
     static Load of(JsonObject row) {
@@ -68,7 +85,8 @@ public final class BusiestClients {
           row.getDouble("received_bytes_per_second"),
           row.getDouble("sent_bytes_per_second"),
           row.getLong("watchers"),
-          row.getDouble("rejections_per_second"));
+          row.getDouble("rejections_per_second"),
+          row.getLong("connections", 0L));
     }
 
     Load plus(Load other) {
@@ -77,7 +95,8 @@ public final class BusiestClients {
           receivedBytes + other.receivedBytes,
           sentBytes + other.sentBytes,
           watchers + other.watchers,
-          rejections + other.rejections);
+          rejections + other.rejections,
+          connections + other.connections);
     }
 
     JsonObject toJson(Client client) {
@@ -86,7 +105,8 @@ public final class BusiestClients {
           .put("received_bytes_per_second", rounded(receivedBytes))
           .put("sent_bytes_per_second", rounded(sentBytes))
           .put("watchers", watchers)
-          .put("rejections_per_second", rounded(rejections));
+          .put("rejections_per_second", rounded(rejections))
+          .put("connections", connections);
     }
 
     private static double rounded(double rate) {
@@ -96,6 +116,7 @@ public final class BusiestClients {
 
   private final PeerQueries peerQueries;
   private final ClientTraffic traffic;
+  private final Supplier<Map<String, Long>> connections;
   private final List<WatchHub> hubs;
   private final HttpTraffic http;
   private final ReaderPool readers;
@@ -103,16 +124,19 @@ public final class BusiestClients {
   /**
    * Creates the list.
    *
+   * @param connections counts the open connections by address
    * @param hubs one for each client loop; hubs may be added later
    */
   public BusiestClients(
       PeerQueries peerQueries,
       ClientTraffic traffic,
+      Supplier<Map<String, Long>> connections,
       List<WatchHub> hubs,
       HttpTraffic http,
       ReaderPool readers) {
     this.peerQueries = peerQueries;
     this.traffic = traffic;
+    this.connections = connections;
     this.hubs = hubs;
     this.http = http;
     this.readers = readers;
@@ -217,16 +241,25 @@ public final class BusiestClients {
     http.watchers()
         .forEach(
             it -> loads.merge(new Client(it.user(), it.address()), Load.ofWatchers(1), Load::plus));
+    // A connection has no user, because each request carries its own credentials.
+    connections
+        .get()
+        .forEach(
+            (address, count) ->
+                loads.merge(new Client("", address), Load.ofConnections(count), Load::plus));
     return loads;
   }
 
   private static Comparator<Map.Entry<Client, Load>> comparatorFor(String sort) {
     ToDoubleFunction<Load> key = SORT_KEYS.get(sort);
     if (key == null) {
-      throw Arguments.invalid("sort must be bytes, requests, watchers or rejections");
+      throw Arguments.invalid("sort must be bytes, requests, watchers, rejections or connections");
     }
     return Map.Entry.<Client, Load>comparingByValue(
-            Comparator.comparingDouble(key).thenComparingDouble(Load::requests).reversed())
+            Comparator.comparingDouble(key)
+                .thenComparingDouble(Load::requests)
+                .thenComparingLong(Load::connections)
+                .reversed())
         .thenComparing(entry -> entry.getKey().user())
         .thenComparing(entry -> entry.getKey().address());
   }

@@ -16,12 +16,12 @@ import java.util.function.Supplier;
 
 /**
  * The routes that the console shares with the CLI. The CLI calls them under {@code /diagnostics/},
- * which is served even if the console is disabled. That path also accepts a password, because a
+ * which is enabled together with the JSON gateway. That path also accepts a password, because a
  * member without a leader cannot issue tokens. One instance per client loop.
  */
 public final class Diagnostics {
 
-  private static final String PREFIX = "/diagnostics/";
+  public static final String PREFIX = "/diagnostics/";
 
   private final Consensus consensus;
   private final ReadableKeys.Factory keys;

@@ -19,6 +19,7 @@ import io.mooring.machine.mvcc.KeyValueCodec;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -47,7 +48,8 @@ import org.slf4j.LoggerFactory;
  * <p>The apply thread only compares prefixes. Writes to other keys cause no allocation and no
  * wakeup, and the catalog thread exists only while there is work. When events are missing (the
  * queue was full, a Raft snapshot was installed, or a large delete did not list its keys), a {@link
- * Reloader} reads the keys instead. Readers see the last published view in the meantime.
+ * Reloader} reads the keys instead. The events that did arrive are still applied in order, because
+ * only they say why a key was deleted. Readers see the last published view in the meantime.
  */
 public final class Catalogue implements CatalogueReader, EventSink, AutoCloseable {
 
@@ -59,6 +61,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private static final int MAX_REVISIONS_PER_BATCH = 1_000;
 
   private static final int MAX_LARGE_DELETES = 16;
+
+  /** The fraction of the queue that puts may fill. A reload can recover a put, but not a cause. */
+  private static final double QUEUE_FRACTION_FOR_PUTS = 0.75;
 
   private static final long THREAD_KEEP_ALIVE_SECONDS = 10;
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
@@ -110,6 +115,12 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
 
   private final AtomicBoolean reloadRequested = new AtomicBoolean();
 
+  /** The events of all revisions up to this one have been queued, or a reload is requested. */
+  private volatile long offeredRevision;
+
+  /** Whether the next reload may miss a departure, or its cause. */
+  private final AtomicBoolean deletesMissed = new AtomicBoolean();
+
   /**
    * The large deletes since the last reload. The next reload uses them to determine why a key is
    * missing.
@@ -128,6 +139,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private long revision;
   private long lastReloadDurationNs;
   private boolean refillDue;
+  private boolean recovering;
   private final CoalescingTask nextRefill =
       new CoalescingTask(this::scheduleAfterRefillPause, this::requestRefill);
 
@@ -255,43 +267,59 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     KeyRange unlisted = batch.unlisted();
     if (unlisted != null) {
       if (sources.ranges().stream().anyMatch(unlisted::overlaps)) {
-        if (largeDeletes.size() < MAX_LARGE_DELETES) {
-          Deletion deletion = new Deletion(batch.view().revision(), batch.unlistedCause());
-          largeDeletes.add(new Reloader.LargeDelete(batch.fromRevision(), deletion));
-        }
-        requestReload();
+        missDelete(
+            batch.fromRevision(), new Deletion(batch.view().revision(), batch.unlistedCause()));
       }
     } else if (batch.fromRevision() + revisions.size() < batch.view().revision()) {
-      requestReload(); // a Raft snapshot was installed
+      deletesMissed.set(true); // a Raft snapshot was installed
+      requestReload(batch.view().revision());
     } else {
       for (int i = 0; i < revisions.size(); i++) {
         offer(revisions.get(i));
       }
     }
+    offeredRevision = batch.view().revision();
     return true;
+  }
+
+  /** Requests a reload in place of a command's delete events. */
+  private void missDelete(long fromRevision, Deletion deletion) {
+    if (largeDeletes.size() < MAX_LARGE_DELETES) {
+      largeDeletes.add(new Reloader.LargeDelete(fromRevision, deletion));
+    } else {
+      deletesMissed.set(true);
+    }
+    requestReload(deletion.revision());
   }
 
   private void offer(RevisionEvents revisionEvents) {
     List<ChangeEvent> all = revisionEvents.events();
     List<ChangeEvent> followed = null;
     long bytes = 0;
+    boolean deletes = false;
     for (int i = 0; i < all.size(); i++) {
       ChangeEvent event = all.get(i);
       if (sources.of(event.key()) != null) {
         bytes += event.sizeBytes();
-        if (!queueMemory.requestCapacity(bytes)) {
-          requestReload();
-          return;
-        }
+        deletes |= event.delete();
         followed = followed == null ? new ArrayList<>(2) : followed;
         followed.add(event);
       }
     }
-    if (followed != null) {
+    if (followed == null) {
+      return;
+    }
+    long offered = revisionEvents.revision();
+    boolean mayQueue = deletes || !queueMemory.exceeds(QUEUE_FRACTION_FOR_PUTS);
+    if (mayQueue && queueMemory.requestCapacity(bytes)) {
       queueMemory.acquire(bytes);
-      queue.add(
-          new Events(revisionEvents.revision(), followed, revisionEvents.deleteCause(), bytes));
+      queue.add(new Events(offered, followed, revisionEvents.deleteCause(), bytes));
       wake();
+    } else if (followed.stream().allMatch(ChangeEvent::delete)) {
+      missDelete(offered - 1, new Deletion(offered, revisionEvents.deleteCause()));
+    } else {
+      deletesMissed.compareAndSet(false, deletes);
+      requestReload(offered);
     }
   }
 
@@ -300,7 +328,8 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     return false;
   }
 
-  private void requestReload() {
+  private void requestReload(long missedRevision) {
+    offeredRevision = missedRevision;
     reloadRequested.set(true);
     wake();
   }
@@ -354,15 +383,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     boolean reloading = reloadRequested.getAndSet(false);
     boolean changed = reloading;
     if (reloading) {
-      reload();
+      reload(workItems);
     }
-    for (Work work : workItems) {
-      if (work instanceof Events events && events.revision() > revision) {
-        revision = events.revision();
-        events.events().forEach(event -> apply(event, events.deleteCause()));
-        changed = true;
-      }
-    }
+    changed |= applyEvents(workItems, Long.MAX_VALUE);
     boolean refilling = refillDue && index.isIncomplete();
     refillDue = false;
     if (refilling) {
@@ -376,6 +399,20 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     if (reloading || refilling) {
       queueExpiredChecks();
     }
+  }
+
+  /** Applies the new events up to a revision. Returns whether there were any. */
+  private boolean applyEvents(List<Work> workItems, long maxRevision) {
+    long before = revision;
+    for (Work work : workItems) {
+      if (work instanceof Events events
+          && events.revision() > revision
+          && events.revision() <= maxRevision) {
+        revision = events.revision();
+        events.events().forEach(event -> apply(event, events.deleteCause()));
+      }
+    }
+    return revision > before;
   }
 
   /**
@@ -395,11 +432,37 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     }
   }
 
-  private void reload() {
-    revision = store.get().revision();
+  private void reload(List<Work> workItems) {
+    long target = view.loaded() && !recovering ? offeredRevision : store.get().revision();
+    boolean leavesGap = deletesMissed.getAndSet(false) || recovering;
+    if (view.loaded()) {
+      if (leavesGap) {
+        departureLog().openGap(view.revision());
+      }
+      applyEvents(workItems, target);
+      applyEvents(dequeueEventsUpTo(target), target);
+    }
+    revision = Math.max(revision, target);
     runTimedReload(view.loaded() ? Reloader::catchUp : Reloader::load);
     largeDeletes.removeIf(delete -> delete.deletion().revision() <= revision);
+    recovering = false;
     reloads.incrementAndGet();
+  }
+
+  /** Leaves the waiters in the queue, because they may need a later reload. */
+  private List<Work> dequeueEventsUpTo(long maxRevision) {
+    List<Work> dequeued = new ArrayList<>();
+    for (Iterator<Work> queued = queue.iterator(); queued.hasNext(); ) {
+      if (queued.next() instanceof Events events) {
+        if (events.revision() > maxRevision) {
+          break;
+        }
+        queued.remove();
+        queueMemory.release(events.bytes());
+        dequeued.add(events);
+      }
+    }
+    return dequeued;
   }
 
   private void runTimedReload(Consumer<Reloader> work) {
@@ -463,6 +526,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       LOG.error("the service catalog failed; reloading it", cause);
     }
     workItems.stream().filter(Waiter.class::isInstance).forEach(queue::add);
+    recovering = true;
     reloadRequested.set(true);
     schedule(this::processBatch, engineReplaced ? RETRY_DELAY_NS / 50 : RETRY_DELAY_NS);
   }

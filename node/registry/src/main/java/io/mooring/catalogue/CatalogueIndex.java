@@ -35,10 +35,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A single namespace can use the pool plus half of the reserve, which is 25/32 of the limit.
- * When full, the change history and the list of vanished services drop their oldest entries. The
- * departure log first drops entries older than an hour, then the oldest entries of the service with
- * the most departures. Once orphaned overrides exceed their limit, the oldest are no longer listed
- * but still apply. Skipped keys beyond their limit are not listed.
+ * When full, the change history drops its oldest entries. The departure log and the list of
+ * vanished services evict from the namespace that uses the most of them. Once orphaned overrides
+ * exceed their limit, the oldest are no longer listed but still apply. Skipped keys beyond their
+ * limit are not listed.
  */
 public final class CatalogueIndex {
 
@@ -476,8 +476,10 @@ public final class CatalogueIndex {
       updateSpelling(spellings, editor.name(), service != null);
     }
     edited.clear();
-    departureLog.addAll(unloggedDepartures.iterator());
-    unloggedDepartures.clear();
+    if (!unloggedDepartures.isEmpty()) {
+      departureLog.addAll(unloggedDepartures.iterator());
+      unloggedDepartures.clear();
+    }
     published =
         new CatalogueView(
             true,

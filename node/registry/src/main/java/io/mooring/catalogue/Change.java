@@ -27,6 +27,11 @@ public record Change(
         : Check.present(before, "change has neither an old nor a new instance");
   }
 
+  /** Returns a copy of a departure that contains only the {@link Instance#summary}. */
+  Change summary() {
+    return new Change(service, instance().summary(), null, revision, unixMs, cause);
+  }
+
   /** Estimates the retained heap size. */
   public int sizeBytes() {
     return 128

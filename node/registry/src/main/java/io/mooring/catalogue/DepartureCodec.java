@@ -31,6 +31,7 @@ public final class DepartureCodec {
         .put("unixMs", departure.unixMs())
         .put("cause", cause.kind().text())
         .put("user", cause.user())
+        .put("clientAddress", cause.address())
         .put("namespace", departure.service().namespace().name())
         .put("service", departure.service().name())
         .put("key", instance.key())
@@ -74,11 +75,11 @@ public final class DepartureCodec {
             .orElse(DeleteCause.Kind.UNKNOWN);
     return new Change(
         new ServiceName(Namespace.of(json.getString("namespace")), json.getString("service")),
-        instance,
+        instance.summary(), // the writer may have included secrets
         null,
         json.getLong("revision"),
         json.getLong("unixMs"),
-        new DeleteCause(kind, json.getString("user")));
+        new DeleteCause(kind, json.getString("user"), json.getString("clientAddress", "")));
   }
 
   private static Layout parseLayout(String name) {

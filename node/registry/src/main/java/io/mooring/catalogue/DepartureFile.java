@@ -15,6 +15,7 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
@@ -22,18 +23,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the last hour of a {@link DepartureLog} across a clean shutdown, because at the next
- * startup there may be no other member to copy it from. Departures are only diagnostics, so a
- * failure is logged and never prevents a startup or shutdown. All methods block.
+ * Persists a {@link DepartureLog} across a clean shutdown, so that the next startup copies only the
+ * departures that the member missed. Departures are only diagnostics, so a failure is logged and
+ * never prevents a startup or shutdown. All methods block.
  *
  * <p>The file is gzip-compressed text, which gives it a checksum. The first line names the format,
- * and each subsequent line is a departure encoded by {@link DepartureCodec}, newest first.
+ * and each subsequent line is a departure encoded by {@link DepartureCodec}, newest first. The
+ * first departure also states the revision up to which the file is complete. Version 0.2.0 ignores
+ * that field and does not write it.
  */
 public final class DepartureFile {
 
   private static final Logger LOG = LoggerFactory.getLogger(DepartureFile.class);
 
   private static final String HEADER = "mooring departures, format 1";
+  private static final String COMPLETE_REVISION = "completeRevision";
+
+  /** Keeps the log's lock short, and limits the heap used if the log is smaller than the file. */
+  private static final int BATCH_SIZE = 100;
 
   private final Path file;
   private final FileReplacer replacer;
@@ -43,21 +50,25 @@ public final class DepartureFile {
     this.replacer = replacer;
   }
 
-  /** Adds the saved departures to a log that no other thread is writing yet. */
+  /** Adds the saved departures to a log, before any are copied from other members. */
   public void readInto(DepartureLog log) {
     try {
       try (InputStream compressed = Files.newInputStream(file);
           InputStream text = new GZIPInputStream(compressed)) {
         text.transferTo(OutputStream.nullOutputStream()); // verifies the checksum
       }
+      boolean isCurrent;
       try (InputStream compressed = Files.newInputStream(file);
           BufferedReader text =
               new BufferedReader(new InputStreamReader(new GZIPInputStream(compressed), UTF_8))) {
         if (!HEADER.equals(text.readLine())) {
           throw new IOException("unknown format");
         }
-        // Decode lazily, because the heap may be smaller than it was when the file was written.
-        log.addAll(text.lines().map(JsonObject::new).map(DepartureCodec::decode).iterator());
+        isCurrent = readDepartures(text, log);
+      }
+      if (!isCurrent) {
+        // Version 0.2.0 saved the headers of health checks, which must not stay on disk.
+        write(log, Long.MAX_VALUE - 1);
       }
     } catch (NoSuchFileException e) {
       LOG.debug("no departures were saved");
@@ -67,30 +78,50 @@ public final class DepartureFile {
     }
   }
 
+  /** Returns whether the file states how complete it is. */
+  private static boolean readDepartures(BufferedReader text, DepartureLog log) throws IOException {
+    long completeRevision = -1;
+    List<Change> batch = new ArrayList<>();
+    for (String line; (line = text.readLine()) != null; ) {
+      JsonObject json = new JsonObject(line);
+      completeRevision = json.getLong(COMPLETE_REVISION, completeRevision);
+      batch.add(DepartureCodec.decode(json));
+      if (batch.size() == BATCH_SIZE) {
+        log.addAll(batch.iterator());
+        batch.clear();
+      }
+    }
+    log.addAll(batch.iterator());
+    log.markRestoredUpTo(Math.max(0, completeRevision));
+    return completeRevision >= 0;
+  }
+
   /**
    * Replaces the file's content, or deletes the file if there is nothing to save.
    *
-   * @param revision the store's revision. Later departures were copied from other members, and are
-   *     omitted because a forced new cluster may reuse their revisions
+   * @param revision the last revision that the catalog has processed. Later departures were copied
+   *     from other members, and are omitted because a forced new cluster may reuse their revisions
    */
   public void write(DepartureLog log, long revision) {
-    List<Change> departures = log.upTo(revision).stream().filter(log::isRecent).toList();
+    List<Change> departures = log.upTo(revision);
     try {
       if (departures.isEmpty()) {
         Files.deleteIfExists(file);
       } else {
-        replacer.replace(file, encode(departures));
+        replacer.replace(file, encode(departures, log.completeUpTo(revision)));
       }
     } catch (IOException e) {
       LOG.warn("cannot save the recent departures to {}: {}", file, e.toString());
     }
   }
 
-  private static byte[] encode(List<Change> departures) throws IOException {
+  private static byte[] encode(List<Change> departures, long completeRevision) throws IOException {
     ByteArrayOutputStream compressed = new ByteArrayOutputStream();
     try (Writer lines = new OutputStreamWriter(new GZIPOutputStream(compressed), UTF_8)) {
       lines.write(HEADER + "\n");
-      for (Change departure : departures) {
+      JsonObject first = DepartureCodec.encode(departures.get(0));
+      lines.write(first.put(COMPLETE_REVISION, completeRevision).encode() + "\n");
+      for (Change departure : departures.subList(1, departures.size())) {
         lines.write(DepartureCodec.encode(departure).encode() + "\n");
       }
     }

@@ -3,20 +3,19 @@ package io.mooring.catalogue;
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
+import io.mooring.apply.DeleteCause;
 import io.mooring.base.Check;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The deletions of instances that this member has applied or copied from other members, with their
@@ -24,18 +23,36 @@ import java.util.function.LongSupplier;
  * up quickly with other changes and cannot accept earlier revisions. Each entry includes the
  * instance, so entries survive compaction.
  *
- * <p>When full, the departure log first evicts departures that are more than an hour old, and then
- * the oldest departures of the service that has the most. A mass expiry or a crash loop in one
- * service therefore does not displace the departures of the others.
+ * <p>When full, the departure log evicts from the namespace that uses the most of it: first its
+ * departures that are more than an hour old, and then the oldest departures of its largest service.
+ * A mass expiry or a crash loop therefore does not displace the departures of other namespaces or
+ * services.
  *
- * <p>Once the catalog has started, only its thread writes. The public methods are thread-safe.
+ * <p>Thread-safe. Readers never block.
  */
 public final class DepartureLog {
 
   private static final long PROTECTED_AGE_MS = TimeUnit.HOURS.toMillis(1);
 
   /** The heap overhead of an entry: its cause and its index entries. */
-  private static final int ENTRY_BYTES = 128;
+  private static final int ENTRY_BYTES = 168;
+
+  /**
+   * Deletes that this member did not observe, and must copy from the others. Each occurrence is a
+   * new object.
+   */
+  public static final class Gap {
+    private final long afterRevision;
+
+    private Gap(long afterRevision) {
+      this.afterRevision = afterRevision;
+    }
+
+    /** Returns the first position at which a departure may be missing. */
+    public byte[] start() {
+      return position(afterRevision + 1, new byte[0]);
+    }
+  }
 
   private final long maxBytes;
   private final LongSupplier unixMs;
@@ -44,17 +61,15 @@ public final class DepartureLog {
   private final TreeEditor<Change> departures = PersistentTree.<Change>empty().edit();
 
   private volatile PersistentTree<Change> published = PersistentTree.empty();
+  private volatile long publishedBytes;
 
-  /** The positions of each service's departures. */
-  private final Map<ServiceName, NavigableSet<byte[]>> byService = new HashMap<>();
-
-  /** The values of {@link #byService}. Each must be removed from this set while it changes. */
-  private final NavigableSet<NavigableSet<byte[]>> largestFirst =
-      new TreeSet<>(
-          Comparator.<NavigableSet<byte[]>>comparingInt(positions -> -positions.size())
-              .thenComparing(NavigableSet::first, Arrays::compareUnsigned));
+  private final EvictionGroups<Namespace> namespaces = new EvictionGroups<>();
+  private final Map<Namespace, EvictionGroups<ServiceName>> services = new HashMap<>();
 
   private long bytes;
+
+  /** The open gap, if any. A member that has just started has observed nothing. */
+  private final AtomicReference<@Nullable Gap> gap = new AtomicReference<>(new Gap(0));
 
   DepartureLog(long maxBytes, LongSupplier unixMs) {
     this.maxBytes = maxBytes;
@@ -69,7 +84,7 @@ public final class DepartureLog {
     return position(departure.revision(), departure.instance().key());
   }
 
-  private static byte[] position(long revision, byte[] key) {
+  static byte[] position(long revision, byte[] key) {
     return ByteBuffer.allocate(Long.BYTES + key.length).putLong(revision).put(key).array();
   }
 
@@ -99,67 +114,99 @@ public final class DepartureLog {
     return found;
   }
 
-  /** Returns whether a departure happened in the last hour. */
-  boolean isRecent(Change departure) {
-    return unixMs.getAsLong() - departure.unixMs() <= PROTECTED_AGE_MS;
+  /** Returns the open gap, or null if no departures are known to be missing. */
+  public @Nullable Gap gap() {
+    return gap.get();
   }
 
-  /**
-   * Adds departures and publishes them together. If a departure is already logged, the record with
-   * the earlier timestamp is kept, because a lagging member applies a delete late.
-   */
-  void addAll(Iterator<Change> added) {
-    if (!added.hasNext()) {
-      return;
-    }
+  /** Records that deletes after a revision were missed. */
+  void openGap(long afterRevision) {
+    gap.updateAndGet(
+        open ->
+            new Gap(open == null ? afterRevision : Math.min(afterRevision, open.afterRevision)));
+  }
+
+  /** Closes a gap that has been copied, unless more deletes were missed in the meantime. */
+  public void closeGap(Gap copied) {
+    gap.compareAndSet(copied, null);
+  }
+
+  /** Narrows the initial gap, once the departures up to a revision have been read from disk. */
+  void markRestoredUpTo(long revision) {
+    gap.set(new Gap(revision));
+  }
+
+  /** Returns the revision up to which no departure is missing, which is at most the argument. */
+  long completeUpTo(long revision) {
+    Gap open = gap.get();
+    return open == null ? revision : Math.min(revision, open.afterRevision);
+  }
+
+  /** Adds departures and publishes them together. */
+  synchronized void addAll(Iterator<Change> added) {
     while (added.hasNext()) {
       Change departure = added.next();
       byte[] position = positionOf(departure);
       Change existing = departures.get(position);
-      if (existing == null || departure.unixMs() < existing.unixMs()) {
-        if (existing != null) {
-          remove(position);
-        }
-        add(position, departure);
+      if (existing != null) {
+        remove(position);
       }
+      add(position, existing == null ? departure : merge(existing, departure));
       while (bytes > maxBytes) {
         remove(nextToEvict());
       }
     }
     published = departures.freeze();
+    publishedBytes = bytes;
+  }
+
+  /**
+   * Combines two members' records of a departure. The earlier time is the more accurate, because a
+   * lagging member applies a delete late. A cause with an address is the more detailed.
+   */
+  private static Change merge(Change first, Change second) {
+    DeleteCause cause = second.cause();
+    return new Change(
+        first.service(),
+        first.before(),
+        null,
+        first.revision(),
+        Math.min(first.unixMs(), second.unixMs()),
+        cause != null && !cause.address().isEmpty() ? cause : first.cause());
   }
 
   private byte[] nextToEvict() {
-    TreeCursor<Change> oldest = departures.cursor(new byte[0], null);
-    return oldest.next() && !isRecent(oldest.value()) ? oldest.key() : largestFirst.first().first();
+    byte[] position = namespaces.oldestOfLargest();
+    Change oldest = Check.present(departures.get(position), "no departure at this position");
+    return unixMs.getAsLong() - oldest.unixMs() > PROTECTED_AGE_MS
+        ? position
+        : servicesOf(oldest.service().namespace()).oldestOfLargest();
   }
 
   private void add(byte[] position, Change departure) {
+    ServiceName service = departure.service();
+    int size = sizeBytes(departure);
     departures.put(position, departure);
-    bytes += sizeBytes(departure);
-    NavigableSet<byte[]> positions =
-        byService.computeIfAbsent(
-            departure.service(), service -> new TreeSet<>(Arrays::compareUnsigned));
-    if (!positions.isEmpty()) {
-      largestFirst.remove(positions);
-    }
-    positions.add(position);
-    largestFirst.add(positions);
+    namespaces.add(service.namespace(), position, size);
+    servicesOf(service.namespace()).add(service, position, 1);
+    bytes += size;
   }
 
   private void remove(byte[] position) {
     Change departure = Check.present(departures.remove(position), "no departure at this position");
-    bytes -= sizeBytes(departure);
-    NavigableSet<byte[]> positions =
-        Check.present(
-            byService.get(departure.service()), "departure is missing from the per-service index");
-    largestFirst.remove(positions);
-    positions.remove(position);
-    if (positions.isEmpty()) {
-      byService.remove(departure.service());
-    } else {
-      largestFirst.add(positions);
+    ServiceName service = departure.service();
+    int size = sizeBytes(departure);
+    namespaces.remove(service.namespace(), position, size);
+    EvictionGroups<ServiceName> siblings = servicesOf(service.namespace());
+    siblings.remove(service, position, 1);
+    if (siblings.isEmpty()) {
+      services.remove(service.namespace());
     }
+    bytes -= size;
+  }
+
+  private EvictionGroups<ServiceName> servicesOf(Namespace namespace) {
+    return services.computeIfAbsent(namespace, unused -> new EvictionGroups<>());
   }
 
   private static int sizeBytes(Change departure) {
@@ -167,6 +214,6 @@ public final class DepartureLog {
   }
 
   long bytes() {
-    return bytes;
+    return publishedBytes;
   }
 }

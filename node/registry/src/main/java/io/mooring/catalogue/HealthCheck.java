@@ -151,6 +151,27 @@ public record HealthCheck(
         failedAtRevision);
   }
 
+  /**
+   * Returns a copy without the parts of the probe that can contain credentials: its headers, its
+   * body, and the query of its URL, which is also the default ID.
+   */
+  HealthCheck withoutSecrets() {
+    if (probe == null) {
+      return this;
+    }
+    String url = probe.url().split("[?#]", 2)[0];
+    return new HealthCheck(
+        id.replace(probe.url(), url),
+        probe.withUrl(url, Probe.Options.DEFAULT),
+        ttlSeconds,
+        leaseId,
+        removeAfterMs,
+        state,
+        reason,
+        restartCount,
+        failedAtRevision);
+  }
+
   /** Returns a copy with a different lease. */
   public HealthCheck withLease(long lease) {
     return new HealthCheck(

@@ -117,7 +117,10 @@ public final class Instance {
   }
 
   private Instance(
-      Instance registered, @Nullable InstanceOverride override, InstanceOrigin origin) {
+      Instance registered,
+      @Nullable InstanceOverride override,
+      List<HealthCheck> checks,
+      InstanceOrigin origin) {
     this.key = registered.key;
     this.source = registered.source;
     this.layout = registered.layout;
@@ -130,18 +133,22 @@ public final class Instance {
     this.weight = registered.weight;
     this.status = registered.status;
     this.override = override;
-    this.checks = registered.checks;
+    this.checks = checks;
     this.origin = origin;
   }
 
   /** Returns this instance with a different override, or with none. */
   Instance withOverride(@Nullable InstanceOverride other) {
-    return other == null && override == null ? this : new Instance(this, other, origin);
+    return other == null && override == null ? this : new Instance(this, other, checks, origin);
   }
 
-  /** Returns a smaller copy for the {@link DepartureLog}, without its override or API details. */
+  /**
+   * Returns a copy to keep after the instance has left, without its override, its API details and
+   * the secrets of its checks.
+   */
   Instance summary() {
-    return new Instance(this, null, origin.withoutDetails());
+    List<HealthCheck> harmless = checks.stream().map(HealthCheck::withoutSecrets).toList();
+    return new Instance(this, null, harmless, origin.withoutDetails());
   }
 
   /** Returns the instance's key in the store. */

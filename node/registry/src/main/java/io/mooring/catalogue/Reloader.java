@@ -44,7 +44,7 @@ final class Reloader {
    */
   private static final int FIXED_BYTES = 128;
 
-  /** A command that deleted too many keys to list them, starting after {@code fromRevision}. */
+  /** A command whose delete events were not queued, starting after {@code fromRevision}. */
   record LargeDelete(long fromRevision, Deletion deletion) {}
 
   private final CatalogueIndex index;
@@ -142,15 +142,27 @@ final class Reloader {
     addMissing(revision);
   }
 
-  /** Removes indexed keys that no longer exist in the store. */
+  /**
+   * Removes indexed keys that no longer exist in the store, except those whose delete event is
+   * still to come.
+   */
   private void removeAbsent() {
     visitInSlices(
         index.keys(),
         (key, snapshot) -> {
-          if (snapshot.get(key, Long.MAX_VALUE, false) == null) {
+          if (snapshot.get(key, Long.MAX_VALUE, false) == null && !isDeletedLater(key, snapshot)) {
             index.delete(key, revision, largeDeleteOf(key, snapshot));
           }
         });
+  }
+
+  /** Returns whether the indexed version of a key still existed at the reload's revision. */
+  private boolean isDeletedLater(byte[] key, Snapshot snapshot) {
+    if (revision < snapshot.state().compactRevision() || revision >= snapshot.state().revision()) {
+      return false;
+    }
+    Version version = snapshot.get(key, revision, false);
+    return version != null && index.isUpToDate(key, version.modRevision());
   }
 
   /** Returns the latest large delete that removed a key, or null if the history shows none. */
@@ -173,8 +185,8 @@ final class Reloader {
   }
 
   /**
-   * Adds the missing instances, except for those modified after {@code maxModRevision}, which are
-   * left to their events.
+   * Adds the missing instances, except for those created after the reload's revision or modified
+   * after {@code maxModRevision}, which are left to their events.
    */
   private void addMissing(long maxModRevision) {
     missingBytes.entrySet().stream()
@@ -194,7 +206,9 @@ final class Reloader {
       scan(
           ranges,
           (key, cursor) -> {
-            if (sources.namespaceOf(key).equals(namespace) && index.isMissingInstance(key)) {
+            if (cursor.createRevision() <= revision
+                && sources.namespaceOf(key).equals(namespace)
+                && index.isMissingInstance(key)) {
               oldest.offer(new AgedKey(cursor.createRevision(), key));
             }
           });

@@ -3,17 +3,17 @@ package io.mooring.catalogue;
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeEditor;
 import io.mooring.base.Limits;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.Arrays;
 
 /**
  * For each service that has no instances left, remembers the change that removed its last instance.
- * The oldest entries are evicted first. Not thread-safe.
+ * When full, it evicts the oldest entry of the namespace that uses the most memory. Not
+ * thread-safe.
  */
 final class VanishedServices {
 
   private final long maxBytes;
-  private final Map<ServiceName, Change> oldestFirst = new LinkedHashMap<>();
+  private final EvictionGroups<Namespace> namespaces = new EvictionGroups<>();
   private final TreeEditor<Change> byName = PersistentTree.<Change>empty().edit();
   private long bytes;
 
@@ -23,23 +23,32 @@ final class VanishedServices {
 
   /** Records a change. {@code empty} is whether it left the service without instances. */
   void record(Change change, boolean empty) {
-    forget(change.service());
-    if (empty) {
-      oldestFirst.put(change.service(), change);
-      byName.put(change.service().key(), change);
-      bytes += change.sizeBytes();
+    if (byName.size() > 0) {
+      forget(change.service().key());
     }
-    while (oldestFirst.size() > Limits.CATALOGUE_VANISHED_SERVICES || bytes > maxBytes) {
-      forget(oldestFirst.keySet().iterator().next());
+    if (empty) {
+      Change departure = change.summary();
+      byName.put(departure.service().key(), departure);
+      namespaces.add(departure.service().namespace(), positionOf(departure), departure.sizeBytes());
+      bytes += departure.sizeBytes();
+    }
+    while (byName.size() > Limits.CATALOGUE_VANISHED_SERVICES || bytes > maxBytes) {
+      byte[] position = namespaces.oldestOfLargest();
+      forget(Arrays.copyOfRange(position, Long.BYTES, position.length));
     }
   }
 
-  private void forget(ServiceName service) {
-    Change departure = oldestFirst.remove(service);
+  private void forget(byte[] name) {
+    Change departure = byName.remove(name);
     if (departure != null) {
-      byName.remove(service.key());
+      namespaces.remove(
+          departure.service().namespace(), positionOf(departure), departure.sizeBytes());
       bytes -= departure.sizeBytes();
     }
+  }
+
+  private static byte[] positionOf(Change departure) {
+    return DepartureLog.position(departure.revision(), departure.service().key());
   }
 
   long bytes() {

@@ -319,8 +319,7 @@ final class HealthChecker implements LeaderTask.Job {
   private Future<Void> edit(
       CheckTask task, BiFunction<InstanceDraft, HealthCheck, @Nullable InstanceDraft> edit) {
     HealthCheck scheduledCheck = task.check;
-    Requester member = registrar.memberRequester();
-    member.context().markHealthCheck();
+    Requester member = registrar.memberRequester().forHealthCheck();
     return registrar
         .edit(
             member,

@@ -26,7 +26,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -229,8 +231,59 @@ class CatalogueTest {
 
     assertThat(catalogue.departureLog().upTo(current().revision()))
         .extracting(Change::cause)
-        .containsExactly(new DeleteCause(DeleteCause.Kind.KEY_DELETED, "alice"));
+        .containsExactly(new DeleteCause(DeleteCause.Kind.KEY_DELETED, "alice", ""));
     assertThat(catalogue.reloads()).isEqualTo(2);
+  }
+
+  @Test
+  void deletesBeforeAndDuringAReloadKeepTheirCauses() throws Exception {
+    List.of("before", "queued", "during").forEach(id -> register(store, id));
+    store.run();
+    AtomicBoolean pausesReload = new AtomicBoolean();
+    Semaphore paused = new Semaphore(0);
+    Semaphore resumed = new Semaphore(0);
+    Runnable pause =
+        () -> {
+          paused.release();
+          resumed.acquireUninterruptibly();
+        };
+    start(
+        1 << 20,
+        () -> {
+          if (pausesReload.getAndSet(false)) {
+            pause.run();
+          }
+          return store.driver.view();
+        });
+    current();
+    AtomicBoolean pausesPublish = new AtomicBoolean(true);
+    catalogue.addListener(
+        () -> {
+          if (pausesPublish.getAndSet(false)) {
+            pause.run();
+          }
+        });
+
+    delete(store, "/services/pay/before");
+    store.run();
+    assertThat(paused.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+    delete(store, "/services/pay/queued");
+    put(store, "/services/pay/overflows", " ".repeat(300_000));
+    store.run();
+    pausesReload.set(true);
+    resumed.release();
+    assertThat(paused.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+    delete(store, "/services/pay/during");
+    store.run();
+    resumed.release();
+
+    CatalogueView view = current();
+    assertThat(catalogue.reloads()).isEqualTo(2);
+    assertThat(changes(view)).containsExactly("before UP>", "queued UP>", "during UP>");
+    assertThat(catalogue.departureLog().upTo(view.revision()))
+        .extracting(departure -> departure.cause().kind())
+        .hasSize(3)
+        .containsOnly(DeleteCause.Kind.KEY_DELETED);
   }
 
   @Test

@@ -7,18 +7,27 @@ import io.mooring.apply.DeleteCause;
 import io.mooring.config.catalogue.Source;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DepartureLogTest {
 
-  private static final DeleteCause CAUSE = new DeleteCause(DeleteCause.Kind.KEY_DELETED, "alice");
+  private static final DeleteCause CAUSE =
+      new DeleteCause(DeleteCause.Kind.KEY_DELETED, "alice", "10.0.0.7");
   private static final long LOG_BYTES = 32 << 10;
+
+  private static final String SECRET_CHECK =
+      "{'url':'http://h:1/health?token=secret','headers':{'Authorization':'secret'},"
+          + "'method':'POST','body':'secret'}";
 
   private long unixMs;
   private long revision;
@@ -66,6 +75,83 @@ class DepartureLogTest {
     assertThat(log.bytes()).isBetween(LOG_BYTES / 2, LOG_BYTES);
   }
 
+  @Test
+  void aLargeDeleteDisplacesNothingInAnotherNamespace() {
+    registerAndDelete("pay/old", "");
+    unixMs += TimeUnit.HOURS.toMillis(2);
+    registerAndDelete("pay/a", "");
+    registerAndDelete("pay/b", "");
+    for (int i = 0; i < 1_000; i++) {
+      String key = "/namespaces/test/services/app" + i + "/a";
+      revision++;
+      put(key, "");
+      revision++;
+      delete(key);
+    }
+    CatalogueView view = index.publish(revision);
+
+    assertThat(logged()).startsWith("app999/a").endsWith("pay/b", "pay/a", "pay/old");
+    assertThat(view.vanished().size()).isLessThan(1_000);
+    assertThat(view.vanished().get(ServiceName.of("pay").key())).isNotNull();
+  }
+
+  @Test
+  void aRestartResumesWhereTheSavedDeparturesStopBeingComplete(@TempDir Path directory) {
+    DepartureFile file = new DepartureFile(directory.resolve("departures"), Files::write);
+    log.closeGap(log.gap());
+    registerAndDelete("pay/a", "");
+    file.write(log, revision);
+    assertThat(gapAfterReading(file)).isEqualTo(DepartureLog.position(revision + 1, new byte[0]));
+
+    log.openGap(revision);
+    DepartureLog.Gap first = log.gap();
+    registerAndDelete("pay/b", "");
+    log.openGap(revision);
+    log.closeGap(first); // too late: more deletes have been missed
+    file.write(log, revision);
+    assertThat(gapAfterReading(file)).isEqualTo(first.start());
+  }
+
+  private byte[] gapAfterReading(DepartureFile file) {
+    DepartureLog restarted = new DepartureLog(LOG_BYTES, () -> unixMs);
+    file.readInto(restarted);
+    return restarted.gap().start();
+  }
+
+  @Test
+  void theSecretsOfACheckLeaveWithItsInstance() {
+    registerAndDelete("pay/a", ",'checks':[" + SECRET_CHECK + "]");
+
+    Change vanished = index.publish(revision).vanished().get(ServiceName.of("pay").key());
+    for (Change departure : List.of(log.upTo(revision).get(0), vanished)) {
+      assertThat(DepartureCodec.encode(departure).encode())
+          .contains("http://h:1/health")
+          .doesNotContain("secret");
+    }
+  }
+
+  @Test
+  void aFileOfTheFirstReleaseIsReadAndItsSecretsAreErased(@TempDir Path directory)
+      throws IOException {
+    registerAndDelete("pay/a", "");
+    JsonObject saved = DepartureCodec.encode(log.upTo(revision).get(0));
+    saved.put("ownFields", ("{'checks':[" + SECRET_CHECK + "]}").replace('\'', '"'));
+    saved.remove("clientAddress");
+    Path path = directory.resolve("departures");
+    try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(path))) {
+      out.write(("mooring departures, format 1\n" + saved.encode() + "\n").getBytes(UTF_8));
+    }
+
+    assertThat(saved(new DepartureFile(path, Files::write), LOG_BYTES)).containsExactly("a");
+
+    try (InputStream in = new GZIPInputStream(Files.newInputStream(path))) {
+      assertThat(new String(in.readAllBytes(), UTF_8))
+          .startsWith("mooring departures, format 1\n")
+          .contains("http://h:1/health")
+          .doesNotContain("secret");
+    }
+  }
+
   /** Returns the IDs in a log of the given size after it has read the file. */
   private List<String> saved(DepartureFile file, long maxBytes) {
     DepartureLog restarted = new DepartureLog(maxBytes, () -> unixMs);
@@ -74,7 +160,7 @@ class DepartureLogTest {
   }
 
   @Test
-  void theFileKeepsTheLastHourUpToTheStoresRevision(@TempDir Path directory) {
+  void theFileKeepsTheDeparturesUpToTheStoresRevision(@TempDir Path directory) {
     DepartureFile file = new DepartureFile(directory.resolve("departures"), Files::write);
     assertThat(saved(file, LOG_BYTES)).isEmpty();
     registerAndDelete("pay/old", "");
@@ -83,12 +169,11 @@ class DepartureLogTest {
     registerAndDelete("pay/b", "");
 
     file.write(log, revision);
-    assertThat(saved(file, LOG_BYTES)).containsExactly("b", "a");
+    assertThat(saved(file, LOG_BYTES)).containsExactly("b", "a", "old");
     file.write(log, revision - 1);
-    assertThat(saved(file, LOG_BYTES)).containsExactly("a");
+    assertThat(saved(file, LOG_BYTES)).containsExactly("a", "old");
 
-    unixMs += TimeUnit.MINUTES.toMillis(61);
-    file.write(log, revision);
+    file.write(log, 0);
     assertThat(directory).isEmptyDirectory();
   }
 
@@ -170,8 +255,10 @@ class DepartureLogTest {
     assertThat(copy.instance().sameAs(own.instance())).isTrue();
     assertThat(copy.cause()).isEqualTo(CAUSE);
 
+    sent.put("cause", "unknown").remove("clientAddress");
     log.addAll(List.of(DepartureCodec.decode(sent.put("unixMs", 1_000))).iterator());
     log.addAll(List.of(DepartureCodec.decode(sent.put("unixMs", 3_000))).iterator());
     assertThat(log.upTo(revision)).extracting(Change::unixMs).containsExactly(1_000L);
+    assertThat(log.upTo(revision)).extracting(Change::cause).containsExactly(CAUSE);
   }
 }

@@ -117,10 +117,9 @@ public final class KvService {
   }
 
   private static Command.Purpose purposeOf(CallContext context, TxnRequest request) {
-    if (!InstanceTransactions.isDeregistration(request)) {
-      return Command.Purpose.OTHER;
-    }
-    return context.isHealthCheck() ? Command.Purpose.HEALTH_CHECK : Command.Purpose.DEREGISTRATION;
+    return InstanceTransactions.isDeregistration(request)
+        ? context.removalPurpose()
+        : Command.Purpose.OTHER;
   }
 
   private Future<ReplyBuffer> readOnlyTxn(CallContext context, TxnRequest request) {

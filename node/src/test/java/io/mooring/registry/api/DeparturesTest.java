@@ -1,6 +1,7 @@
 package io.mooring.registry.api;
 
 import static io.mooring.testing.TestCluster.until;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.client.MooringClient;
@@ -11,8 +12,15 @@ import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,23 +46,32 @@ class DeparturesTest {
       assertThat(before.getJsonArray("unresponsive")).containsExactly("c");
       assertThat(before.getJsonArray("changes").stream().map(DeparturesTest::describe))
           .containsExactlyInAnyOrder(
-              "crashed lease-expired: lease expired",
-              "revoked lease-revoked: lease revoked",
-              "deleted key-deleted: key deleted",
-              "txn key-deleted: key deleted",
-              "api deregistered: deregistered",
-              "java deregistered: deregistered",
-              "failed health-check: removed by a health check (ttl: no disk)");
+              "crashed lease-expired: lease expired from null",
+              "revoked lease-revoked: lease revoked from 127.0.0.1",
+              "deleted key-deleted: key deleted from 127.0.0.1",
+              "txn key-deleted: key deleted from 127.0.0.1",
+              "api deregistered: deregistered from 127.0.0.1",
+              "java deregistered: deregistered from 127.0.0.1",
+              "failed health-check: removed by a health check (ttl: no disk) from null");
       assertThat(api.get(DEPARTED + "&limit=6").getBoolean("truncated")).isTrue();
+      CatalogueClient follower = new CatalogueClient(cluster.clientPort("b"));
+      until(() -> follower.get(DEPARTED).getValue("changes").equals(before.getValue("changes")));
       api.rpc("kv/compaction", "{'revision':" + before.getLong("revision") + "}");
 
       cluster.start("c");
+      until(
+          () ->
+              new CatalogueClient(cluster.clientPort("c"))
+                      .each("changes", "cause").stream().filter(Objects::nonNull).count()
+                  == 7);
       for (String name : NAMES) {
         cluster.stop(name);
         cluster.start(name);
       }
       for (String name : NAMES) {
-        assertThat(new CatalogueClient(cluster.clientPort(name)).get(DEPARTED).getValue("changes"))
+        CatalogueClient member = new CatalogueClient(cluster.clientPort(name));
+        until(() -> member.get(DEPARTED).getJsonArray("unresponsive").isEmpty());
+        assertThat(member.get(DEPARTED).getValue("changes"))
             .as(name)
             .isEqualTo(before.getValue("changes"));
       }
@@ -71,6 +88,52 @@ class DeparturesTest {
       } finally {
         hung.resume();
       }
+    }
+  }
+
+  @Test
+  void aRestartDoesNotDownloadTheDeparturesThatTheMemberHas(@TempDir Path directory) {
+    try (TestCluster cluster = new TestCluster(directory)) {
+      cluster.found("a", "b", "c");
+      cluster.lead("a");
+      CatalogueClient api = new CatalogueClient(cluster.clientPort("a"));
+      api.register("pay", "early", "east", 0);
+      api.delete("/microservices/pay/early");
+      CatalogueClient first = new CatalogueClient(cluster.clientPort("c"));
+      until(() -> first.each(DEPARTED, "cause").size() == 1);
+      Path file = directory.resolve("c/member/departures");
+      until(
+          () -> {
+            // The gap that follows a start closes in the background.
+            cluster.stop("c");
+            boolean isComplete = !read(file).contains("\"completeRevision\":0");
+            if (isComplete) {
+              // A download would restore the earlier time that the others have recorded.
+              write(file, read(file).replaceFirst("\"unixMs\":\\d+", "\"unixMs\":4102444800000"));
+              api.register("pay", "missed", "east", 0);
+              api.delete("/microservices/pay/missed");
+            }
+            cluster.start("c");
+            CatalogueClient restarted = new CatalogueClient(cluster.clientPort("c"));
+            until(() -> restarted.get(DEPARTED).getJsonArray("unresponsive").isEmpty());
+            return isComplete;
+          });
+
+      CatalogueClient restarted = new CatalogueClient(cluster.clientPort("c"));
+      until(() -> restarted.each(DEPARTED, "cause").size() == 2);
+      assertThat(restarted.each(DEPARTED, "time")).endsWith("2100-01-01T00:00:00Z");
+    }
+  }
+
+  private static String read(Path file) throws IOException {
+    try (InputStream in = new GZIPInputStream(Files.newInputStream(file))) {
+      return new String(in.readAllBytes(), UTF_8);
+    }
+  }
+
+  private static void write(Path file, String text) throws IOException {
+    try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
+      out.write(text.getBytes(UTF_8));
     }
   }
 
@@ -156,6 +219,12 @@ class DeparturesTest {
   private static String describe(Object left) {
     JsonObject change = (JsonObject) left;
     String id = change.getJsonObject("instance").getString("id");
-    return id + " " + change.getString("cause") + ": " + change.getString("reason");
+    return id
+        + " "
+        + change.getString("cause")
+        + ": "
+        + change.getString("reason")
+        + " from "
+        + change.getString("clientAddress");
   }
 }

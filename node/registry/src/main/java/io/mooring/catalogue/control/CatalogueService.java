@@ -85,6 +85,12 @@ public final class CatalogueService {
       return !auth.enabled() || Authorizer.check(auth, caller, Access.reading(keys)) == null;
     }
 
+    /** Returns whether the caller may see a user's client addresses: its own, or any as root. */
+    public boolean maySeeAddressOf(String user) {
+      return Authorizer.check(view.auth(), caller, Access.need(Access.Privilege.ROOT)) == null
+          || user.equals(caller.user());
+    }
+
     /** Returns the member's view, for looking up lease TTLs. */
     public View view() {
       return view;

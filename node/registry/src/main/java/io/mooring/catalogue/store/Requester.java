@@ -1,6 +1,7 @@
 package io.mooring.catalogue.store;
 
 import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.Loop;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.CredentialCache;
@@ -66,6 +67,16 @@ public final class Requester {
 
   private Requester withDeadline(long deadlineNs) {
     return of(context.derive(deadlineNs, context.credentials()));
+  }
+
+  /** Returns a requester whose removals are recorded as the result of a health check. */
+  public Requester forHealthCheck() {
+    return of(context.withRemovalPurpose(Command.Purpose.HEALTH_CHECK));
+  }
+
+  /** Returns a requester whose removals are recorded as replacements by a new registration. */
+  public Requester forReplacement() {
+    return of(context.withRemovalPurpose(Command.Purpose.REPLACEMENT));
   }
 
   /** Returns whether the member is acting on its own behalf rather than for a client. */

@@ -92,7 +92,7 @@ public final class CatalogueApi {
             user ->
                 arguments.isTrue("departed")
                     ? shared.departures().pull(loop)
-                    : shared.departures().pullMissed(loop))
+                    : Future.succeededFuture(shared.departures().unresponsive()))
         .compose(
             unresponsive ->
                 list(

@@ -161,6 +161,9 @@ public final class CatalogueJson {
       case LEASE_EXPIRED -> "lease expired";
       case LEASE_REVOKED -> "lease revoked" + byUser;
       case DEREGISTERED -> "deregistered" + byUser;
+      case REPLACED ->
+          "replaced by a new registration"
+              + (cause.user().isEmpty() ? "" : " of user " + cause.user());
       case KEY_DELETED -> "key deleted" + byUser;
       case HEALTH_CHECK ->
           instance.checks().stream()
@@ -204,8 +207,10 @@ public final class CatalogueJson {
             .put("instance", instance(change.service(), change.instance()));
     DeleteCause cause = change.cause();
     if (cause != null) {
+      boolean showsAddress = !cause.address().isEmpty() && reader.maySeeAddressOf(cause.user());
       json.put("cause", cause.kind().text())
           .put("user", cause.user().isEmpty() ? null : cause.user())
+          .put("clientAddress", showsAddress ? cause.address() : null)
           .put("reason", describe(cause, change.instance()));
     }
     return before != null && change.after() != null

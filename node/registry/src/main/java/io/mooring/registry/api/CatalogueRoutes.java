@@ -34,13 +34,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CatalogueRoutes extends JsonApi {
 
-  private static final String PREFIX = "/catalogue/v1/";
+  public static final String PREFIX = "/catalogue/v1/";
 
   public static final int MAX_BODY_BYTES = 8 << 10;
 
   private static final WireError TOO_LARGE =
       HttpErrors.of(Code.INVALID_ARGUMENT, "the request body exceeds " + MAX_BODY_BYTES + " bytes");
-  private static final WireError DISABLED =
+  public static final WireError DISABLED =
       HttpErrors.of(Code.NOT_FOUND, "the catalog is disabled; see --catalogue");
   private static final WireError NOT_JSON =
       HttpErrors.of(Code.INVALID_ARGUMENT, "POST requires Content-Type: application/json");
@@ -93,7 +93,7 @@ public final class CatalogueRoutes extends JsonApi {
   /**
    * Creates the routes for one event loop.
    *
-   * @param enabled if false, every request fails with an error saying that the catalog is disabled
+   * @param enabled if false, {@link #create} fails with {@link #DISABLED}
    * @param newHandlers called on the first request, so that startup does not load the handlers
    */
   public CatalogueRoutes(
@@ -105,9 +105,7 @@ public final class CatalogueRoutes extends JsonApi {
 
   /** Adds all paths under {@code /catalogue/v1/}. */
   public void addTo(Router router) {
-    if (enabled) {
-      Stream.of(Route.values()).forEach(this::add);
-    }
+    Stream.of(Route.values()).forEach(this::add);
     router.route(PREFIX + "*").useNormalizedPath(false).handler(this::handle);
   }
 
@@ -213,9 +211,6 @@ public final class CatalogueRoutes extends JsonApi {
 
   @Override
   public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
-    if (!enabled) {
-      return errorReply(DISABLED);
-    }
     if (allowedMethods.isEmpty()) {
       List<String> paths = Stream.of(Route.values()).map(it -> it.path).distinct().toList();
       return errorReply(

@@ -7,28 +7,33 @@ import io.mooring.catalogue.DepartureCodec;
 import io.mooring.catalogue.DepartureLog;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Periodic;
 import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.registry.leader.MemberSurvey;
+import io.mooring.service.call.CallContext;
 import io.mooring.service.inquiry.PeerQueries;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Copies the other members' {@link DepartureLog}s into this member's.
  *
- * <p>A member pulls once before it opens its client ports, so departures survive a rolling restart.
- * It also pulls before it serves each list of changes, which fills any gap that a Raft snapshot has
- * left and corrects the times of deletes that it applied late. Each pull resumes where the previous
- * pull from that member ended, and concurrent requests share one pull. No leader is needed.
+ * <p>A member pulls in the background while its log has a {@link DepartureLog.Gap}, which follows a
+ * restart or a Raft snapshot. It also pulls when a user asks for the departures, which corrects the
+ * times of deletes that it applied late. Each pull resumes where the previous pull from that member
+ * ended, and concurrent requests share one pull. No leader is needed.
  */
 public final class DepartureSync {
 
@@ -39,25 +44,56 @@ public final class DepartureSync {
   /** Keeps the encoding of a page from delaying other work on the peer event loop. */
   private static final long MAX_PAGE_BYTES = 128 << 10;
 
+  /** Long enough for a page on a slow link. */
+  private static final long PAGE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
+
+  private static final long MAX_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
+  private static final long GAP_CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+
   private final Loop loop;
   private final MemberSurvey.Cluster cluster;
   private final Catalogue catalogue;
 
-  /** Confined to the event loop. */
+  /** Completes on the event loop once the saved departures are in the log. */
+  private final Promise<Void> restored;
+
+  private volatile List<String> unresponsive = List.of();
+
+  // Confined to the event loop.
   private final Map<Long, Peer> peers = new HashMap<>();
+  private Future<?> gapRound = Future.succeededFuture();
+
+  /** The start of the latest gap. This member has all earlier departures. */
+  private byte[] firstPosition = new byte[0];
 
   public DepartureSync(Loop loop, MemberSurvey.Cluster cluster, Catalogue catalogue) {
     this.loop = loop;
     this.cluster = cluster;
     this.catalogue = catalogue;
+    this.restored = loop.promise();
   }
 
-  /** Serves this member's departures to the other members. */
+  /** Starts filling gaps. Call once, from any thread, after the saved departures have been read. */
+  public void start() {
+    loop.execute(
+        () -> {
+          fillGap();
+          restored.complete();
+        });
+    Periodic.of(loop, GAP_CHECK_INTERVAL_NS, this::fillGap).start();
+  }
+
+  /** Serves this member's departures to the other members, whose queries arrive on the loop. */
   public void addTo(PeerQueries peerQueries) {
     peerQueries.register(
-        TOPIC,
-        Privilege.ROOT,
-        (context, query) -> catalogue.current(context.loop()).map(view -> page(query)));
+        TOPIC, Privilege.ROOT, (context, query) -> whenCurrent().map(view -> page(query)));
+  }
+
+  private Future<?> whenCurrent() {
+    // A disabled catalog restores nothing, and has nothing to wait for.
+    return catalogue
+        .current(loop)
+        .compose(view -> view.loaded() ? restored.future() : Future.succeededFuture());
   }
 
   private JsonObject page(JsonObject query) {
@@ -73,58 +109,88 @@ public final class DepartureSync {
     return KeyRange.successor(DepartureLog.positionOf(page.get(page.size() - 1)));
   }
 
+  /** Returns the members that did not respond, if that has left a gap open. Thread-safe. */
+  List<String> unresponsive() {
+    return unresponsive;
+  }
+
   /**
    * Copies new departures from all other members. May be called from any thread.
    *
    * @param caller the event loop on which the future completes
-   * @return the names of the members that did not respond; never fails
+   * @return the names of the members whose departures did not arrive within two seconds; their
+   *     pulls continue in the background. Never fails
    */
-  public Future<List<String>> pull(Loop caller) {
-    return pull(caller, Peer::pull);
+  Future<List<String>> pull(Loop caller) {
+    Promise<List<String>> missing = caller.promise();
+    loop.execute(
+        () -> {
+          Map<Member, Future<Void>> pulls = pullAll(restored.future());
+          Runnable finish = () -> missing.tryComplete(unfinished(pulls));
+          Loop.Timer timeout = loop.timer(MAX_WAIT_NS, finish);
+          restored
+              .future()
+              .compose(ready -> Future.join(List.copyOf(pulls.values())))
+              .onComplete(
+                  done -> {
+                    timeout.cancel();
+                    finish.run();
+                  });
+        });
+    return missing.future();
   }
 
-  /**
-   * Like {@link #pull(Loop)}, but waits only for the members that have not responded since the
-   * catalog last reloaded. This member has applied every delete since that reload itself, so a
-   * member that has responded once need not delay the caller again.
-   */
-  Future<List<String>> pullMissed(Loop caller) {
-    return pull(caller, Peer::pullMissed);
+  /** Pulls from all members if there is a gap. One member's departures are enough to close it. */
+  private void fillGap() {
+    DepartureLog.Gap gap = catalogue.departureLog().gap();
+    if (gap == null || !gapRound.isComplete()) {
+      return;
+    }
+    firstPosition = gap.start();
+    // The catalog must first load, which ends the gap. An earlier pull may not cover all of it.
+    List<Future<?>> earlier = new ArrayList<>(List.of(catalogue.current(loop)));
+    peers.values().forEach(peer -> earlier.add(peer.currentPull));
+    Map<Member, Future<Void>> pulls = pullAll(Future.join(earlier).otherwiseEmpty());
+    gapRound =
+        Future.join(List.copyOf(pulls.values()))
+            .andThen(
+                done -> {
+                  boolean copied =
+                      pulls.isEmpty() || pulls.values().stream().anyMatch(Future::succeeded);
+                  unresponsive = copied ? List.of() : unfinished(pulls);
+                  if (copied) {
+                    catalogue.departureLog().closeGap(gap);
+                  }
+                });
   }
 
-  private Future<List<String>> pull(Loop caller, Function<Peer, Future<Void>> pull) {
-    Promise<List<String>> unresponsive = caller.promise();
-    loop.execute(() -> pullAll(pull).onComplete(unresponsive));
-    return unresponsive.future();
-  }
-
-  private Future<List<String>> pullAll(Function<Peer, Future<Void>> pull) {
+  /** Pulls from each other member once {@code ready} completes. */
+  private Map<Member, Future<Void>> pullAll(Future<?> ready) {
     // A member has no name until it has started for the first time.
     List<Member> others =
         cluster.consensus().view().members().list().stream()
             .filter(member -> member.getID() != cluster.memberId() && !member.getName().isEmpty())
             .toList();
     peers.keySet().retainAll(others.stream().map(Member::getID).toList());
-    List<Future<String>> failures =
-        others.stream()
-            .map(
-                member ->
-                    pull.apply(peers.computeIfAbsent(member.getID(), Peer::new))
-                        .map("")
-                        .otherwise(member.getName()))
-            .toList();
-    return Future.all(failures)
-        .map(
-            done -> failures.stream().map(Future::result).filter(name -> !name.isEmpty()).toList());
+    Map<Member, Future<Void>> pulls = new LinkedHashMap<>();
+    for (Member member : others) {
+      Peer peer = peers.computeIfAbsent(member.getID(), Peer::new);
+      pulls.put(member, ready.compose(done -> peer.pull()));
+    }
+    return pulls;
+  }
+
+  private static List<String> unfinished(Map<Member, Future<Void>> pulls) {
+    return pulls.entrySet().stream()
+        .filter(pull -> !pull.getValue().succeeded())
+        .map(pull -> pull.getKey().getName())
+        .toList();
   }
 
   private final class Peer {
     private final long memberId;
     private byte[] nextPosition = new byte[0];
     private Future<Void> currentPull = Future.succeededFuture();
-
-    /** The catalog's reload count when the last successful pull started. */
-    private long reloadCountAtLastPull = -1;
 
     Peer(long memberId) {
       this.memberId = memberId;
@@ -135,26 +201,23 @@ public final class DepartureSync {
         return Future.failedFuture("not connected");
       }
       if (currentPull.isComplete()) {
-        long reloads = catalogue.reloads();
+        if (Arrays.compareUnsigned(nextPosition, firstPosition) < 0) {
+          nextPosition = firstPosition;
+        }
         currentPull =
             fetchRemainingPages()
-                .onSuccess(done -> reloadCountAtLastPull = reloads)
                 .onFailure(cause -> LOG.debug("failed to copy a member's departures", cause));
       }
       return currentPull;
     }
 
-    Future<Void> pullMissed() {
-      Future<Void> pulled = pull();
-      return reloadCountAtLastPull == catalogue.reloads() ? Future.succeededFuture() : pulled;
-    }
-
     private Future<Void> fetchRemainingPages() {
+      CallContext context = Requester.member(loop).withTimeout(PAGE_TIMEOUT_NS).context();
       JsonObject query = new JsonObject().put("from", nextPosition);
       return cluster
           .peerQueries()
           .get()
-          .query(Requester.member(loop).context(), memberId, TOPIC, query)
+          .query(context, memberId, TOPIC, query)
           .compose(this::onPage);
     }
 

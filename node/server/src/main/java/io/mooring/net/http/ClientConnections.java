@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -218,6 +219,14 @@ public final class ClientConnections {
   /** Returns the number of open connections to the client ports. */
   public int openCount() {
     return openCount.get();
+  }
+
+  /** Returns the number of open connections from each address. Visits every connection. */
+  public Map<String, Long> countByAddress() {
+    return channels.stream()
+        .collect(
+            Collectors.groupingBy(
+                channel -> ClientIdentities.of(channel).address(), Collectors.counting()));
   }
 
   /**

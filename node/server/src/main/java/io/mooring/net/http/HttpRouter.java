@@ -1,12 +1,20 @@
 package io.mooring.net.http;
 
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
+import io.mooring.net.gateway.JsonErrors;
 import io.mooring.net.vertx.VertxAdapters;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +34,36 @@ public final class HttpRouter implements Handler<HttpServerRequest> {
    * @param routes adds the routes, in matching order
    */
   public HttpRouter(Vertx vertx, Consumer<Router> routes) {
+    this(vertx, routes, Map.of());
+  }
+
+  /**
+   * Creates a router whose 404 explains why an API is missing.
+   *
+   * @param disabledMessages the error message for each disabled API, by path prefix
+   */
+  public HttpRouter(Vertx vertx, Consumer<Router> routes, Map<String, String> disabledMessages) {
     router = Router.router(vertx);
     routes.accept(router);
-    router.route().handler(StatusPages::notFound);
+    router.route().handler(context -> notFound(context, disabledMessages));
+  }
+
+  private static void notFound(RoutingContext context, Map<String, String> disabledMessages) {
+    for (Map.Entry<String, String> api : disabledMessages.entrySet()) {
+      if (context.request().path().startsWith(api.getKey())) {
+        Buffer error = JsonErrors.ofUnary(new TransportError(Code.NOT_FOUND, api.getValue()));
+        StatusPages.respond(context, 404, StatusPages.JSON, error);
+        return;
+      }
+    }
+    StatusPages.notFound(context);
+  }
+
+  /** Returns the path of each route in matching order, or {@code *} if it has no fixed path. */
+  public List<String> paths() {
+    return router.getRoutes().stream()
+        .map(route -> Objects.requireNonNullElse(route.getPath(), "*"))
+        .toList();
   }
 
   /** Like Go's server, responds directly to a request that has no routable path. */

@@ -197,7 +197,7 @@ public final class StatusPages {
     respond(context, status, type, Buffer.buffer(body));
   }
 
-  private static void respond(RoutingContext context, int status, String type, Buffer body) {
+  static void respond(RoutingContext context, int status, String type, Buffer body) {
     HttpServerResponse response = context.response();
     if (!response.closed()) {
       response

@@ -1,6 +1,7 @@
 package io.mooring.service.call;
 
 import io.mooring.admission.NoSpaceBypass;
+import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ public sealed class CallContext {
   private final boolean requireLeader;
   private volatile boolean abandoned;
   private @Nullable CallOrigin origin;
-  private boolean healthCheck;
+  private Command.Purpose removalPurpose = Command.Purpose.DEREGISTRATION;
 
   /** Creates the context for a new call. */
   public CallContext(Loop loop, long deadlineNs, Credentials credentials, boolean requireLeader) {
@@ -70,14 +71,16 @@ public sealed class CallContext {
     origin = call;
   }
 
-  /** Whether the member is acting on the result of a health check. */
-  public final boolean isHealthCheck() {
-    return healthCheck;
+  /** Returns the purpose to record if this request removes an instance. */
+  public final Command.Purpose removalPurpose() {
+    return removalPurpose;
   }
 
-  /** Sets {@link #isHealthCheck}, before the context is passed to a service. */
-  public final void markHealthCheck() {
-    healthCheck = true;
+  /** Returns a copy of this context with the given {@link #removalPurpose}. */
+  public final CallContext withRemovalPurpose(Command.Purpose purpose) {
+    CallContext copy = withNoSpaceClaim(noSpaceClaim());
+    copy.removalPurpose = purpose;
+    return copy;
   }
 
   /**
@@ -125,7 +128,7 @@ public sealed class CallContext {
   public final CallContext withNoSpaceClaim(NoSpaceBypass.Claim claim) {
     CallContext claiming = new WithNoSpaceClaim(this, claim);
     claiming.origin = origin;
-    claiming.healthCheck = healthCheck;
+    claiming.removalPurpose = removalPurpose;
     return claiming;
   }
 

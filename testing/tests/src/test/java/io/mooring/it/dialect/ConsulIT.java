@@ -8,6 +8,7 @@ import io.mooring.client.Delete;
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
 import io.mooring.it.cluster.Leaders;
+import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
@@ -245,6 +246,12 @@ class ConsulIT {
     }
   }
 
+  /** Returns the cause, as seen by the member that {@code other} talks to. */
+  private static Object lastDeparture(String service) {
+    CatalogueClient catalog = new CatalogueClient(cluster.followers().get(1).clientUrl().getPort());
+    return catalog.each("changes?departed=true&service=" + service, "cause").get(0);
+  }
+
   @Test
   void aCheckTakesItsIdFromAnEarlierRunOnTheSamePort() {
     String service = "{'Name':'pay','ID':'%s','Port':80,'Check':{'CheckID':'ttl','TTL':'300s'}}";
@@ -252,6 +259,7 @@ class ConsulIT {
     other.put(REGISTER, service.formatted("a"));
     consul.put("agent/check/pass/ttl", "");
     assertThat(consul.ids("health/service/pay")).containsExactly("a");
+    assertThat(lastDeparture("pay")).isEqualTo("replaced");
 
     consul.put(REGISTER, "{'Name':'pay','ID':'b','Port':80}");
     other.put("agent/check/register", "{'Name':'ttl','ServiceID':'b','TTL':'300s'}");
@@ -509,6 +517,7 @@ class ConsulIT {
     consul.put(REGISTER, "{'Name':'old','ID':'a','Check':{'TTL':'300s','Status':'warning'}}");
     other.put(REGISTER, "{'Name':'new','ID':'a'}");
     assertThat(consul.get("health/checks/new")).contains("service:a", "warning");
+    assertThat(lastDeparture("old")).isEqualTo("replaced");
 
     cluster.advance(Duration.ofSeconds(301));
     assertThat(consul.get("health/checks/new")).contains("critical");

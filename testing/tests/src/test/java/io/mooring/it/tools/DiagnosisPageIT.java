@@ -30,7 +30,7 @@ class DiagnosisPageIT {
       Pattern.compile("(?m)^ {4}\\$ mooring (.+)\n((?: {4}.+\n)*)");
 
   @Test
-  void theCommandsFindTheProblems(@TempDir Path data) {
+  void theCommandsFindTheProblems(@TempDir Path data, @TempDir Path backups) {
     try (TestNode member =
         TestNode.start(data, "lmdb", "--quota-backend-bytes=2GiB", "--bcrypt-cost=4")) {
       URI url = URI.create("http://127.0.0.1:" + member.clientPort());
@@ -41,12 +41,23 @@ class DiagnosisPageIT {
       enableAuthentication(terminal);
       removeInstances(terminal);
       createLoad(url);
+      String revision =
+          new JsonClient(url)
+              .login("root", "pw")
+              .rpc("kv/range", JsonClient.key("/"))
+              .getJsonObject("header")
+              .getString("revision");
 
       String page = Sources.read(Sources.root().resolve("docs/operate/diagnosis.md"));
       List<MatchResult> examples = EXAMPLE.matcher(page).results().toList();
       assertThat(examples).hasSizeGreaterThan(6);
       for (MatchResult example : examples) {
-        assertThat(shape(terminal.output(example.group(1))))
+        String command =
+            example
+                .group(1)
+                .replace("save ", "save " + backups + "/")
+                .replaceFirst("^compact \\d+", "compact " + revision);
+        assertThat(shape(terminal.output(command)))
             .as(example.group(1))
             .contains(shape(example.group(2).replace("    ...\n", "")));
       }

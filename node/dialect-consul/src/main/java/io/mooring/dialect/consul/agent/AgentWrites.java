@@ -12,6 +12,7 @@ import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.InstanceAccess;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.CatalogReading;
@@ -147,7 +148,9 @@ public final class AgentWrites {
     return writeAll(
             formerNames, former -> instances.update(call.requester(), former, captureFormer))
         .compose(read -> instances.register(call.requester(), name, List.of(), registration))
-        .compose(stored -> writeAll(formerNames, former -> remove(call, former)));
+        .compose(
+            stored ->
+                writeAll(formerNames, former -> remove(call.requester().forReplacement(), former)));
   }
 
   /**
@@ -178,11 +181,11 @@ public final class AgentWrites {
 
   private Future<HttpReply> deregister(ConsulRequest call) {
     LocalId id = LocalId.ofService(call.requiredPathSuffix("service ID"));
-    return applyById(call, id, name -> remove(call, name));
+    return applyById(call, id, name -> remove(call.requester(), name));
   }
 
-  private Future<Boolean> remove(ConsulRequest call, InstanceName name) {
-    return instances.update(call.requester(), name, draft -> null);
+  private Future<Boolean> remove(Requester requester, InstanceName name) {
+    return instances.update(requester, name, draft -> null);
   }
 
   /**
@@ -318,7 +321,9 @@ public final class AgentWrites {
             .map(
                 checkOwner ->
                     instances.update(
-                        call.requester(), checkOwner, draft -> surrenderCheck(draft, checkId)))
+                        call.requester().forReplacement(),
+                        checkOwner,
+                        draft -> surrenderCheck(draft, checkId)))
             .toList());
   }
 
