@@ -5,13 +5,10 @@ import io.mooring.admission.Admission;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
-import io.mooring.api.etcdserverpb.RequestOp;
-import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.audit.Auditor;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
-import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.eventloop.ClientIdentity;
@@ -27,7 +24,6 @@ import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
-import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -55,9 +51,6 @@ public final class Proposer {
    * limit.
    */
   private static final int PURPOSE_BYTES = 2;
-
-  /** An upper bound on the encoded size of a command's purpose and client address. */
-  private static final int MAX_ADDRESS_BYTES = 64;
 
   private final Consensus consensus;
   private final AccessControl access;
@@ -170,7 +163,7 @@ public final class Proposer {
       return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
     }
     stats.proposalsBegun.increment();
-    Command command = withClientAddress(context, built, requestBytes);
+    Command command = DeleteAttribution.withClientAddress(built, context, limits);
     Write write = new Write(context, command);
     Future<Outcome> outcome =
         admission
@@ -180,35 +173,6 @@ public final class Proposer {
       auditor.recordProposal(context, built, outcome);
     }
     return outcome;
-  }
-
-  /**
-   * Adds the client's address to a command that may delete keys, so that every member can report
-   * who removed an instance. A request near the size limit goes without, so that the address never
-   * causes a rejection.
-   */
-  private Command withClientAddress(CallContext context, Command command, int requestBytes) {
-    boolean mayDelete =
-        command.hasDeleteRange()
-            || command.hasLeaseRevoke()
-            || (command.hasTxn() && mayDelete(command.getTxn()));
-    int spareBytes = Math.min(limits.maxRequestBytes(), Limits.REQUEST_BYTES) - requestBytes;
-    return mayDelete && spareBytes >= MAX_ADDRESS_BYTES
-        ? command.toBuilder().setClientAddress(context.clientIdentity().address()).build()
-        : command;
-  }
-
-  private static boolean mayDelete(TxnRequest txn) {
-    return mayDelete(txn.getSuccessList()) || mayDelete(txn.getFailureList());
-  }
-
-  private static boolean mayDelete(List<RequestOp> ops) {
-    for (RequestOp op : ops) {
-      if (op.hasRequestDeleteRange() || (op.hasRequestTxn() && mayDelete(op.getRequestTxn()))) {
-        return true;
-      }
-    }
-    return false;
   }
 
   /**
