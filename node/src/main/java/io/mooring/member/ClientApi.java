@@ -241,7 +241,7 @@ final class ClientApi {
         new HttpRouter(
             vertx,
             router -> addRoutes(addBrowserGuard(router), loop, grpc, hub, loopServices),
-            HttpApi.disabledMessages(opened.config));
+            HttpApi.disabledErrors(opened.config));
     httpPaths = http.paths();
     return new ClientHandlers(
         grpc, http, routers, () -> dialects.values().forEach(DialectServer::shutDown));

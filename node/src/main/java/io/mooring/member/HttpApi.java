@@ -1,8 +1,12 @@
 package io.mooring.member;
 
+import io.mooring.api.error.Code;
+import io.mooring.api.error.WireError;
 import io.mooring.config.NodeConfig;
 import io.mooring.console.Diagnostics;
+import io.mooring.net.gateway.JsonErrors;
 import io.mooring.registry.api.CatalogueRoutes;
+import io.mooring.registry.web.HttpErrors;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -29,18 +33,20 @@ enum HttpApi {
     };
   }
 
-  /** Returns the errors that tell the CLI's users what to enable, by path prefix. */
-  static Map<String, String> disabledMessages(NodeConfig config) {
-    Map<String, String> messages = new HashMap<>();
+  /** Returns the JSON errors that tell the CLI's users what to enable, by path prefix. */
+  static Map<String, String> disabledErrors(NodeConfig config) {
+    Map<String, String> errors = new HashMap<>();
     if (!CATALOGUE.isEnabled(config)) {
-      messages.put(CatalogueRoutes.PREFIX, CatalogueRoutes.DISABLED.text());
+      errors.put(CatalogueRoutes.PREFIX, JsonErrors.ofUnary(CatalogueRoutes.DISABLED).toString());
     }
     if (!DIAGNOSTICS.isEnabled(config)) {
-      messages.put(
-          Diagnostics.PREFIX,
-          "mooring: top and du require the JSON gateway; start the member with"
-              + " --enable-grpc-gateway=true");
+      WireError disabled =
+          HttpErrors.of(
+              Code.NOT_FOUND,
+              "top and du require the JSON gateway; start the member with"
+                  + " --enable-grpc-gateway=true");
+      errors.put(Diagnostics.PREFIX, JsonErrors.ofUnary(disabled).toString());
     }
-    return messages;
+    return errors;
   }
 }

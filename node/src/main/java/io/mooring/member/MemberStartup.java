@@ -235,16 +235,14 @@ final class MemberStartup {
     CompletableFuture<Void> restored =
         CompletableFuture.runAsync(
             () -> {
-              file.readInto(catalogue.departureLog());
+              catalogue.restoreDepartures(file);
               sync.start();
             },
             task -> Threads.daemon("mooring-departures", task).start());
     saveDepartures =
         () -> {
           restored.join();
-          if (catalogue.view().loaded()) {
-            file.write(catalogue.departureLog(), catalogue.view().revision());
-          }
+          catalogue.saveDepartures(file);
         };
   }
 

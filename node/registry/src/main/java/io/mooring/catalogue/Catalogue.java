@@ -98,6 +98,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /** Departures that another member has recorded. */
   private record CopiedDepartures(List<Change> departures) implements Work {}
 
+  /** The departures that this member saved at its last shutdown. */
+  private record SavedDepartures(DepartureLog log) implements Work {}
+
   /** A caller of {@link #current}, which waits until all earlier work in the queue is done. */
   private record Waiter(Promise<CatalogueView> promise) implements Work {}
 
@@ -130,6 +133,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /** Whether {@link #processBatch} is scheduled or running. */
   private final AtomicBoolean busy = new AtomicBoolean();
 
+  private volatile boolean departuresRestored;
   private final AtomicLong reloads = new AtomicLong();
   private volatile CatalogueView view = CatalogueView.NOT_LOADED;
   private final RegistrationAdmission admissions = new RegistrationAdmission(this::view);
@@ -227,6 +231,24 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   public void addDepartures(List<Change> departures) {
     queue.add(new CopiedDepartures(departures));
     wake();
+  }
+
+  /**
+   * Reads the saved departures on the calling thread, and queues them for the log; {@link #current}
+   * waits for them.
+   */
+  public void restoreDepartures(DepartureFile file) {
+    DepartureLog saved = departureLog().newEmpty();
+    file.readInto(saved);
+    queue.add(new SavedDepartures(saved));
+    wake();
+  }
+
+  /** Saves the departures, unless the file has not reached the log yet. Blocks. */
+  public void saveDepartures(DepartureFile file) {
+    if (departuresRestored && view.loaded()) {
+      file.write(departureLog(), view.revision());
+    }
   }
 
   /** Returns the admission control for registrations. Thread-safe. */
@@ -378,6 +400,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     for (Work work : workItems) {
       if (work instanceof CopiedDepartures copied) {
         departureLog().addAll(copied.departures().iterator());
+      } else if (work instanceof SavedDepartures saved) {
+        departureLog().restore(saved.log());
+        departuresRestored = true;
       }
     }
     boolean reloading = reloadRequested.getAndSet(false);

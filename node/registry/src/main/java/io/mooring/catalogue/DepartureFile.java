@@ -15,7 +15,6 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
@@ -39,9 +38,6 @@ public final class DepartureFile {
   private static final String HEADER = "mooring departures, format 1";
   private static final String COMPLETE_REVISION = "completeRevision";
 
-  /** Keeps the log's lock short, and limits the heap used if the log is smaller than the file. */
-  private static final int BATCH_SIZE = 100;
-
   private final Path file;
   private final FileReplacer replacer;
 
@@ -50,8 +46,8 @@ public final class DepartureFile {
     this.replacer = replacer;
   }
 
-  /** Adds the saved departures to a log, before any are copied from other members. */
-  public void readInto(DepartureLog log) {
+  /** Adds the saved departures to a log that no other thread uses. */
+  void readInto(DepartureLog log) {
     try {
       try (InputStream compressed = Files.newInputStream(file);
           InputStream text = new GZIPInputStream(compressed)) {
@@ -81,17 +77,12 @@ public final class DepartureFile {
   /** Returns whether the file states how complete it is. */
   private static boolean readDepartures(BufferedReader text, DepartureLog log) throws IOException {
     long completeRevision = -1;
-    List<Change> batch = new ArrayList<>();
     for (String line; (line = text.readLine()) != null; ) {
       JsonObject json = new JsonObject(line);
       completeRevision = json.getLong(COMPLETE_REVISION, completeRevision);
-      batch.add(DepartureCodec.decode(json));
-      if (batch.size() == BATCH_SIZE) {
-        log.addAll(batch.iterator());
-        batch.clear();
-      }
+      // Add each one immediately, because the heap may be smaller than when the file was written.
+      log.addAll(List.of(DepartureCodec.decode(json)).iterator());
     }
-    log.addAll(batch.iterator());
     log.markRestoredUpTo(Math.max(0, completeRevision));
     return completeRevision >= 0;
   }
@@ -102,7 +93,7 @@ public final class DepartureFile {
    * @param revision the last revision that the catalog has processed. Later departures were copied
    *     from other members, and are omitted because a forced new cluster may reuse their revisions
    */
-  public void write(DepartureLog log, long revision) {
+  void write(DepartureLog log, long revision) {
     List<Change> departures = log.upTo(revision);
     try {
       if (departures.isEmpty()) {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * A mass expiry or a crash loop therefore does not displace the departures of other namespaces or
  * services.
  *
- * <p>Thread-safe. Readers never block.
+ * <p>Only the catalog thread adds departures. The public methods are thread-safe.
  */
 public final class DepartureLog {
 
@@ -61,7 +61,6 @@ public final class DepartureLog {
   private final TreeEditor<Change> departures = PersistentTree.<Change>empty().edit();
 
   private volatile PersistentTree<Change> published = PersistentTree.empty();
-  private volatile long publishedBytes;
 
   private final EvictionGroups<Namespace> namespaces = new EvictionGroups<>();
   private final Map<Namespace, EvictionGroups<ServiceName>> services = new HashMap<>();
@@ -136,6 +135,17 @@ public final class DepartureLog {
     gap.set(new Gap(revision));
   }
 
+  /** Returns an empty log with the same limit, which another thread can fill. */
+  DepartureLog newEmpty() {
+    return new DepartureLog(maxBytes, unixMs);
+  }
+
+  /** Takes over the departures and the gap of a log that was read from disk. */
+  void restore(DepartureLog saved) {
+    addAll(saved.pageFrom(new byte[0], Long.MAX_VALUE).iterator());
+    gap.set(saved.gap());
+  }
+
   /** Returns the revision up to which no departure is missing, which is at most the argument. */
   long completeUpTo(long revision) {
     Gap open = gap.get();
@@ -143,7 +153,7 @@ public final class DepartureLog {
   }
 
   /** Adds departures and publishes them together. */
-  synchronized void addAll(Iterator<Change> added) {
+  void addAll(Iterator<Change> added) {
     while (added.hasNext()) {
       Change departure = added.next();
       byte[] position = positionOf(departure);
@@ -157,7 +167,6 @@ public final class DepartureLog {
       }
     }
     published = departures.freeze();
-    publishedBytes = bytes;
   }
 
   /**
@@ -214,6 +223,6 @@ public final class DepartureLog {
   }
 
   long bytes() {
-    return publishedBytes;
+    return bytes;
   }
 }

@@ -73,14 +73,18 @@ public final class DepartureSync {
     this.restored = loop.promise();
   }
 
-  /** Starts filling gaps. Call once, from any thread, after the saved departures have been read. */
+  /** Starts filling gaps. Call once, from any thread, after {@link Catalogue#restoreDepartures}. */
   public void start() {
     loop.execute(
-        () -> {
-          fillGap();
-          restored.complete();
-        });
-    Periodic.of(loop, GAP_CHECK_INTERVAL_NS, this::fillGap).start();
+        () ->
+            catalogue
+                .current(loop)
+                .onComplete(
+                    loaded -> {
+                      fillGap();
+                      restored.complete();
+                      Periodic.of(loop, GAP_CHECK_INTERVAL_NS, this::fillGap).start();
+                    }));
   }
 
   /** Serves this member's departures to the other members, whose queries arrive on the loop. */
@@ -147,7 +151,7 @@ public final class DepartureSync {
       return;
     }
     firstPosition = gap.start();
-    // The catalog must first load, which ends the gap. An earlier pull may not cover all of it.
+    // The catalog must first reload, which ends the gap. An earlier pull may not cover all of it.
     List<Future<?>> earlier = new ArrayList<>(List.of(catalogue.current(loop)));
     peers.values().forEach(peer -> earlier.add(peer.currentPull));
     Map<Member, Future<Void>> pulls = pullAll(Future.join(earlier).otherwiseEmpty());

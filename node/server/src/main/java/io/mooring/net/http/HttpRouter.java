@@ -1,13 +1,9 @@
 package io.mooring.net.http;
 
-import io.mooring.api.error.Code;
-import io.mooring.api.error.TransportError;
-import io.mooring.net.gateway.JsonErrors;
 import io.mooring.net.vertx.VertxAdapters;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.Router;
@@ -40,19 +36,18 @@ public final class HttpRouter implements Handler<HttpServerRequest> {
   /**
    * Creates a router whose 404 explains why an API is missing.
    *
-   * @param disabledMessages the error message for each disabled API, by path prefix
+   * @param disabledErrors the JSON error for each disabled API, by path prefix
    */
-  public HttpRouter(Vertx vertx, Consumer<Router> routes, Map<String, String> disabledMessages) {
+  public HttpRouter(Vertx vertx, Consumer<Router> routes, Map<String, String> disabledErrors) {
     router = Router.router(vertx);
     routes.accept(router);
-    router.route().handler(context -> notFound(context, disabledMessages));
+    router.route().handler(context -> notFound(context, disabledErrors));
   }
 
-  private static void notFound(RoutingContext context, Map<String, String> disabledMessages) {
-    for (Map.Entry<String, String> api : disabledMessages.entrySet()) {
+  private static void notFound(RoutingContext context, Map<String, String> disabledErrors) {
+    for (Map.Entry<String, String> api : disabledErrors.entrySet()) {
       if (context.request().path().startsWith(api.getKey())) {
-        Buffer error = JsonErrors.ofUnary(new TransportError(Code.NOT_FOUND, api.getValue()));
-        StatusPages.respond(context, 404, StatusPages.JSON, error);
+        StatusPages.respond(context, 404, StatusPages.JSON, api.getValue());
         return;
       }
     }

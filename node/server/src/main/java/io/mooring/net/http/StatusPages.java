@@ -193,11 +193,11 @@ public final class StatusPages {
         .onFailure(cause -> respond(context, 503, TEXT, cause.getMessage() + "\n"));
   }
 
-  private static void respond(RoutingContext context, int status, String type, String body) {
+  static void respond(RoutingContext context, int status, String type, String body) {
     respond(context, status, type, Buffer.buffer(body));
   }
 
-  static void respond(RoutingContext context, int status, String type, Buffer body) {
+  private static void respond(RoutingContext context, int status, String type, Buffer body) {
     HttpServerResponse response = context.response();
     if (!response.closed()) {
       response
