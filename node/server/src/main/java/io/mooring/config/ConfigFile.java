@@ -118,11 +118,12 @@ final class ConfigFile {
    */
   static Map<String, String> read(Path path, Settings settings) {
     ConfigFile file = new ConfigFile(path, settings);
-    Node root = file.parse(file.readText());
+    String text = file.readText();
+    Node root = file.parse(text);
     if (root instanceof MappingNode mapping) {
       file.readBlock("", mapping);
     } else if (root != null && !YamlDocument.isNull(root)) {
-      throw file.invalid("must be a mapping of flag names to values");
+      throw file.invalid("must be a mapping of flag names to values" + PastedText.yamlHint(text));
     }
     return file.values;
   }
@@ -319,7 +320,7 @@ final class ConfigFile {
     try {
       return YamlDocument.parse(text, this::reportExtraDocument);
     } catch (YAMLException e) {
-      throw invalid("invalid YAML: " + ParseFailure.describe(e));
+      throw invalid("invalid YAML: " + ParseFailure.describe(e) + PastedText.yamlHint(text));
     }
   }
 

@@ -1,6 +1,8 @@
 package io.mooring.config;
 
 import io.mooring.config.Flag.Kind;
+import java.io.File;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -22,8 +24,13 @@ final class PastedText {
 
   private PastedText() {}
 
-  /** Describes the mistake in a value and how to fix it; returns null if there is none. */
-  static @Nullable String describeMistake(Flag flag, String value) {
+  /**
+   * Describes the mistake in a value and how to fix it; returns null if there is none.
+   *
+   * @param rejected whether the value is invalid. Only then is typographic punctuation blamed,
+   *     because it is normal in names, paths and keys.
+   */
+  static @Nullable String describeMistake(Flag flag, String value, boolean rejected) {
     String text = value.strip();
     boolean verbatim = flag.isSecret() || flag.kind() == Kind.FILE;
     if (verbatim && !text.isEmpty() && !text.equals(value)) {
@@ -33,13 +40,18 @@ final class PastedText {
     if (text.chars().allMatch(PastedText::isOrdinary) && !text.startsWith("--")) {
       return null;
     }
+    if (flag.kind() == Kind.FILE && new File(value).exists()) {
+      return null;
+    }
     if (text.matches(QUOTED)) {
       return "the enclosing quotes are part of the value; remove them";
     }
     // A password may contain any visible character.
     boolean secret = flag.isSecret();
     String badCharacter =
-        describeBadCharacter(flag.kind() == Kind.PAIRS ? text.replace('\n', ',') : text, secret);
+        describeBadCharacter(
+            flag.kind() == Kind.PAIRS ? text.replace('\n', ',') : text,
+            /* invisibleOnly= */ secret || !rejected);
     if (badCharacter != null) {
       return badCharacter;
     }
@@ -61,6 +73,22 @@ final class PastedText {
   static String hint(String text) {
     String badCharacter = describeBadCharacter(text, /* invisibleOnly= */ false);
     return badCharacter == null ? "" : " (" + badCharacter + ")";
+  }
+
+  /**
+   * Returns a suffix for a message about malformed YAML; empty if no line has an invisible
+   * character outside a comment. The parser takes such a character for text, and fails later.
+   */
+  static String yamlHint(String yaml) {
+    List<String> lines = yaml.lines().toList();
+    for (int i = 0; i < lines.size(); i++) {
+      String badCharacter =
+          describeBadCharacter(lines.get(i).split("#", 2)[0], /* invisibleOnly= */ true);
+      if (badCharacter != null) {
+        return " (on line " + (i + 1) + ", " + badCharacter + ")";
+      }
+    }
+    return "";
   }
 
   private static boolean isOrdinary(int c) {
@@ -86,7 +114,7 @@ final class PastedText {
     for (int i = 0; i < text.length(); i++) {
       String kind = describeInvisible(text.charAt(i));
       if (kind == null && !invisibleOnly) {
-        kind = describeTypographic(text, i);
+        kind = describeTypographic(text.charAt(i));
       }
       if (kind != null) {
         return String.format(
@@ -106,14 +134,12 @@ final class PastedText {
     };
   }
 
-  /** An apostrophe within a word and a dash between spaces are common in directory names. */
-  private static @Nullable String describeTypographic(String text, int at) {
-    boolean inner = at > 0 && at + 1 < text.length();
-    return switch (text.charAt(at)) {
-      case '\u2018', '\u201a', '\u201c', '\u201d', '\u201e', '\u00ab', '\u00bb' -> "a curly quote";
-      case '\u2019' -> inner && Character.isLetter(text.charAt(at + 1)) ? null : "a curly quote";
+  private static @Nullable String describeTypographic(char c) {
+    return switch (c) {
+      case '\u2018', '\u2019', '\u201a', '\u201c', '\u201d', '\u201e', '\u00ab', '\u00bb' ->
+          "a curly quote";
       case '\u2010', '\u2011', '\u2012', '\u2013', '\u2014', '\u2015', '\u2212' ->
-          inner && text.charAt(at + 1) == ' ' ? null : "a typographic dash";
+          "a typographic dash";
       case '\u2026' -> "an ellipsis";
       case '\uff0c', '\uff0d', '\uff0e', '\uff0f', '\uff1a', '\uff1d' -> "full-width punctuation";
       default -> null;

@@ -43,7 +43,7 @@ public record Setting(
    * Returns an exception that names the flag, its value, the violated rule and where it was set.
    */
   ConfigException invalid(String rule) {
-    String mistake = PastedText.describeMistake(flag, value);
+    String mistake = PastedText.describeMistake(flag, value, /* rejected= */ true);
     return describe(mistake == null ? rule : rule + "; " + mistake);
   }
 

@@ -261,7 +261,7 @@ public final class Settings {
       } else if (flag.treatment() == Treatment.IGNORED) {
         notes.add(flag.name() + " is accepted but has no effect: " + flag.help());
       } else {
-        String mistake = PastedText.describeMistake(flag, setting.value());
+        String mistake = PastedText.describeMistake(flag, setting.value(), /* rejected= */ false);
         if (mistake != null) {
           setting.warn(mistake);
         }
