@@ -10,6 +10,7 @@ import io.mooring.it.SmallDisk;
 import io.mooring.it.cluster.Leaders;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.MetricsPage;
+import io.mooring.testing.Sources;
 import io.mooring.testing.Tools;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
@@ -213,6 +214,48 @@ class AuditLogIT {
           .until(() -> Files.readString(file).contains("/after"));
       server.awaitOutput("cannot write to audit log");
       assertThat(server.output()).contains("cannot write to audit log", "No space left on device");
+    }
+  }
+
+  @Test
+  void theManualsQueryFindsEveryDeleteThatOverlapsAPrefix() throws IOException {
+    Tools.need("jq", "jq");
+    List<JsonObject> overlapping =
+        List.of(
+            delete("/config/pay/limit", ""),
+            delete("/config/pay/", "/config/pay0"),
+            delete("/config/", "/config0"),
+            delete("/config/", "\0"),
+            delete("\0", "\0"),
+            // The range end is "/config/" followed by the byte 0xff.
+            JsonObject.of(
+                "request_delete_range",
+                JsonClient.key("/config/").put("range_end", "L2NvbmZpZy//")));
+    for (JsonObject delete : overlapping) {
+      assertThat(queryAfter(delete)).as(delete.encode()).contains("\"delete\"");
+    }
+    for (JsonObject delete :
+        List.of(
+            delete("/config/a", ""),
+            delete("/config/", "/config/pay/"),
+            delete("/config/pay0", "\0"))) {
+      assertThat(queryAfter(delete)).as(delete.encode()).isEmpty();
+    }
+  }
+
+  /** Runs the jq command of audit.md on the entry of a delete. */
+  private static String queryAfter(JsonObject delete) throws IOException {
+    List.of("/config/a", "/config/pay/limit", "/config/z").forEach(key -> root.put(key, "", 0));
+    newLines();
+    root.rpc("kv/txn", JsonObject.of("success", JsonArray.of(delete)));
+    Path entry = Files.writeString(directory.resolve("entry"), onlyLine("root", "KV/Txn").encode());
+    String page = Sources.read(Sources.root().resolve("docs/operate/audit.md"));
+    int start = page.indexOf("    jq ");
+    String query = page.substring(start, page.indexOf("/var/log/mooring/audit.log", start));
+    List<String> command = List.of("sh", "-c", query + "\"$0\"", entry.toString());
+    try (ServerProcess jq = ServerProcess.run(command, Map.of(), 0)) {
+      assertThat(jq.awaitEnd()).as(jq::output).isZero();
+      return jq.output();
     }
   }
 
