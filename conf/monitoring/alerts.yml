@@ -14,6 +14,16 @@ groups:
         annotations:
           summary: '{{ $labels.job }}: quorum lost: half or more of the members are down'
           description: 'Writes and linearizable reads are blocked. Start members until a majority is running; if that is impossible, see docs/operate/recovery.md.'
+      # Service discovery drops the series of a deleted pod, so the other rules see nothing.
+      - alert: MooringMembersMissing
+        expr: |
+          group by (job) (last_over_time(up{job=~".*(mooring|etcd).*"}[1d]))
+            unless group by (job) (up{job=~".*(mooring|etcd).*"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }}: Prometheus has no members to scrape'
+          description: 'Every member has disappeared from service discovery. Check that the pods exist and that the job selects them. If you removed the cluster or renamed the job, silence this alert for a day.'
       - alert: MooringMemberDown
         expr: up{job=~".*(mooring|etcd).*"} == 0
         for: 5m

@@ -55,6 +55,29 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="MooringNoQuorum", alertstate="firing", severity="critical", job="mooring"}
             value: 1
+  - name: all pods of one cluster vanish, and the pod of another is replaced
+    interval: 1m
+    input_series:
+      - series: up{job="mooring", instance="a"}
+        values: 1x4 stale
+      - series: up{job="mooring-test", instance="b"}
+        values: 1x4 stale
+      - series: up{job="mooring-test", instance="c"}
+        values: _x5 1x200
+    alert_rule_test:
+      - alertname: MooringMembersMissing
+        eval_time: 4m
+        exp_alerts: []
+      - alertname: MooringMembersMissing
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: mooring}
+            exp_annotations:
+              summary: "mooring: Prometheus has no members to scrape"
+              description: >-
+                Every member has disappeared from service discovery. Check that the pods exist and that
+                the job selects them. If you removed the cluster or renamed the job, silence this alert
+                for a day.
   - name: a small disk is nearly full, and a large one has gigabytes left
     interval: 1m
     input_series:
