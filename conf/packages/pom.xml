@@ -167,6 +167,11 @@
                   <dst>/etc/default/mooring</dst>
                 </data>
                 <data>
+                  <src>${project.basedir}/deb/needrestart.conf</src>
+                  <type>file</type>
+                  <dst>/etc/needrestart/conf.d/mooring.conf</dst>
+                </data>
+                <data>
                   <src>${project.basedir}/deb/copyright</src>
                   <type>file</type>
                   <mapper>
