@@ -24,7 +24,7 @@ spec:
   ports:
     - {name: client, port: 2379}
 ---
-# Draining nodes takes away one member at a time, so the others always are a majority.
+# Node drains and conf/kubernetes/rollout evict a member only while all others are ready.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -45,9 +45,11 @@ spec:
   replicas: 3
   # Scaling down by mistake, or to 0 for a pause, must not delete data.
   persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
-  # No member serves before a majority runs, so they start together. An update still replaces them
-  # one by one, each after the previous one is ready.
+  # No member serves before a majority runs, so they start together.
   podManagementPolicy: Parallel
+  # With that policy, RollingUpdate stops a member even while another is down, which loses the quorum.
+  # Run conf/kubernetes/rollout after each change. The null clears the API server's default.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
     matchLabels: {app.kubernetes.io/name: mooring}
   template:

@@ -8,6 +8,7 @@ import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.TestAuthority;
 import io.mooring.testing.Tools;
 import io.vertx.core.json.JsonObject;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -121,6 +122,18 @@ final class ControlPlane implements AutoCloseable {
     all.add("--kubeconfig=" + directory.resolve("kubeconfig"));
     all.add("--cache-dir=" + directory.resolve("cache"));
     return run(kubectl, all.toArray(String[]::new));
+  }
+
+  /** Starts a shell script that passes its arguments on to kubectl. */
+  ServerProcess startScript(Path script) {
+    return ServerProcess.run(
+        List.of(
+            "sh",
+            script.toString(),
+            "--kubeconfig=" + directory.resolve("kubeconfig"),
+            "--cache-dir=" + directory.resolve("cache")),
+        Map.of("PATH", kubectl.getParent() + File.pathSeparator + System.getenv("PATH")),
+        0);
   }
 
   /** Returns the objects of a kind in the namespace, such as pods. */

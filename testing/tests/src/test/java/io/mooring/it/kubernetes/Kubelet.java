@@ -51,6 +51,9 @@ final class Kubelet implements AutoCloseable {
   /** The uids of the pods that run the idle shell of a patch, for which no process stands. */
   private final Set<String> idle = new HashSet<>();
 
+  /** The names of the pods whose containers do not start, as on a broken node. */
+  private final Set<String> broken = new HashSet<>();
+
   private final Set<String> ready = new TreeSet<>();
   private final StringBuilder endedOutputs = new StringBuilder();
 
@@ -86,6 +89,9 @@ final class Kubelet implements AutoCloseable {
             JsonObject.of(
                 "metadata", JsonObject.of("name", name), "target", JsonObject.of("name", "node"));
         kubernetes.send("POST", "pods/" + name + "/binding", binding);
+      } else if (broken.contains(name)) {
+        end(uid);
+        report(pod, name, false);
       } else if (container != null && container.isAlive()) {
         report(pod, name, page(name, "/readyz").startsWith("200"));
       } else if (!idle.contains(uid) && claim("data-" + name) != null) {
@@ -99,6 +105,15 @@ final class Kubelet implements AutoCloseable {
       }
     }
     return Set.copyOf(ready);
+  }
+
+  /** Keeps a pod and its replacements down until {@link #repair}. */
+  void breakDown(String pod) {
+    broken.add(pod);
+  }
+
+  void repair(String pod) {
+    broken.remove(pod);
   }
 
   /** Stands in for {@code kubectl exec}; null while no container runs in such a pod. */

@@ -5,12 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.Sources;
+import io.mooring.testing.Tools;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -91,6 +93,43 @@ class StatefulSetIT {
     until(() -> kubelet.sync().size() == 4 && kubernetes.list("pods").size() == 4);
     assertThat(kubernetes.list("persistentvolumeclaims")).as("no data is deleted").hasSize(5);
     assertThat(voterIds("mooring-1")).hasSize(4);
+
+    kubelet.breakDown("mooring-0");
+    until(() -> kubelet.sync().size() == 3);
+    assertStopsNoPod("kubectl set image statefulset/mooring mooring=mooring:next");
+  }
+
+  @Test
+  @Tag("deployments")
+  void anUpdateWaitsWhileAMemberIsDown() throws Exception {
+    applyWithDefaultUpdateStrategy();
+    run("kubectl exec mooring-0 -- mooring init --command-timeout 3m");
+    until(() -> kubelet.sync().size() == 3);
+    kubelet.breakDown("mooring-0");
+    until(() -> kubelet.sync().size() == 2);
+    Map<String, String> before = podUids();
+
+    assertStopsNoPod("kubectl apply -k conf/kubernetes/base");
+
+    try (ServerProcess rollout = kubernetes.startScript(CONF.resolve("kubernetes/rollout"))) {
+      until(
+          () -> {
+            assertThat(kubelet.sync()).containsExactlyInAnyOrder("mooring-1", "mooring-2");
+            assertThat(rollout.isAlive()).as(rollout::output).isTrue();
+            return rollout.output().split("mooring-2: waiting", -1).length > 2;
+          });
+      call("mooring-2", "kv/put", KEY);
+
+      kubelet.repair("mooring-0");
+      until(
+          () -> {
+            assertThat(kubelet.sync()).as(rollout::output).hasSizeGreaterThanOrEqualTo(2);
+            return !rollout.isAlive();
+          });
+      assertThat(rollout.awaitEnd()).as(rollout::output).isZero();
+    }
+    assertThat(podUids().values()).hasSize(3).doesNotContainAnyElementsOf(before.values());
+    assertThat(call("mooring-0", "kv/range", KEY).getString("count")).isEqualTo("1");
   }
 
   @Test
@@ -121,9 +160,41 @@ class StatefulSetIT {
     assertOneClusterWithUsersServes("apples");
   }
 
+  /** Applies the manifests with another image and, as in release 0.2.0, no update strategy. */
+  private void applyWithDefaultUpdateStrategy() throws IOException {
+    String manifests =
+        run("kubectl kustomize conf/kubernetes/base")
+            .replaceAll("(?m)^  updateStrategy:\n(    .*\n)+", "")
+            .replaceAll("image: mooring.*", "image: mooring:previous");
+    run("kubectl apply -f " + Files.writeString(directory.resolve("previous.yaml"), manifests));
+  }
+
+  /** The controller deletes a pod before it reports that it has seen the change. */
+  private void assertStopsNoPod(String change) {
+    Map<String, String> before = podUids();
+    run(change);
+    String generation = run("kubectl get statefulset/mooring -o jsonpath={.metadata.generation}");
+    kubernetes.kubectl(
+        "wait",
+        "statefulset/mooring",
+        "--for=jsonpath={.status.observedGeneration}=" + generation.strip(),
+        "--timeout=3m");
+    assertThat(kubernetes.list("pods"))
+        .noneMatch(pod -> pod.getJsonObject("metadata").containsKey("deletionTimestamp"));
+    assertThat(podUids()).isEqualTo(before);
+  }
+
+  private Map<String, String> podUids() {
+    return kubernetes.list("pods").stream()
+        .map(pod -> pod.getJsonObject("metadata"))
+        .collect(Collectors.toMap(it -> it.getString("name"), it -> it.getString("uid")));
+  }
+
   private void foundWithTlsAndUsers() {
     String certs = "--dir=" + directory.resolve("certs");
-    assertThat(exitCode("cert", "member", "mooring=mooring,*.mooring-members", certs)).isZero();
+    assertThat(exitCode("cert", "member", certificateSubjectInGuide(), certs)).isZero();
+    List.of("mooring", "mooring-0.mooring-members", "mooring-4.mooring-members")
+        .forEach(this::assertOpenSslAccepts);
     assertThat(exitCode("cert", "client", "root", certs)).isZero();
     assertThat(exitCode("cert", "client", "stranger", certs)).isZero();
     run("kubectl create secret generic mooring-tls --from-file=" + directory + "/certs/mooring");
@@ -133,6 +204,31 @@ class StatefulSetIT {
     run(as("root", "mooring-2", "user add root --no-password"));
     run(as("root", "mooring-2", "auth enable"));
     run(as("root", "mooring-2", "put offer apples"));
+  }
+
+  /** Returns the argument of the guide's {@code mooring cert member}, as a shell expands it. */
+  private static String certificateSubjectInGuide() {
+    String guide = Sources.read(Sources.root().resolve("docs/operate/kubernetes.md"));
+    String argument = guide.split("    mooring cert member ", -1)[1].split("\n", -1)[0];
+    return output("sh", "-c", "printf %s " + argument);
+  }
+
+  private static String output(String... command) {
+    try (ServerProcess process = ServerProcess.run(List.of(command), Map.of(), 0)) {
+      assertThat(process.awaitEnd()).as(process::output).isZero();
+      return process.output();
+    }
+  }
+
+  /** OpenSSL ignores a wildcard that is followed by only one label. */
+  private void assertOpenSslAccepts(String host) {
+    Path files = directory.resolve("certs/mooring");
+    output(
+        Tools.need("openssl", "openssl").toString(),
+        "verify",
+        "-verify_hostname=" + host,
+        "-CAfile=" + files.resolve("client-ca.crt"),
+        files.resolve("server.crt").toString());
   }
 
   private void assertOneClusterWithUsersServes(String offer) {
