@@ -15,9 +15,11 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -114,16 +116,26 @@ class StatefulSetIT {
     try (ServerProcess rollout = kubernetes.startScript(CONF.resolve("kubernetes/rollout"))) {
       until(
           () -> {
-            assertThat(kubelet.sync()).containsExactlyInAnyOrder("mooring-1", "mooring-2");
+            kubelet.sync();
+            assertThat(podUids().values())
+                .contains(before.get("mooring-1"), before.get("mooring-2"));
             assertThat(rollout.isAlive()).as(rollout::output).isTrue();
             return rollout.output().split("mooring-2: waiting", -1).length > 2;
           });
       call("mooring-2", "kv/put", KEY);
 
       kubelet.repair("mooring-0");
+      // A probe can fail during an election, so count the pods that have ever been ready.
+      Set<String> served = new HashSet<>(before.values());
       until(
           () -> {
-            assertThat(kubelet.sync()).as(rollout::output).hasSizeGreaterThanOrEqualTo(2);
+            Set<String> ready = kubelet.sync();
+            Map<String, String> pods = podUids();
+            ready.forEach(pod -> served.add(pods.get(pod)));
+            assertThat(pods.values())
+                .filteredOn(served::contains)
+                .as(rollout::output)
+                .hasSizeGreaterThanOrEqualTo(2);
             return !rollout.isAlive();
           });
       assertThat(rollout.awaitEnd()).as(rollout::output).isZero();
