@@ -8,6 +8,7 @@ import io.mooring.base.Histogram;
 import io.mooring.eventloop.FatalHandler;
 import java.lang.ref.WeakReference;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,7 @@ final class EngineEvents implements EngineListener {
   private final AtomicInteger loggedFormat = new AtomicInteger();
   private final Histogram writesNs = Histogram.doubling(1_000_000, 14);
   private volatile @Nullable ApplyDriver apply;
+  private volatile LongConsumer makeRoom = heapBytes -> {};
 
   /** The engine opened at startup. Weak, because a replaced engine may retain an entire store. */
   private volatile WeakReference<@Nullable MvccEngine> initialEngine = new WeakReference<>(null);
@@ -34,8 +36,11 @@ final class EngineEvents implements EngineListener {
 
   /**
    * Sets the driver. Earlier events are not replayed, because the driver reads the resulting state.
+   *
+   * @param makeRoomForBatch receives {@link #batchGrew}
    */
-  void bind(ApplyDriver driver) {
+  void bind(ApplyDriver driver, LongConsumer makeRoomForBatch) {
+    makeRoom = makeRoomForBatch;
     initialEngine = new WeakReference<>(driver.view().engine().base());
     apply = driver;
   }
@@ -62,6 +67,11 @@ final class EngineEvents implements EngineListener {
           before,
           format);
     }
+  }
+
+  @Override
+  public void batchGrew(long heapBytes) {
+    makeRoom.accept(heapBytes);
   }
 
   @Override
@@ -100,6 +110,11 @@ final class EngineEvents implements EngineListener {
    */
   EngineListener successorListener() {
     return new EngineListener() {
+      @Override
+      public void batchGrew(long heapBytes) {
+        EngineEvents.this.batchGrew(heapBytes);
+      }
+
       @Override
       public void wrote(long tookNs) {
         EngineEvents.this.wrote(tookNs);

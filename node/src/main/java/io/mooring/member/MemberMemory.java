@@ -116,12 +116,14 @@ final class MemberMemory {
    * Lends clients the memory that the store cannot need at its current size.
    *
    * @param standbyBytes the heap used by a second store while a snapshot is being received
+   * @param batchBytes the heap used by a large batch that a disk engine may still be writing
    */
-  void lendIdleStore(Supplier<View> view, LongSupplier standbyBytes) {
+  void lendIdleStore(Supplier<View> view, LongSupplier standbyBytes, LongSupplier batchBytes) {
     long revisionBytes = ledger.account(MemoryUse.REVISION).capacityBytes();
-    LongSupplier largestRevision = () -> neededRevisionBytes(view.get(), revisionBytes);
     if (!view.get().engine().base().heapResident()) {
-      ledger.lendRevision(largestRevision, largestWriteBytes);
+      ledger.lendRevision(
+          () -> neededRevisionBytes(view.get(), batchBytes.getAsLong(), revisionBytes),
+          largestWriteBytes);
       return;
     }
     LongSupplier store = () -> view.get().engine().stats().heapBytes() + standbyBytes.getAsLong();
@@ -132,7 +134,7 @@ final class MemberMemory {
     ledger.lendRevision(
         () ->
             Math.min(
-                largestRevision.getAsLong(),
+                neededRevisionBytes(view.get(), 0, revisionBytes),
                 Math.max(0, storeAndRevisionBytes - store.getAsLong())),
         largestWriteBytes);
   }
@@ -141,11 +143,16 @@ final class MemberMemory {
    * Returns the heap to reserve for a revision. The result exceeds {@code limitBytes} only if the
    * tables alone do, in which case the client pool shrinks.
    */
-  private long neededRevisionBytes(View view, long limitBytes) {
-    long tableBytes = TableLimits.borrowedBytes(view, MemoryUse.REVISION.limitBytes(heapBytes));
-    long changeBytes =
-        largestWriteBytes + CostEstimate.reservedHeapBytes(view.engine().base().state());
+  private long neededRevisionBytes(View view, long batchBytes, long limitBytes) {
+    long tableBytes = tableBytes(view);
+    long reservedBytes = CostEstimate.reservedHeapBytes(view.engine().base().state());
+    long changeBytes = Math.max(batchBytes, largestWriteBytes + reservedBytes);
     return Math.max(tableBytes, Math.min(limitBytes, tableBytes + changeBytes));
+  }
+
+  /** Returns the revision memory that leases, users and roles are using. */
+  long tableBytes(View view) {
+    return TableLimits.borrowedBytes(view, MemoryUse.REVISION.limitBytes(heapBytes));
   }
 
   /**

@@ -52,6 +52,7 @@ final class OpenedMember {
   final Clock clock;
   final MemoryLedger ledger;
   final ClientShares shares;
+  final MemoryReclaimer reclaimer;
   final ReaderThreads readers;
   final RestoredReplica restored;
   final MemberNames names;
@@ -138,6 +139,7 @@ final class OpenedMember {
     readers =
         new ReaderThreads(
             Math.max(2, host.resources().processors()), ledger.account(MemoryUse.WAITING_READS));
+    reclaimer = new MemoryReclaimer(shares, loops.connections(), this::tableBytes);
     try {
       restored = restore();
     } catch (RuntimeException | LinkageError e) {
@@ -176,9 +178,15 @@ final class OpenedMember {
         new RestoredReplica(
             environment,
             ConsensusSettings.replicaConfig(config, host.resources(), info.memberId(), quota));
-    storage.engineEvents().bind(replica.apply());
-    storage.memory().lendIdleStore(replica.apply()::view, replica::standbyHeapBytes);
+    storage.engineEvents().bind(replica.apply(), reclaimer::makeRoom);
+    storage
+        .memory()
+        .lendIdleStore(replica.apply()::view, replica::standbyHeapBytes, reclaimer::batchBytes);
     return replica;
+  }
+
+  private long tableBytes() {
+    return storage.memory().tableBytes(restored.apply().view());
   }
 
   /**

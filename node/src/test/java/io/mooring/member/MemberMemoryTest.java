@@ -76,7 +76,7 @@ class MemberMemoryTest {
       }
       AtomicReference<View> view = new AtomicReference<>(View.of(engine));
       MemberMemory memory = fit(64 << 20, 8 << 20, provider, "1MiB");
-      memory.lendIdleStore(view::get, () -> 0);
+      memory.lendIdleStore(view::get, () -> 0, () -> 0);
       long beforeBytes = memory.ledger().usedBytes(MemoryUse.REVISION);
 
       view.set(

@@ -17,8 +17,10 @@ import java.util.stream.Stream;
  *
  * <p>The store, revision and catalog accounts are <i>lenders</i>: while they are small, their
  * unused set-aside memory enlarges the pool. As they grow, the pool shrinks, and so does {@link
- * #lastingCapacityBytes}. Memory that clients hold long-term is never reclaimed, however. The
- * lender learns of the shortfall from {@link #lentBytes}, and rejects whatever no longer fits.
+ * #lastingCapacityBytes}. Clients keep the memory that they hold long-term, however. The lender
+ * learns of the shortfall from {@link #lentBytes}, and rejects whatever no longer fits. Only data
+ * that is already committed, and cannot be rejected, forces them down to {@link
+ * #affordableLastingBytes}.
  *
  * <p>An account that needs more than its guaranteed minimum borrows from the pool, up to its limit.
  * When the pool is empty, caches shrink first. If that is not enough, the request waits or is
@@ -203,6 +205,21 @@ public final class MemoryLedger {
       bytes += lender.use == MemoryUse.STORE ? account(lender.use).limitBytes() : 0;
     }
     return Math.min(bytes, heapBytes / LASTING_HEAP_DIVISOR);
+  }
+
+  /**
+   * Returns the long-lived memory that fits in the heap alongside what the lenders are using now.
+   * Unlike {@link #lastingCapacityBytes}, it reserves nothing for a future revision. It is never
+   * less than clients can get with a full store.
+   *
+   * @param revisionBytes the part of the revision account that is in use
+   */
+  public long affordableLastingBytes(long revisionBytes) {
+    long bytes = poolBytes + account(MemoryUse.REVISION).limitBytes() - revisionBytes;
+    for (Lender lender : lenders) {
+      bytes += lender.use == MemoryUse.REVISION ? 0 : idleBytes(lender);
+    }
+    return lastingGuaranteedBytes + Math.max(bytes, (long) (CLIENT_HEADROOM_FACTOR * poolBytes));
   }
 
   /**

@@ -165,6 +165,11 @@ public final class ClientIdentity implements BackPressure.Client {
     return address;
   }
 
+  /** Returns a number that identifies the connection within this member. */
+  public long connectionId() {
+    return connectionId;
+  }
+
   List<ShareKey> keys() {
     List<ShareKey> shareKeys = keys;
     if (shareKeys == null) {

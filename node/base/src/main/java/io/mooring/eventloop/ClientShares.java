@@ -8,12 +8,15 @@ import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.eventloop.FairShares.Holding;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
@@ -151,11 +154,7 @@ public final class ClientShares {
   /** Returns the current capacity of a resource. */
   public long capacity(Resource resource) {
     return switch (resource) {
-      case MEMORY -> {
-        // Memory without a holder, such as tokens, takes priority, but cannot lock out all clients.
-        long bytes = ledger.lastingCapacityBytes();
-        yield bytes - Math.min(ledger.lastingBytes() - totalUsage(resource), bytes / 2);
-      }
+      case MEMORY -> clientsPart(ledger.lastingCapacityBytes());
       case CONNECTIONS -> maxConnections.getAsInt();
       case WAITING_QUERIES -> {
         // Each query occupies a connection, and a quarter of the connections stay free for
@@ -166,6 +165,40 @@ public final class ClientShares {
       }
       case CATALOGUE_STREAMS -> Limits.CATALOGUE_STREAMS;
     };
+  }
+
+  /** Memory without a holder, such as tokens, takes priority, but cannot lock out all clients. */
+  private long clientsPart(long lastingBytes) {
+    long unheldBytes = ledger.lastingBytes() - totalUsage(Resource.MEMORY);
+    return lastingBytes - Math.min(unheldBytes, lastingBytes / 2);
+  }
+
+  /**
+   * Returns how much memory clients must release so that the member's data fits in the heap, or 0.
+   *
+   * @param revisionBytes see {@link MemoryLedger#affordableLastingBytes}
+   */
+  public long excessBytes(long revisionBytes) {
+    long affordableBytes = clientsPart(ledger.affordableLastingBytes(revisionBytes));
+    return Math.max(0, totalUsage(Resource.MEMORY) - affordableBytes);
+  }
+
+  /**
+   * Returns the {@linkplain ClientIdentity#connectionId IDs} of the fewest connections that
+   * together hold at least this much memory. Visits every connection.
+   */
+  public Set<Long> largestConnections(long bytes) {
+    Map<Long, Long> usage = new HashMap<>();
+    lastingShares.forEach(shares -> shares.addUsageByConnection(usage));
+    List<Map.Entry<Long, Long>> connections = new ArrayList<>(usage.entrySet());
+    connections.sort(Map.Entry.comparingByValue(Comparator.reverseOrder()));
+    Set<Long> ids = new HashSet<>();
+    long remainingBytes = bytes;
+    for (int i = 0; i < connections.size() && remainingBytes > 0; i++) {
+      ids.add(connections.get(i).getKey());
+      remainingBytes -= connections.get(i).getValue();
+    }
+    return ids;
   }
 
   /** Returns the name of the client that uses the most of a resource. */

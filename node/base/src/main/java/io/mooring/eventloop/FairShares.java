@@ -10,7 +10,7 @@ import java.util.function.LongPredicate;
  * buffers. Each client that holds some of the resource (a <i>holder</i>) may grow while its usage
  * is less than a multiple of the free capacity. Its <i>headroom</i> is the amount that it must
  * leave free: {@code usage / multiple}. A large holder is thus rejected before the resource runs
- * out, small holders still find room, and nothing is ever revoked.
+ * out, small holders still find room, and nothing needs to be revoked.
  *
  * <p>A request counts against each of its {@link Scope scopes}. Wider scopes have larger multiples,
  * so a leaking connection is stopped before its address is, leaving room for other connections from
@@ -162,6 +162,15 @@ final class FairShares {
 
   synchronized boolean hasShare(ShareKey key) {
     return shares.containsKey(key);
+  }
+
+  /** Adds each connection's usage to a map from connection ID to usage. */
+  synchronized void addUsageByConnection(Map<Long, Long> usage) {
+    for (Share share : shares.values()) {
+      if (share.key.connectionId != 0) {
+        usage.merge(share.key.connectionId, share.usage, Long::sum);
+      }
+    }
   }
 
   /** Returns the total usage of all clients. */

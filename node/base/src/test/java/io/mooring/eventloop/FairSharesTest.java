@@ -263,6 +263,29 @@ class FairSharesTest {
   }
 
   @Test
+  @Covers("G7")
+  void onlyARevisionThatAdmissionWouldRejectCostsTheLargestConnectionItsMemory() {
+    ClientIdentity small = from("a");
+    assertThat(small.tryAcquire(watchers, MIB)).isTrue();
+    ClientIdentity leak = from("b");
+    assertThat(leak.tryAcquire(calls, MIB / 2)).isTrue();
+    ClientIdentity user = leak.withUser("shop");
+    fill(user);
+    growStoreAndCatalogue();
+    long limitBytes = MemoryUse.REVISION.limitBytes(HEAP_BYTES);
+
+    assertThat(shares.excessBytes(limitBytes - ledger.lentBytes(MemoryUse.REVISION))).isZero();
+    long excessBytes = shares.excessBytes(limitBytes);
+    assertThat(excessBytes).isPositive();
+    assertThat(shares.largestConnections(excessBytes)).containsExactly(leak.connectionId());
+
+    user.release(watchers, watchers.usedBytes() - MIB);
+    ledger.reclaim(true, 2);
+    fill(from("b"));
+    assertThat(shares.excessBytes(limitBytes)).as("after reconnecting").isZero();
+  }
+
+  @Test
   void besideALargeStoreALoneClientGetsTheWholePool() {
     growStoreAndCatalogue();
 

@@ -36,6 +36,12 @@ public final class StandbyListener implements EngineListener {
     }
   }
 
+  /** Always forwards, because a standby engine shares the heap with the live one. */
+  @Override
+  public void batchGrew(long heapBytes) {
+    memberListener.batchGrew(heapBytes);
+  }
+
   @Override
   public void durable(long appliedIndex) {
     if (live) {

@@ -1,6 +1,7 @@
 package io.mooring.storage.memory;
 
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Table;
@@ -34,6 +35,8 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   private final TreeEditor<LinkedRow> live;
   private final TreeEditor<LinkedRow> dead;
   private final @Nullable TreeEditor<byte[]>[] tables;
+  private final long baseHeapBytes;
+  private long reportedHeapBytes;
   private Revision newest;
   private byte @Nullable [] lastSeeded;
   private long logicalBytes;
@@ -56,6 +59,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     newest =
         isLoading() ? newestLoaded(base.history()) : new Revision(base.state().revision(), MAX_SUB);
     logicalBytes = base.state().logicalBytes();
+    baseHeapBytes = base.heap().bytes(logicalBytes);
     rows = base.heap().rows();
     tableRows = base.heap().tableRows();
     tableBytes = base.heap().tableBytes();
@@ -159,6 +163,11 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     }
     if (isLoading() || !row.tombstone()) {
       checkHeap();
+    }
+    long heapBytes = heapUse().bytes(logicalBytes) - baseHeapBytes;
+    if (heapBytes - reportedHeapBytes >= EngineListener.BATCH_STEP_BYTES) {
+      reportedHeapBytes = heapBytes;
+      engine.listener().batchGrew(heapBytes);
     }
   }
 

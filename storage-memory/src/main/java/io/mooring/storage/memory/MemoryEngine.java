@@ -410,4 +410,8 @@ final class MemoryEngine implements MvccEngine {
       root = Root.empty(root.state()); // an old view may keep this engine reachable
     }
   }
+
+  EngineListener listener() {
+    return listener;
+  }
 }

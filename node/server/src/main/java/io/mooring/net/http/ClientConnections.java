@@ -123,6 +123,7 @@ public final class ClientConnections {
     TOO_MANY("too many connections", true),
     NO_REQUEST("no request received", false),
     IDLE("idle timeout", false),
+    MEMORY("committed writes need the client's memory", false),
     VANISHED("the client did not respond to pings", false),
     PINGS("the client sent too many pings", true),
     CANCELS("the client canceled too many pending requests", true),
@@ -314,6 +315,23 @@ public final class ClientConnections {
   /** Closes all open connections abruptly, each in a task on its own event loop. */
   public void closeAll() {
     forEach(ClientConnections::close);
+  }
+
+  /**
+   * Closes the connections that hold the most memory, so that they release at least this much. A
+   * connection counts toward that amount until it has released its memory, so repeating the call
+   * closes no additional ones.
+   */
+  public void closeLargest(long bytes) {
+    Set<Long> ids = shares.largestConnections(bytes);
+    forEach(
+        channel -> {
+          if (ids.contains(ClientIdentities.of(channel).connectionId())
+              && channels.remove(channel)) {
+            recordClose(Reason.MEMORY, channel);
+            close(channel);
+          }
+        });
   }
 
   /** Visits the open connections, except those too new to be registered with an event loop. */

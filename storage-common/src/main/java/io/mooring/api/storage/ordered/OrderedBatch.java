@@ -1,5 +1,6 @@
 package io.mooring.api.storage.ordered;
 
+import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Table;
@@ -61,6 +62,7 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
   private long keyCount;
   private long writtenBytes;
   private long heapBytes;
+  private long reportedHeapBytes;
   private long lastMain;
   private int lastSub = Integer.MAX_VALUE;
   private boolean open = true;
@@ -147,6 +149,10 @@ final class OrderedBatch extends StoreReader implements WriteBatch {
     changes.add(row);
     writtenBytes += row.logicalBytes();
     heapBytes += row.heapBytes();
+    if (heapBytes - reportedHeapBytes >= EngineListener.BATCH_STEP_BYTES) {
+      reportedHeapBytes = heapBytes;
+      engine.listener().batchGrew(heapBytes);
+    }
   }
 
   @Override

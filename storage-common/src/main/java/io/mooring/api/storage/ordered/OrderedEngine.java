@@ -2,6 +2,7 @@ package io.mooring.api.storage.ordered;
 
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.EngineStats;
 import io.mooring.api.storage.FileCheck;
@@ -589,6 +590,10 @@ public final class OrderedEngine implements MvccEngine {
       config.listener().failed(fault);
     }
     return fault;
+  }
+
+  EngineListener listener() {
+    return config.listener();
   }
 
   EngineException closedException() {
