@@ -7,16 +7,12 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.audit.Auditor;
-import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.ServiceStats;
-import io.mooring.eventloop.ClientIdentity;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.auth.Caller;
-import io.mooring.machine.mvcc.TxnShape;
 import io.mooring.raft.ClientWrite;
-import io.mooring.raft.Consensus;
 import io.mooring.read.HeaderWriter;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
@@ -28,31 +24,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes a write from a service to consensus, and its result back to the client: checks the size,
+ * Passes a write from a service to consensus, and its result back to the client: authenticates it,
  * hands the command to {@link Admission}, waits until it is applied, and encodes the response. Each
  * client event loop has its own instance.
  */
 public final class Proposer {
 
-  // Fractions of the response memory above which a write with a large response is rejected. The
-  // first applies to clients that already use response memory, and the second to all clients. A
-  // single client address cannot use enough memory to reach the second.
-  static final double SCARCE_FRACTION = 0.75;
-  private static final double FULL_FRACTION = 0.93;
-
-  /**
-   * etcd includes its own header in a request's size: 13 or 14 bytes, depending on the request ID.
-   * Adding the same allowance gives clients the same effective limit.
-   */
-  private static final int ETCD_HEADER_BYTES = 14;
-
-  /**
-   * The encoded size of a command's {@code purpose} field, which does not count toward the client's
-   * limit.
-   */
-  private static final int PURPOSE_BYTES = 2;
-
-  private final Consensus consensus;
   private final AccessControl access;
   private final HeaderWriter headers;
   private final ServiceLimits limits;
@@ -68,7 +45,6 @@ public final class Proposer {
    * @param auditor null if there is no audit log
    */
   public Proposer(
-      Consensus consensus,
       AccessControl access,
       HeaderWriter headers,
       ServiceLimits limits,
@@ -78,7 +54,6 @@ public final class Proposer {
       @Nullable Auditor auditor) {
     this.auditor = auditor;
     this.admission = admission;
-    this.consensus = consensus;
     this.access = access;
     this.headers = headers;
     this.limits = limits;
@@ -132,8 +107,9 @@ public final class Proposer {
     if (!access.isAuthEnabled()) {
       return submit(context, command.build());
     }
-    if (consensus.isBacklogged()) {
-      return rejectForBacklog(context);
+    WireError rejection = admission.checkBacklog(context.clientIdentity());
+    if (rejection != null) {
+      return Future.failedFuture(rejection.exception());
     }
     return access
         .authenticate(context)
@@ -145,19 +121,11 @@ public final class Proposer {
   }
 
   private Future<Outcome> submit(CallContext context, Command built) {
-    // Consensus has its own, larger limit, which also applies to the member's own proposals.
-    int requestBytes =
-        built.getSerializedSize() - (built.getPurposeValue() == 0 ? 0 : PURPOSE_BYTES);
-    if (requestBytes + ETCD_HEADER_BYTES > limits.maxRequestBytes()) {
-      // etcd reports a backlog before an oversized request. For commands that fit, consensus checks
-      // the backlog.
-      return consensus.isBacklogged()
-          ? rejectForBacklog(context)
-          : Future.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
-    }
-    if (mayReturnManyValues(built) && isReplyMemoryScarce(context.clientIdentity())) {
-      context.clientIdentity().recordRejection(BackPressure.Reason.REPLIES);
-      return Future.failedFuture(ReplyBuffer.TOO_MANY_REPLY_BYTES.exception());
+    WireError rejection =
+        admission.checkRequest(
+            built, context.clientIdentity(), limits.maxRequestBytes(), replyMemory);
+    if (rejection != null) {
+      return Future.failedFuture(rejection.exception());
     }
     if (context.isAbandoned()) { // The call ended while its token was being verified.
       return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
@@ -204,26 +172,6 @@ public final class Proposer {
       stats.slowRequestLog().recordWrite(call.clientIdentity(), command, tookNs, this, result);
       return outcomeOf(call, result);
     }
-  }
-
-  private static Future<Outcome> rejectForBacklog(CallContext context) {
-    context.clientIdentity().recordRejection(BackPressure.Reason.APPLY_LAG);
-    return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
-  }
-
-  private boolean isReplyMemoryScarce(ClientIdentity client) {
-    return replyMemory.exceeds(SCARCE_FRACTION)
-        && (client.holdsAny(replyMemory) || replyMemory.exceeds(FULL_FRACTION));
-  }
-
-  /**
-   * Returns whether the command's response may contain many values. Other commands return at most
-   * one value, and must succeed however much memory reads are using.
-   */
-  private static boolean mayReturnManyValues(Command command) {
-    return command.hasDeleteRange()
-        ? TxnShape.mayReturnManyValues(command.getDeleteRange())
-        : TxnShape.mayReturnManyValues(command.getTxn());
   }
 
   private Future<Outcome> outcomeOf(CallContext call, AsyncResult<Outcome> result) {

@@ -205,14 +205,7 @@ public final class ServiceFactory {
     Auditor auditor = auditLog == null ? null : new Auditor(auditLog, access, consensus::view);
     Proposer proposer =
         new Proposer(
-            consensus,
-            access,
-            headers,
-            settings.limits(),
-            stats,
-            memory.replies(),
-            admission,
-            auditor);
+            access, headers, settings.limits(), stats, memory.replies(), admission, auditor);
     return new Core(
         access,
         proposer,

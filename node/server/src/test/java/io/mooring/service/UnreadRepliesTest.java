@@ -11,6 +11,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.mooring.admission.Admission;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.Compare;
@@ -74,7 +75,7 @@ class UnreadRepliesTest {
       for (int i = 0; i < 50; i++) {
         callWithoutReading(notReading, put);
       }
-      assertThat(member.budget.exceeds(Proposer.SCARCE_FRACTION)).isTrue();
+      assertThat(member.budget.exceeds(Admission.SCARCE_FRACTION)).isTrue();
       // Only replies that were in progress when the budget ran out may exceed it.
       assertThat(member.budget.usedBytes()).isLessThan(BUDGET_BYTES + 10 * VALUE_BYTES);
       assertThat(status(member, put.toBuilder().setPrevKv(false).build()))

@@ -14,6 +14,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
+import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.CommandFootprint;
 import io.mooring.machine.Machine;
@@ -22,20 +23,40 @@ import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
+import io.mooring.machine.mvcc.TxnShape;
 import io.mooring.raft.ClientWrite;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
 import io.mooring.raft.StaleViewException;
 import io.mooring.raft.core.LagLimit;
 import io.mooring.read.ReaderPool;
+import io.mooring.read.ReplyBuffer;
 import io.vertx.core.Future;
+import java.util.Objects;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only path by which a write reaches consensus. Most commands cost no more than the size of
- * their request, and pass immediately. The others go through these steps:
+ * Decides whether a client's write may be proposed. In the order in which they are checked, which
+ * follows etcd, a write is rejected because of:
+ *
+ * <pre>
+ *   checkSpace     a full quota or disk, unless the write has a NoSpaceBypass.Claim
+ *   checkBacklog   the apply backlog, before the caller is authenticated
+ *   checkRequest   max-request-bytes; no memory for a large response
+ *   propose        too many leases, users or roles (TableLimits); too little heap or disk for a
+ *                  very large request; no memory for a transaction; a burst of puts on a large
+ *                  lease (LeaseWindow); the cost of applying it (see below)
+ *   consensus      no permit to wait for the log (ProposalInbox): the apply backlog, the deadline,
+ *                  or the number or size of the waiting writes
+ * </pre>
+ *
+ * <p>The last row is not decided here, because it also bounds the commands that a member proposes
+ * directly, such as tokens, joins, alarms, state comparisons and member attributes.
+ *
+ * <p>Most commands cost no more to apply than the size of their request, and pass immediately. The
+ * others go through these steps:
  *
  * <ol>
  *   <li>Wait for a linearizable view, because a lagging member's view may be missing keys.
@@ -51,17 +72,32 @@ import org.jspecify.annotations.Nullable;
  * LagLimit}. A command that doesn't fit the local view goes through all the steps before it is
  * rejected.
  *
- * <p>Before these steps, the transaction memory account and the {@link LeaseWindow} limit bursts of
- * writes. A put that exceeds the default request size also reserves disk space, because the {@link
- * DiskSpaceMonitor} floors do not cover it. In a full store, a write with a {@link
- * NoSpaceBypass.Claim} is still proposed. {@link TableLimits} rejects leases, users and roles that
- * don't fit the heap.
+ * <p>A put that exceeds the default request size also reserves disk space, because the {@link
+ * DiskSpaceMonitor} floors do not cover it.
  *
  * <p>Lease expiry cannot be rejected, and goes through {@link ExpiryAdmission} instead.
  *
  * <p>Each loop that proposes has its own instance, which is confined to that loop.
  */
 public final class Admission implements Proposals {
+
+  // Fractions of the response memory above which a write with a large response is rejected. The
+  // first applies to clients that already use response memory, and the second to all clients. A
+  // single client address cannot use enough memory to reach the second.
+  public static final double SCARCE_FRACTION = 0.75;
+  private static final double FULL_FRACTION = 0.93;
+
+  /**
+   * etcd includes its own header in a request's size: 13 or 14 bytes, depending on the request ID.
+   * Adding the same allowance gives clients the same effective limit.
+   */
+  private static final int ETCD_HEADER_BYTES = 14;
+
+  /**
+   * The encoded size of a command's {@code purpose} field, which does not count toward the client's
+   * limit.
+   */
+  private static final int PURPOSE_BYTES = 2;
 
   /**
    * Maximum number of times that the wait for a linearizable view is retried after a leader change.
@@ -166,6 +202,51 @@ public final class Admission implements Proposals {
           .onComplete(done -> raisingAlarm = false);
     }
     return claim == NoSpaceBypass.Claim.NONE ? quota.noSpaceError(consensus.view()) : null;
+  }
+
+  /**
+   * Checks the apply backlog ahead of consensus, because etcd reports it before an invalid token or
+   * an oversized request.
+   *
+   * @return the error to respond with, or null if the write may proceed
+   */
+  public @Nullable WireError checkBacklog(ClientIdentity client) {
+    if (!consensus.isBacklogged()) {
+      return null;
+    }
+    client.recordRejection(BackPressure.Reason.APPLY_LAG);
+    return EtcdError.TOO_MANY_REQUESTS;
+  }
+
+  /**
+   * Checks the limits that apply only to clients. Every client's write passes through here.
+   *
+   * @param command includes the authenticated user, if any
+   * @return the error to respond with, or null if the write may be proposed
+   */
+  public @Nullable WireError checkRequest(
+      Command command, ClientIdentity client, int maxRequestBytes, MemoryAccount replyMemory) {
+    int bytes = command.getSerializedSize() - (command.getPurposeValue() == 0 ? 0 : PURPOSE_BYTES);
+    if (bytes + ETCD_HEADER_BYTES > maxRequestBytes) {
+      return Objects.requireNonNullElse(checkBacklog(client), EtcdError.REQUEST_TOO_LARGE);
+    }
+    if (mayReturnManyValues(command)
+        && replyMemory.exceeds(SCARCE_FRACTION)
+        && (client.holdsAny(replyMemory) || replyMemory.exceeds(FULL_FRACTION))) {
+      client.recordRejection(BackPressure.Reason.REPLIES);
+      return ReplyBuffer.TOO_MANY_REPLY_BYTES;
+    }
+    return null;
+  }
+
+  /**
+   * Returns whether the command's response may contain many values. Other commands return at most
+   * one value, and must succeed however much memory reads are using.
+   */
+  private static boolean mayReturnManyValues(Command command) {
+    return command.hasDeleteRange()
+        ? TxnShape.mayReturnManyValues(command.getDeleteRange())
+        : TxnShape.mayReturnManyValues(command.getTxn());
   }
 
   @Override

@@ -19,12 +19,10 @@ import io.mooring.raft.core.RaftConfig;
  * @param maxApplyGap ordinary writes are rejected while more than this many entries are committed
  *     but not applied
  * @param maxApplyGapPrivileged the same limit for privileged writes; see {@link ProposalInbox}
- * @param maxWaiting a count limit that applies separately to ordinary writes, privileged writes and
- *     reads queued for the Raft event loop. It also limits the writes that are then waiting for a
- *     leader or a commit, and separately the reads in progress. Committed writes that are waiting
- *     to be applied do not count
- * @param maxWaitingBytes a size limit that applies separately to proposals queued for the loop,
- *     those waiting for a leader, and those forwarded to a leader but not yet committed
+ * @param maxWaiting a count limit that applies separately to uncommitted writes, to reads queued
+ *     for the Raft event loop, and to reads in progress
+ * @param maxWaitingBytes a size limit that applies separately to writes that have not been proposed
+ *     yet, and to those forwarded to a leader but not yet committed
  * @param retainedEntries how many entries stay in the on-disk log after the engine has stored them
  *     durably
  * @param maxRetainedLogBytes the on-disk log size up to which those entries are retained and, on a

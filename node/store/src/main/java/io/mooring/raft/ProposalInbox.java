@@ -17,11 +17,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks and encodes writes, and queues them for the Raft event loop. Privileged commands, such as
- * revoking a lease or clearing an alarm, have their own queue. They free space or repair the
- * cluster, so a flood of client writes must not delay them (P22).
+ * Gives each write a permit to wait for consensus, and queues it for the Raft event loop. These are
+ * all the reasons for which consensus rejects a write on arrival, whoever proposes it. Once a write
+ * has a permit, only the Raft log can still reject it.
  *
- * <p>Any thread, except for {@link #releaseMemory}.
+ * <p>A permit covers the write's bytes until it is proposed, because the log then has its own
+ * limit, and one of the {@link DriverConfig#maxWaiting} slots until it is committed. The Raft event
+ * loop returns permits in bulk with {@link #release}, so it rarely contends with the writers.
+ *
+ * <p>Privileged commands, such as revoking a lease or clearing an alarm, free space or repair the
+ * cluster. They have their own queue, a higher limit for the apply backlog, and none for deadlines
+ * or bytes.
+ *
+ * <p>Any thread, except for {@link #release}.
  */
 final class ProposalInbox {
 
@@ -31,6 +39,9 @@ final class ProposalInbox {
   private final Mailbox<Proposal> ordinary;
   private final Mailbox<Proposal> privileged;
   private final MemoryAccount memory;
+
+  /** The writes that have left the mailboxes and still hold a slot. */
+  private volatile int uncommitted;
 
   ProposalInbox(
       DriverConfig config,
@@ -42,8 +53,9 @@ final class ProposalInbox {
     this.loop = loop;
     this.limiters = limiters;
     this.memory = inboxMemory.subaccount(config.maxWaitingBytes());
-    this.ordinary = new Mailbox<>(loop, config.maxWaiting(), receiver);
-    this.privileged = new Mailbox<>(loop, config.maxWaiting(), receiver);
+    // The slots bound both mailboxes.
+    this.ordinary = new Mailbox<>(loop, Integer.MAX_VALUE, receiver);
+    this.privileged = new Mailbox<>(loop, Integer.MAX_VALUE, receiver);
   }
 
   /**
@@ -80,6 +92,9 @@ final class ProposalInbox {
     if (bytes > config.maxEntryBytes()) {
       return EtcdError.REQUEST_TOO_LARGE.exception();
     }
+    if (queuedCount() + uncommitted >= config.maxWaiting()) {
+      return BackPressure.Reason.WAITING_WRITES.exception();
+    }
     if (isPrivileged) {
       memory.acquire(bytes);
     } else if (!memory.tryAcquireOrIfEmpty(bytes)) {
@@ -88,10 +103,7 @@ final class ProposalInbox {
     byte[] entry = CommandEntry.encode(config.core().memberId(), config.processEpoch(), command);
     Proposal.Waiter waiter = new Proposal.Waiter(reply, nowNs, nowNs + timeoutNs, write);
     Mailbox<Proposal> queue = isPrivileged ? privileged : ordinary;
-    if (!queue.offer(new Proposal(entry, change, isPrivileged, lagLimit, waiter), reply.loop())) {
-      memory.release(bytes);
-      return BackPressure.Reason.WAITING_WRITES.exception();
-    }
+    queue.offer(new Proposal(entry, change, isPrivileged, lagLimit, waiter), reply.loop());
     return null;
   }
 
@@ -105,13 +117,22 @@ final class ProposalInbox {
     return ordinary.size() + privileged.size();
   }
 
-  /** Releases the memory of the writes that the Raft event loop has dequeued. */
-  void releaseMemory(List<Proposal> proposals) {
-    long bytes = 0;
-    for (Proposal proposal : proposals) {
-      bytes += proposal.entry().length;
+  /**
+   * Releases the permits that writes no longer need. Called on the Raft event loop.
+   *
+   * @param bytes the size of the writes that have stopped waiting to be proposed since the last
+   *     call. Negative if more were requeued, which cannot be rejected
+   * @param remaining the number of dequeued writes that are still uncommitted
+   */
+  void release(long bytes, int remaining) {
+    if (bytes > 0) {
+      memory.release(bytes);
+    } else if (bytes < 0) {
+      memory.acquire(-bytes);
     }
-    memory.release(bytes);
+    if (remaining != uncommitted) {
+      uncommitted = remaining;
+    }
   }
 
   private static boolean isPrivileged(Command command) {

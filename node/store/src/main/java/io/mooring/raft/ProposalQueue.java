@@ -3,7 +3,6 @@ package io.mooring.raft;
 import io.mooring.api.error.EtcdError;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
-import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.MembershipChange;
@@ -38,9 +37,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Each caller gets exactly one response. A write that timed out may still be applied, in which
- * case its outcome is discarded. The number of uncommitted writes is limited, and there are
- * separate byte limits for the queued writes and for those that this member has forwarded to a
- * leader.
+ * case its outcome is discarded. Every write arrives with a permit from {@link ProposalInbox}.
  *
  * <p><b>A queued write is dropped when its call closes</b>, whether by deadline, cancellation or a
  * closed connection. A client that has given up must not find its write applied hours later, when
@@ -64,7 +61,9 @@ final class ProposalQueue {
   private final ConcurrencyLimiters limiters = new ConcurrencyLimiters();
 
   private final ArrayDeque<Proposal> queued = new ArrayDeque<>();
-  private final MemoryAccount queuedMemory;
+
+  /** The net size of the writes that have left the queued stage since {@link #releasePermits}. */
+  private long dequeuedBytes;
 
   /** Queued membership changes, which the core accepts one at a time. */
   private final ArrayDeque<Proposal> queuedChanges = new ArrayDeque<>();
@@ -100,9 +99,8 @@ final class ProposalQueue {
   /** A write to which the apply thread will respond, unless its deadline passes first. */
   private record Applying(long index, Waiter waiter) {}
 
-  ProposalQueue(DriverConfig config, MemoryAccount inboxMemory, ReplyBatch replies) {
+  ProposalQueue(DriverConfig config, ReplyBatch replies) {
     this.config = config;
-    this.queuedMemory = inboxMemory.subaccount(config.maxWaitingBytes());
     this.replies = replies;
     // Start at a random value, so that a late rejection meant for a previous process of this member
     // matches nothing.
@@ -113,16 +111,10 @@ final class ProposalQueue {
     return limiters;
   }
 
-  /** Adds a turn's writes, rejecting those that exceed a limit. */
+  /** Adds a turn's writes. */
   void add(List<Proposal> arrived) {
     for (Proposal proposal : arrived) {
-      if (queued.size() + queuedChanges.size() + proposed.size() >= config.maxWaiting()) {
-        reject(proposal, BackPressure.Reason.WAITING_WRITES.exception());
-      } else if (tryAcquire(proposal)) {
-        (proposal.change() == null ? queued : queuedChanges).add(proposal);
-      } else {
-        reject(proposal, BackPressure.Reason.WRITE_MEMORY.exception());
-      }
+      (proposal.change() == null ? queued : queuedChanges).add(proposal);
     }
     publishPending();
   }
@@ -131,17 +123,15 @@ final class ProposalQueue {
     limiters.setPending(queued.size() + proposed.size() + applying.size());
   }
 
-  private boolean tryAcquire(Proposal proposal) {
-    if (proposal.privileged()) {
-      queuedMemory.acquire(proposal.entry().length);
-      return true;
-    }
-    return queuedMemory.tryAcquireOrIfEmpty(proposal.entry().length);
+  /** Returns the permits that writes have stopped using. */
+  void releasePermits(ProposalInbox inbox) {
+    inbox.release(dequeuedBytes, queued.size() + queuedChanges.size() + proposed.size());
+    dequeuedBytes = 0;
   }
 
   private Proposal removeFirst(ArrayDeque<Proposal> from) {
     Proposal first = from.remove();
-    queuedMemory.release(first.entry().length);
+    dequeuedBytes += first.entry().length;
     return first;
   }
 
@@ -328,7 +318,7 @@ final class ProposalQueue {
     if (found != null) {
       Proposal proposal = found.proposal;
       proposedBytes -= proposal.entry().length;
-      queuedMemory.acquire(proposal.entry().length);
+      dequeuedBytes -= proposal.entry().length;
       (proposal.change() == null ? queued : queuedChanges).addFirst(proposal.copy());
     }
   }
@@ -421,7 +411,7 @@ final class ProposalQueue {
       }
       reject(proposal, EtcdError.REQUEST_CANCELED.exception());
     }
-    queuedMemory.release(proposal.entry().length);
+    dequeuedBytes += proposal.entry().length;
     return true;
   }
 
@@ -450,13 +440,11 @@ final class ProposalQueue {
    * Fails all writes because the member is stopping. Proposed writes may still be applied later.
    */
   void stop() {
-    queued.forEach(proposal -> stop(proposal.waiter()));
-    queuedChanges.forEach(proposal -> stop(proposal.waiter()));
+    while (!queued.isEmpty() || !queuedChanges.isEmpty()) {
+      stop(removeFirst(queued.isEmpty() ? queuedChanges : queued).waiter());
+    }
     proposed.values().forEach(each -> stop(each.proposal.waiter()));
     applying.forEach(entry -> stop(entry.waiter));
-    queued.clear();
-    queuedChanges.clear();
-    queuedMemory.release(queuedMemory.usedBytes());
     proposed.clear();
     proposedBytes = 0;
     applying.clear();

@@ -177,7 +177,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.membership = new MembershipSync(recovery.joining());
     this.status =
         new RaftStatusPublisher(config.core().memberId(), transport, recovery, loop::nowNs);
-    this.proposals = new ProposalQueue(config, inboxMemory, replies);
+    this.proposals = new ProposalQueue(config, replies);
     this.lag = new LagDetector(config, loop.nowNs());
     this.reads = new ReadQueue(config, replies, status.meter(), lag);
     this.leadershipTransfers = new LeadershipTransfers(replies);
@@ -505,8 +505,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     }
     guarded(
         () -> {
-          proposalInbox.releaseMemory(arrived);
           proposals.add(arrived);
+          proposals.releasePermits(proposalInbox); // counts the new writes before the core runs
           advance();
         });
   }
@@ -603,6 +603,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
           loop.nowNs());
       status.publish(core, softState);
     }
+    proposals.releasePermits(proposalInbox);
     if (isStopping()
         && proposalInbox.queuedCount() == 0
         && proposals.isEmpty()
@@ -955,6 +956,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private void finishStop() {
     stopped = true;
     proposals.stop();
+    proposals.releasePermits(proposalInbox);
     reads.stop();
     leadershipTransfers.stop();
     replyToInstall(false);

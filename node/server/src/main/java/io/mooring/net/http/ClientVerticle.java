@@ -49,8 +49,8 @@ import org.slf4j.LoggerFactory;
  *   GrpcHandler.handle          path, encoding, metadata, deadline
  *     UnaryCall.onMessage       decoded message, learner guard
  *       KvService.put           quota, validation
- *         Proposer.propose      size
- *           Admission.propose   admission control; consensus then replicates and applies
+ *         Proposer.propose      authentication
+ *           Admission           admission control; consensus then replicates and applies
  *         Proposer.reply        encoded response with its header
  *     UnaryCall.finish          response and trailers, in one write
  * </pre>

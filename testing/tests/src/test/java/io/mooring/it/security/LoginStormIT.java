@@ -117,7 +117,6 @@ class LoginStormIT {
             new RenewalCache());
     Proposer proposer =
         new Proposer(
-            accounts.consensus,
             access,
             new HeaderWriter(1, 1, () -> 1),
             ServiceLimits.DEFAULT,
