@@ -20,7 +20,7 @@ import io.mooring.raft.core.RaftConfig;
  *     but not applied
  * @param maxApplyGapPrivileged the same limit for privileged writes; see {@link ProposalInbox}
  * @param maxWaiting a count limit that applies separately to uncommitted writes, to reads queued
- *     for the Raft event loop, and to reads in progress
+ *     for the Raft event loop, and to reads in progress. Privileged writes may use twice as many
  * @param maxWaitingBytes a size limit that applies separately to writes that have not been proposed
  *     yet, and to those forwarded to a leader but not yet committed
  * @param retainedEntries how many entries stay in the on-disk log after the engine has stored them

@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
  * loop returns permits in bulk with {@link #release}, so it rarely contends with the writers.
  *
  * <p>Privileged commands, such as revoking a lease or clearing an alarm, free space or repair the
- * cluster. They have their own queue, a higher limit for the apply backlog, and none for deadlines
- * or bytes.
+ * cluster, so a flood of other writes must not get them rejected here (P22). They have their own
+ * queue, twice the slots, a higher limit for the apply backlog, and none for deadlines or bytes.
+ * They still enter the log behind the writes that are already waiting.
  *
  * <p>Any thread, except for {@link #release}.
  */
@@ -92,7 +93,8 @@ final class ProposalInbox {
     if (bytes > config.maxEntryBytes()) {
       return EtcdError.REQUEST_TOO_LARGE.exception();
     }
-    if (queuedCount() + uncommitted >= config.maxWaiting()) {
+    long slots = isPrivileged ? 2L * config.maxWaiting() : config.maxWaiting();
+    if (queuedCount() + uncommitted >= slots) {
       return BackPressure.Reason.WAITING_WRITES.exception();
     }
     if (isPrivileged) {

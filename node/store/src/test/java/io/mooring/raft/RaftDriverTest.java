@@ -361,7 +361,7 @@ class RaftDriverTest {
   }
 
   @Test
-  @Covers("R28")
+  @Covers({"R28", "P22"})
   void boundsTheWritesThatWaitForTheirCommit() {
     bounds(10, 1 << 20);
     h.serve();
@@ -373,6 +373,16 @@ class RaftDriverTest {
     }
     assertThat(puts.get(9).isComplete()).isFalse();
     assertThat(error(puts.get(10))).isEqualTo(EtcdError.TOO_MANY_REQUESTS);
+
+    Command revoke =
+        Command.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(1)).build();
+    List<Future<Outcome>> revokes = new ArrayList<>();
+    for (int i = 0; i < 11; i++) {
+      revokes.add(h.driver.propose(h.client, revoke, Long.MAX_VALUE));
+      h.scheduler.runReady();
+    }
+    assertThat(revokes.subList(0, 10)).noneMatch(Future::isComplete);
+    assertThat(error(revokes.get(10))).isEqualTo(EtcdError.TOO_MANY_REQUESTS);
   }
 
   @Test
