@@ -4,6 +4,7 @@ import io.mooring.base.LogThrottle;
 import io.mooring.eventloop.ClientShares;
 import io.mooring.eventloop.ClientShares.Resource;
 import io.mooring.net.http.ClientConnections;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -68,7 +69,7 @@ final class MemoryReclaimer {
 
   /** Returns the size of the largest recent batch, which clients must not borrow again yet. */
   long batchBytes() {
-    return largestBatch.get().heapBytes;
+    return Objects.requireNonNull(largestBatch.get()).heapBytes;
   }
 
   /**
