@@ -108,7 +108,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
         raft.commitIndex() - raft.appliedIndex() <= Limits.UNAPPLIED_WRITES
             && !core.replica().snapshots().isReplacingState();
     opened.ledger.reclaim(isCaughtUp, nowNs);
-    opened.reclaimer.check();
+    opened.reclaimer.check(raft.leaderId() != 0);
     opened.shares.check(nowNs);
   }
 

@@ -33,6 +33,20 @@ final class MemoryReclaimer {
   /** Clients lose 1/16 of their memory beyond the excess, so that a growing batch rarely waits. */
   private static final int MARGIN_DIVISOR = 16;
 
+  /** The other members ignore this member's clients once it has been unreachable for this long. */
+  private static final long ABSENCE_NS = TimeUnit.SECONDS.toNanos(10);
+
+  /**
+   * For this long after an absence, clients must also leave 1/8 of the heap free. Catching up fills
+   * the Raft log's memory and the peer buffers at the same time as the store grows, and a member
+   * whose heap is nearly full is too slow to close connections.
+   */
+  private static final long CATCH_UP_NS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final int CATCH_UP_HEAP_DIVISOR = 8;
+
+  private static final long NEVER = Long.MIN_VALUE;
+
   private record Batch(long heapBytes, long grewAtNs) {}
 
   private static final Batch NO_BATCH = new Batch(0, 0);
@@ -42,6 +56,11 @@ final class MemoryReclaimer {
   private final LongSupplier tableBytes;
   private final LogThrottle warningThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
   private final AtomicReference<Batch> largestBatch = new AtomicReference<>(NO_BATCH);
+
+  // Written only by check().
+  private long leaderSeenNs = NEVER;
+  private long catchUpEndsNs = System.nanoTime();
+  private volatile long catchUpBytes;
 
   /**
    * Creates a reclaimer.
@@ -74,17 +93,25 @@ final class MemoryReclaimer {
 
   /**
    * Makes room for data that grows gradually: leases, users, roles and a heap-resident store.
-   * Called several times per second; never blocks.
+   * Called several times per second, from one thread; never blocks.
    */
-  void check() {
+  void check(boolean hasLeader) {
     long nowNs = System.nanoTime();
+    if (hasLeader) {
+      if (leaderSeenNs != NEVER && nowNs - leaderSeenNs > ABSENCE_NS) {
+        catchUpEndsNs = nowNs + CATCH_UP_NS;
+      }
+      leaderSeenNs = nowNs;
+    }
+    catchUpBytes =
+        nowNs - catchUpEndsNs < 0 ? shares.ledger().totalBytes() / CATCH_UP_HEAP_DIVISOR : 0;
     largestBatch.updateAndGet(old -> nowNs - old.grewAtNs < BATCH_RETENTION_NS ? old : NO_BATCH);
     disconnectExcess(0);
   }
 
   /** Returns whether clients were holding too much memory. */
   private boolean disconnectExcess(long batchBytes) {
-    long excessBytes = shares.excessBytes(tableBytes.getAsLong() + batchBytes);
+    long excessBytes = shares.excessBytes(tableBytes.getAsLong() + batchBytes + catchUpBytes);
     if (excessBytes == 0) {
       return false;
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * While a follower is partitioned, the others accept writes that need the memory that its clients
- * have borrowed. When it catches up, it must disconnect the borrower and nobody else.
+ * have borrowed. When it catches up, it must disconnect the borrower, but not a small client.
  */
 @Covers({"G7", "J4"})
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several addresses on loopback")
@@ -99,9 +99,11 @@ class BorrowedMemoryIT {
         Stores.await().until(() -> !follower.isAlive() || Calls.put(bystander, "a", "").ok());
         assertThat(few.failure).as(follower.output()).isNull();
         assertThat(Stores.count(bystander)).isEqualTo(Stores.count(writer));
-        Stores.compact(bystander, 2);
-        assertThat(follower.output()).contains("disconnecting the clients");
         Stores.await().until(() -> many.failure != null);
+        follower.awaitOutput("disconnecting the clients");
+        Stores.compact(bystander, 2); // returns once the delete has finished
+        assertThat(Calls.put(bystander, "still", "served").ok()).as(follower.output()).isTrue();
+        assertThat(few.failure).isNull();
         return follower.output();
       }
     }
