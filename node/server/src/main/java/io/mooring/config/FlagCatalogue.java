@@ -785,7 +785,11 @@ public final class FlagCatalogue {
         "",
         "etcd feature gates as Name=true or Name=false. The names are validated but have no"
             + " effect.");
-    addFlag("enable-grpc-gateway", Kind.SWITCH, "true", "Serve the etcd API as JSON under /v3/.");
+    addFlag(
+        "enable-grpc-gateway",
+        Kind.SWITCH,
+        "true",
+        "Serve the etcd API as JSON under /v3/. Also enables mooring top and du.");
     addFlag(
         "console",
         Kind.SWITCH,
