@@ -107,6 +107,10 @@ final class ClusterOptions {
     return new LocalCluster(directory, memberEngines, portOffset == null ? 0 : portOffset, flags);
   }
 
+  boolean specifiesPortOffset() {
+    return portOffset != null;
+  }
+
   boolean specifiesEngines() {
     return !engines.isEmpty();
   }

@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
 final class Demo implements AutoCloseable {
 
   private static final long TIMEOUT_SECONDS = 60;
+  private static final int PORT_OFFSET_STEP = 100;
   private static final List<String> ENGINES = List.of("lmdb", "rocksdb", "memory");
 
   private final TemporaryDirectory directory;
@@ -71,12 +72,17 @@ final class Demo implements AutoCloseable {
       if (!options.specifiesEngines()) {
         List<String> usable = usableEngines(directory.path());
         cluster = cluster(options, directory.path(), usable);
-        configs = MemberConfigs.of(cluster, Map.of());
       }
-      cluster.members().forEach(configs::checkPorts);
+      int maxOffset =
+          options.specifiesPortOffset() ? cluster.portOffset() : LocalCluster.MAX_PORT_OFFSET;
+      cluster = onFreePorts(cluster, maxOffset);
+      configs = MemberConfigs.of(cluster, Map.of());
     } catch (RuntimeException e) {
       delete(directory);
       throw e;
+    }
+    if (!options.specifiesPortOffset() && cluster.portOffset() != 0) {
+      out.printf("The default ports are in use; using --port-offset %s.%n", cluster.portOffset());
     }
     Demo demo = new Demo(directory, cluster);
     try {
@@ -104,6 +110,26 @@ final class Demo implements AutoCloseable {
             "--auto-compaction-retention=10m",
             DemoDatabases.ALLOW_PROBES_FLAG);
     return requested.withFlags(Stream.concat(demoFlags, requested.flags().stream()).toList());
+  }
+
+  /**
+   * Raises a cluster's port offset until all of its ports are free.
+   *
+   * @throws StartupException if a port is still in use at {@code maxOffset}
+   */
+  static LocalCluster onFreePorts(LocalCluster requested, int maxOffset) {
+    for (int offset = requested.portOffset(); ; offset += PORT_OFFSET_STEP) {
+      LocalCluster cluster =
+          new LocalCluster(requested.directory(), requested.engines(), offset, requested.flags());
+      try {
+        cluster.members().forEach(MemberConfigs.of(cluster, Map.of())::checkPorts);
+        return cluster;
+      } catch (StartupException e) {
+        if (offset + PORT_OFFSET_STEP > maxOffset) {
+          throw e;
+        }
+      }
+    }
   }
 
   /** Returns the engines that can open a store on this machine. Two of them require native code. */

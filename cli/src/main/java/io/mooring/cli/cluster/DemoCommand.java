@@ -17,6 +17,7 @@ import picocli.CommandLine.Mixin;
       "Instances register and deregister, a health-checked database fails periodically, and jobs"
           + " compete for a lock. Without --storage-engine, each member uses a different engine"
           + " if the platform supports it. The client ports are 2379, 22379, 32379 and so on."
+          + " If one is in use, the demo picks a free --port-offset."
           + " Press Ctrl-C to stop the cluster and delete its data."
     })
 public final class DemoCommand implements Command {
