@@ -1,6 +1,7 @@
 package io.mooring.catalogue;
 
 import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.apply.DeleteCause;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -28,11 +29,16 @@ public record ServiceProblem(
    */
   private static final long MAX_VANISHED_AGE_MS = TimeUnit.MINUTES.toMillis(15);
 
+  /** The Java client and the JSON API; see {@link InstanceOrigin#via}. */
+  private static final List<String> MANUAL_ORIGINS = List.of("", "api");
+
   /** Ordered by severity, worst first. */
   public enum Kind {
     /** The service has instances, but none is up. */
     UNAVAILABLE,
-    /** The service recently lost its last instance. */
+    /**
+     * The service recently lost its last instance, and was not {@linkplain #isRetirement retired}.
+     */
     VANISHED,
     /** Some of the service's instances are down. */
     DEGRADED;
@@ -61,6 +67,7 @@ public record ServiceProblem(
     for (TreeCursor<Change> all = view.vanished().cursor(); all.next(); ) {
       Change lastDeparture = all.value();
       if (nowMs - lastDeparture.unixMs() < MAX_VANISHED_AGE_MS
+          && !isRetirement(lastDeparture)
           && filter.matches(lastDeparture.instance())) {
         problems.add(
             new ServiceProblem(
@@ -73,6 +80,20 @@ public record ServiceProblem(
     }
     problems.sort(Comparator.comparing(ServiceProblem::kind));
     return problems;
+  }
+
+  /**
+   * Returns whether a manually registered instance was deregistered. An application also
+   * deregisters when it shuts down, which may be an outage, but it has a lease or uses a
+   * compatibility API.
+   */
+  private static boolean isRetirement(Change departure) {
+    Instance instance = departure.instance();
+    DeleteCause cause = departure.cause();
+    return cause != null
+        && cause.kind() == DeleteCause.Kind.DEREGISTERED
+        && instance.leaseId() == 0
+        && MANUAL_ORIGINS.contains(instance.origin().via());
   }
 
   private static Instance example(Service service, InstanceFilter filter) {

@@ -139,7 +139,7 @@ class CatalogueAccessTest {
   void theMetricsNeedNoLoginAndSoNameNoNamespace() {
     String name = "{'namespace':'takeover'," + DB;
     root.call("POST register", name + ",'endpoints':['tcp://h:1']}");
-    root.call("POST deregister", name + "}");
+    root.delete("/namespaces/takeover/services/db/d");
     assertThat(root.each("problems?namespace=takeover", "name")).containsExactly("db");
     assertThat(MetricsPage.get(node.clientPort(), "/metrics"))
         .contains("mooring_catalogue_problems{problem=\"vanished\",registry_namespace=\"*\"}")

@@ -93,8 +93,7 @@ class RegistrationApiTest {
     assertThat(api.outcome("POST renew", name + ",'check':'other'}")).startsWith("404");
 
     assertThat(api.call("POST deregister", name + "}").getBoolean("deleted")).isTrue();
-    assertThat(api.each("problems?namespace=quiet", "reason"))
-        .containsExactly("the last instance, a, left: deregistered");
+    assertThat(api.each("problems?namespace=quiet", "reason")).as("retired").isEmpty();
     assertThat(
             api.rpc(
                     "kv/range",
@@ -102,6 +101,11 @@ class RegistrationApiTest {
                 .getMap())
         .doesNotContainKey("kvs");
     assertThat(api.outcome("POST renew", name + "}")).startsWith("404");
+
+    register("quiet", "job", "");
+    api.delete("/namespaces/quiet/services/job/a");
+    assertThat(api.each("problems?namespace=quiet", "reason"))
+        .containsExactly("the last instance, a, left: key deleted");
     assertThat(MetricsPage.get(node.clientPort(), "/metrics"))
         .contains(
             "mooring_catalogue_problems{problem=\"vanished\",registry_namespace=\"quiet\"} 1");

@@ -148,7 +148,9 @@ class OnCallIT {
       browser.press("Remove 10.0.0.7:5432");
       browser.awaitText("dialog", "(weight 25) is kept");
       browser.press("Remove");
-      browser.awaitText(".problems", "db", "left: deregistered");
+      browser.awaitText(".timeline", "left: deregistered");
+      CatalogueClient api = new CatalogueClient(cluster.servers().clientPorts().get(0));
+      assertThat(api.each("problems?namespace=edit", "name")).isEmpty();
 
       browser.press("Add instance");
       browser.type("[name=endpoint]", "postgres://10.0.0.7:5432");
