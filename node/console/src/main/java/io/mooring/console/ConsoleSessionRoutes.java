@@ -32,14 +32,18 @@ final class ConsoleSessionRoutes {
     api.get(
         "session",
         Privilege.NOTHING,
-        call -> dependencies.access().authenticate(call.context()).map(this::describeSession));
+        call ->
+            dependencies
+                .access()
+                .authenticate(call.context())
+                .map(caller -> describeSession(caller, call.context().clientIdentity().address())));
   }
 
   /**
    * If authentication is enabled, an anonymous caller learns only that fact, as with the AuthStatus
    * RPC.
    */
-  private JsonObject describeSession(Caller caller) {
+  private JsonObject describeSession(Caller caller, String address) {
     View view = dependencies.consensus().view();
     boolean authEnabled = view.auth().enabled();
     JsonObject session =
@@ -55,6 +59,7 @@ final class ConsoleSessionRoutes {
             .findFirst()
             .orElse("");
     return session
+        .put("address", address)
         .put("others", otherConsoles(view))
         .put("permissions", authEnabled ? permissionsHash(view.auth(), caller.user()) : "")
         .put("root", !authEnabled || Authorizer.isRoot(view.auth(), caller))

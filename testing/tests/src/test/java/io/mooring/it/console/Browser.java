@@ -52,17 +52,15 @@ final class Browser implements AutoCloseable {
 
   private static final String INTERCEPT =
       """
-      const [path, lose] = arguments;
+      const [path, fault] = arguments;
       const real = fetch;
       const released = new Promise(done => window.release = () => { window.fetch = real; done(); });
       window.held = 0;
       window.fetch = async (url, options) => {
         const response = await real(url, options);
         if (!url.pathname.endsWith(path)) return response;
-        if (lose) {
-          release();
-          throw new TypeError('Failed to fetch');
-        }
+        if (fault === 'lose one') release();
+        if (fault !== 'hold') throw new TypeError('Failed to fetch');
         window.held++;
         await released;
         return response;
@@ -207,7 +205,7 @@ final class Browser implements AutoCloseable {
 
   /** Lets requests to a path reach the member, but delays their responses until released. */
   void holdResponses(String path) {
-    script(INTERCEPT, path, false);
+    script(INTERCEPT, path, "hold");
   }
 
   void awaitHeldResponse() {
@@ -221,7 +219,12 @@ final class Browser implements AutoCloseable {
 
   /** Lets the next request to a path reach the member, and then fails it as a lost connection. */
   void loseResponse(String path) {
-    script(INTERCEPT, path, true);
+    script(INTERCEPT, path, "lose one");
+  }
+
+  /** Like {@link #loseResponse}, for every request until {@link #releaseResponses}. */
+  void loseResponses(String path) {
+    script(INTERCEPT, path, "lose all");
   }
 
   /** Runs the body of a function in the page, and waits for the promise if it returns one. */

@@ -40,6 +40,8 @@ class ClusterPageIT {
         .doesNotContain("Read", "Write", "Log fsync", "commit", "Disk free", "Limit", "Compacted");
     browser.awaitText(".member-card.selected", id, "Follower", "Data", "Disk free", "Log fsync");
     String name = browser.text(".member-card.selected h2");
+    cluster.put("/busiest", "from the same address as the browser");
+    browser.awaitText("mc-busiest-clients", "Includes this console");
 
     browser.press("Make leader: " + name);
     browser.press("Cancel");

@@ -66,6 +66,13 @@ class KeysIT {
     browser.checkAccessibility();
     browser.click("mc-key-usage tbody tr:last-child a");
     browser.awaitText(".place", "many/", "2 keys");
+
+    cluster.putMany("space/many/more-", 100);
+    browser.press("Measure");
+    browser.awaitText("mc-key-usage tbody tr:last-child", "All others");
+    assertThat(
+            browser.text("mc-key-usage td:nth-child(2)").lines().mapToInt(Integer::parseInt).sum())
+        .isEqualTo(102);
   }
 
   @Test
@@ -111,6 +118,9 @@ class KeysIT {
                 + "  \"s\": \"\\u0041\\\"}\"\r\n}");
     assertThat(entries(cluster, "exact").getJsonObject(0).getString("lease"))
         .isEqualTo(Long.toString(lease));
+    browser.press("Delete");
+    browser.awaitText("dialog", "cannot be undone");
+    browser.press("Cancel");
   }
 
   @Test
@@ -185,6 +195,31 @@ class KeysIT {
   }
 
   @Test
+  void aKeyThatKeepsChangingCanBeInspectedAndDeleted(Browser browser, ConsoleCluster cluster) {
+    put(cluster, "busy", "inspected");
+    put(cluster, "busy", "second");
+    browser.open(cluster.url(0), "keys?key=busy&tab=history");
+    browser.click(".history li:nth-child(2) button");
+    browser.awaitText(".history-details .added", "inspected");
+    for (int i = 1; i <= 31; i++) {
+      put(cluster, "busy", "rewrite " + i);
+    }
+    browser.awaitText(".history .present", "rewrite 31");
+    browser.awaitText(".history-details .added", "inspected");
+
+    browser.press("Delete");
+    browser.awaitText("dialog", "You can restore it");
+    put(cluster, "busy", "unseen");
+    browser.press("Delete");
+    browser.awaitText("dialog", "Not deleted: this key was modified");
+    assertThat(value(cluster, "busy")).isEqualTo("unseen");
+    put(cluster, "busy", "unseen again");
+    browser.press("Delete anyway");
+    browser.awaitText(".toast", "Deleted");
+    assertThat(entries(cluster, "busy")).isEmpty();
+  }
+
+  @Test
   void aUserWithFewRightsSeesItsOwnKeysAndLeases(Browser browser) {
     try (ConsoleCluster cluster = ConsoleCluster.start(1)) {
       long own = cluster.grant(600);
@@ -193,9 +228,16 @@ class KeysIT {
       long compacted = put(cluster, "/ann/motto", "old");
       put(cluster, "/ann/motto", "new");
       cluster.rpc("kv/compaction", JsonObject.of("revision", compacted));
-      cluster.enableAuth("/ann/");
       browser.allowFailedRequests();
-      browser.open(cluster.url(0), "keys");
+      browser.open(cluster.url(0), "keys?key=/ann/motto");
+      browser.press("Edit");
+      browser.type("textarea", "unsaved");
+      cluster.enableAuth("/ann/");
+      browser.logIn("ann");
+      assertThat(browser.find("textarea").getDomProperty("value")).isEqualTo("unsaved");
+      browser.press("Log out");
+      browser.awaitText("dialog", "discards your unsaved changes to 1 key");
+      browser.press("Discard and log out");
       browser.logIn("ann");
       browser.awaitText(TREE, "ann/", "note");
       browser.awaitText(".keys-main", "2 keys visible to you", "hers");

@@ -73,6 +73,9 @@ class LeasesIT {
     browser.awaitText(".queue li:first-child", "Holder", Long.toHexString(eight));
     assertThat(browser.text(".queues")).doesNotContain("Waiting");
 
+    browser.type("[type=search]", "/locks/none");
+    browser.awaitText(".lease-lists", "No matching locks or elections", "No matching leases");
+
     browser.allowFailedRequests();
     browser.script("location.hash = '#/leases?lease=-1a'");
     browser.awaitText("main", "Lease not found");

@@ -177,6 +177,11 @@ class OverviewIT {
       browser.press("Cluster");
       browser.awaitText("main", "Quorum lost", "1 of 3 voting members", "Storage engines");
       assertThat(browser.script(BANNERS)).isEqualTo(1L);
+
+      cluster.kill(watching);
+      browser.awaitText("main", "Lost connection", "The current state of the members is unknown");
+      assertThat(browser.text("main")).doesNotContain("1 of 3 voting members");
+      assertThat(browser.text(".member-card .badge").lines()).containsOnly("Unknown");
     }
   }
 }

@@ -3,6 +3,7 @@ package io.mooring.it.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonArray;
@@ -105,6 +106,28 @@ class ServicesPageIT {
   }
 
   @Test
+  void aDrainedInstanceStaysOnItsPage(Browser browser, ConsoleCluster cluster) {
+    CatalogueClient api = new CatalogueClient(URI.create(cluster.url(0)).getPort());
+    for (int port = 10; port < 62; port++) {
+      api.call(
+          "POST register",
+          "{'namespace':'paged','service':'db','endpoints':['tcp://h:" + port + "']}");
+    }
+    browser.open(cluster.url(0), "services?namespace=paged&service=db");
+    browser.press("Next page");
+    browser.press("Drain h:61");
+    browser.click("dialog .primary");
+    await()
+        .until(() -> api.each("instances?namespace=paged&limit=1", "id"), List.of("h:61")::equals);
+    // The stream has no remaining times, so a countdown proves that the list was read again.
+    long lease = cluster.grant(600);
+    cluster.put("/namespaces/paged/services/db/z", instance("db", "z:1", "z"), lease);
+    browser.find(ROWS + " mc-countdown");
+    browser.awaitText(ROWS, "h:61", "Drained");
+    assertThat(browser.text(".timeline li")).doesNotContainPattern("(?m)changed$");
+  }
+
+  @Test
   void aUserSeesOnlyItsInstancesAndWhoIsHeld(Browser browser) {
     try (MooringCluster cluster =
         MooringCluster.builder()
@@ -121,7 +144,11 @@ class ServicesPageIT {
       browser.allowFailedRequests();
       browser.open(url.toString(), "services");
       browser.logIn("ann");
-      browser.awaitText("main", "No services yet", "mooring put --endpoints " + url);
+      browser.awaitText(
+          "main",
+          "No services visible to you",
+          "Others may be down",
+          "mooring put --endpoints " + url);
 
       for (int lease = 1; lease <= 3; lease++) {
         root.rpc("lease/grant", JsonObject.of("ID", lease, "TTL", 600));

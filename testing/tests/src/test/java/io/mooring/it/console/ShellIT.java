@@ -32,7 +32,8 @@ class ShellIT {
       browser.checkAccessibility();
 
       browser.logIn("ann");
-      browser.awaitText("main", "Healthy", "anns");
+      browser.awaitText("main", "Healthy", "anns", "Others may be down or drained");
+      browser.awaitText(".summary .stat:nth-child(2) .value", "1");
       assertThat(browser.text("main")).doesNotContain("secret");
 
       browser.script("document.querySelector('.page').id = 'kept'");

@@ -35,11 +35,28 @@ class StaleDataIT {
     cluster.putMany("/scanned/" + "long-name-".repeat(14), 1100);
     browser.open(cluster.url(0), "keys?prefix=/scanned/&q=-109");
     browser.awaitText("mc-key-list", "11 found", "name-1099");
+    JsonObject header =
+        cluster.rpc("kv/put", JsonClient.key("/scanned/unrelated")).getJsonObject("header");
+    browser.awaitText(".page-header", "Current revision: " + header.getString("revision"));
+    assertThat(browser.count(".stale")).isZero();
     deleteFolder(cluster, "/scanned");
     browser.awaitText(".stale", "Out of date");
     browser.checkAccessibility();
     browser.press("Refresh");
     browser.awaitText("mc-key-list", "No matching keys");
+    browser.awaitGone(".stale");
+  }
+
+  @Test
+  void aTimelineThatFailsToLoadSaysSoAndRetries(Browser browser, ConsoleCluster cluster) {
+    cluster.put("/namespaces/retry/services/pay/a", "{\"Addr\":\"h:1\"}");
+    browser.open(cluster.url(0), "nowhere");
+    browser.loseResponses("/changes");
+    browser.script("location.hash = '#/services?namespace=retry'");
+    browser.awaitText("mc-timeline", "Earlier changes could not be loaded");
+    assertThat(browser.text("mc-timeline")).doesNotContain("No recent changes");
+    browser.releaseResponses();
+    browser.awaitText("mc-timeline", "h:1 of pay registered");
     browser.awaitGone(".stale");
   }
 

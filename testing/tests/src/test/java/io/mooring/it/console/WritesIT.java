@@ -93,6 +93,35 @@ class WritesIT {
   }
 
   @Test
+  void theLastHealthyInstanceIsNotTakenAwaySilently(Browser browser, ConsoleCluster cluster) {
+    register(cluster, "last", "h:1");
+    CatalogueClient api = register(cluster, "last", "h:2");
+    String other = "{'namespace':'last','service':'db','id':'h:2'}";
+    browser.open(cluster.url(0), "services?namespace=last&service=db");
+    browser.press("Drain h:1");
+    browser.awaitText("dialog", "Drain h:1?");
+    assertThat(browser.text("dialog")).doesNotContain("last healthy");
+    api.call("POST drain", other);
+    browser.click("dialog .primary");
+    browser.awaitText("dialog", "It is now the last healthy instance");
+    browser.press("Cancel");
+    browser.press("Remove h:1");
+    browser.awaitText("dialog", "This is the last healthy instance");
+    browser.press("Cancel");
+
+    api.call("POST undrain", other);
+    browser.awaitText(".service-list [aria-current]", "2 up");
+    browser.awaitNoText(ROWS, "Drained");
+    browser.press("Drain h:1");
+    browser.holdResponses("/drain");
+    browser.click("dialog .primary");
+    browser.awaitHeldResponse();
+    api.call("POST drain", other);
+    browser.releaseResponses();
+    browser.awaitText(".toast", "The service now has no healthy instances");
+  }
+
+  @Test
   void aRestoreAsksOnceAndChecksTheDocument(Browser browser, ConsoleCluster cluster) {
     String key = "/config/writes/application.yml";
     List.of("a: [", "a: 1", "a: 2").forEach(value -> cluster.put(key, value));
@@ -111,6 +140,12 @@ class WritesIT {
     assertThat(browser.count("dialog")).isOne();
     browser.press("Restore");
     browser.awaitText(".history .present", "a: 1");
+
+    cluster.put(key, "a: [");
+    browser.awaitText(".history .present", "a: [");
+    browser.press("Delete");
+    browser.awaitText("dialog", "cannot be undone", "Invalid YAML");
+    browser.press("Cancel");
   }
 
   @Test
@@ -148,6 +183,10 @@ class WritesIT {
     browser.awaitText(".diff .added", "mine");
     browser.find("textarea").sendKeys("too");
     browser.awaitText(".diff .added", "minetoo");
+
+    cluster.put("/writes/long", lines + "x".repeat(2000) + "far" + "x".repeat(2000));
+    browser.click(".editor .danger");
+    browser.awaitText(".diff .removed", "far");
     browser.press("Cancel");
     browser.press("Discard");
   }

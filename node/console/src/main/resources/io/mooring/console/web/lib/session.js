@@ -23,6 +23,8 @@ class Session extends EventTarget {
   user = '';
   /** Whether everything is allowed, as it also is while authentication is off. */
   root = false;
+  /** The IP address from which the member receives this browser's requests. */
+  address = '';
   /** A hash that changes when the user's permissions do. */
   permissions = '';
   /** @type {Member | undefined} */

@@ -1,7 +1,7 @@
 import { html, nothing } from 'lit';
 import { get } from '../lib/api.js';
 import { Page } from '../lib/element.js';
-import { count, plural } from '../lib/format.js';
+import { clock, count, plural } from '../lib/format.js';
 import { Query } from '../lib/query.js';
 import { session } from '../lib/session.js';
 import { icon } from '../ui/icons.js';
@@ -30,6 +30,7 @@ class ClusterPage extends Page {
 
   connectedCallback() {
     super.connectedCallback();
+    session.addEventListener('change', () => this.requestUpdate(), { signal: this.signal });
     this.poll(MEMBERS_MS, () => this.#loadMembers());
     if (session.root) {
       const read = async (/** @type {AbortSignal} */ signal) =>
@@ -72,13 +73,19 @@ class ClusterPage extends Page {
   /** @param {Cluster & Health} cluster */
   #content(cluster) {
     const selected = this.params.get('member') ?? '';
+    const stale = Boolean(this.#cluster.error || session.lostSince);
     return html`
-      ${findings(cluster)
+      ${(stale ? [] : findings(cluster))
         .filter(({ tone }) => tone === 'bad')
         .map(({ tone, title, advice }) => notice(tone, title, html`<p>${advice}</p>`))}
-      <p>${cluster.tolerance.text}</p>
+      <p>
+        ${stale
+          ? `The current state of the members is unknown. These figures are from ${clock(this.#cluster.readAt)}.`
+          : cluster.tolerance.text}
+      </p>
       ${memberCards(cluster, {
         selected,
+        stale,
         onMakeLeader: session.root ? (member) => this.#makeLeader(cluster, member) : null,
       })}
       ${enginesCard(cluster, selected)}

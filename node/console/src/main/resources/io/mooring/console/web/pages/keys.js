@@ -5,7 +5,7 @@ import { Page } from '../lib/element.js';
 import { Query } from '../lib/query.js';
 import { href, navigate } from '../lib/router.js';
 import { icon } from '../ui/icons.js';
-import { card, pageHeader, searchBox } from '../ui/parts.js';
+import { card, loading, pageHeader, searchBox } from '../ui/parts.js';
 import { staleNotice } from '../ui/stale.js';
 import './keys/folder.js';
 import './keys/key.js';
@@ -57,8 +57,8 @@ class KeysPage extends Page {
 
   /** @param {import('lit').PropertyValues} changed */
   updated(changed) {
-    const main = /** @type {HTMLElement} */ (this.querySelector('.keys-main'));
-    if (!changed.get('params')) return;
+    const main = /** @type {HTMLElement | null} */ (this.querySelector('.keys-main'));
+    if (!main || !changed.get('params')) return;
     // The link that was followed has gone with its view.
     if (document.activeElement === document.body) main.focus({ preventScroll: true });
     if (this.#param('key') && main.getBoundingClientRect().top < 0) scrollTo(0, 0);
@@ -76,15 +76,14 @@ class KeysPage extends Page {
     if (page.revision !== this.span?.newest || page.oldest !== this.span?.oldest) {
       this.span = { oldest: page.oldest, newest: page.revision };
     }
-    // The parts are still loading. The next round finds what they have missed.
-    if (opening && !recovering) return;
     this.#after = page.revision;
-    if (this.#revision && !recovering) return;
+    if ((opening || this.#revision) && !recovering) return;
     /** @type {(import('./keys/history.js').Change & {key: string})[]} */
     const rows = page.rows;
     const all = page.gap || recovering;
     const { name } = this.#selection;
-    if (all || rows.some((row) => atob(row.key).startsWith(name))) this.changed++;
+    const search = /** @type {import('./keys/list.js').KeyList | null} */ (this.querySelector('mc-key-list.results'));
+    if (all || rows.some((row) => atob(row.key).startsWith(name) && (search?.isAffectedBy(row) ?? true))) this.changed++;
     const moved = rows.filter((row) => row.deleted || row.version === '1').map((row) => atob(row.key));
     await /** @type {import('./keys/tree.js').KeyTree | null} */ (this.querySelector('mc-key-tree'))?.refresh(all ? null : moved);
   }
@@ -103,6 +102,8 @@ class KeysPage extends Page {
   }
 
   render() {
+    // The parts read after the feed has started, so that it reports every change that they miss.
+    if (!this.span && !this.#feed.error) return loading();
     const { kind, name, folder } = this.#selection;
     const revision = this.#revision;
     const actions = revision
@@ -159,7 +160,7 @@ class KeysPage extends Page {
           </label>
         </div>
       </header>
-      <mc-key-list .folder=${prefix} .revision=${revision} .text=${fromTyped(this.#param('q'))} .inValues=${inValues} .changed=${this.changed}></mc-key-list>
+      <mc-key-list class="results" .folder=${prefix} .revision=${revision} .text=${fromTyped(this.#param('q'))} .inValues=${inValues} .changed=${this.changed}></mc-key-list>
     </section>`;
   }
 

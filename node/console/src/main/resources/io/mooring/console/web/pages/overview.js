@@ -1,5 +1,5 @@
 import { html, nothing } from 'lit';
-import { ApiError, get } from '../lib/api.js';
+import { ApiError, get, post } from '../lib/api.js';
 import { list } from '../lib/catalogue.js';
 import { Page } from '../lib/element.js';
 import { compact, count, duration, latency, plural, size } from '../lib/format.js';
@@ -13,6 +13,7 @@ import { show, staleNotice } from '../ui/stale.js';
 import { lagOf } from './cluster/model.js';
 import { LAGGING, findings, nameOf } from './overview/health.js';
 import { History } from './overview/traffic.js';
+import { HIDDEN_INSTANCES } from './services/labels.js';
 import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
 
 /** @typedef {import('./overview/health.js').Member} Member */
@@ -23,6 +24,7 @@ import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
 
 const REFRESH_MS = 1000;
 const SERVICES_MS = 2000;
+const OWN_KEYS_MS = 5000;
 const SHOWN_SERVICES = 24;
 const UNKNOWN = html`<span class="muted">–</span>`;
 
@@ -34,6 +36,8 @@ class OverviewPage extends Page {
   #cluster = new Query(this);
   /** Null if the catalog is disabled. @type {Query<Catalogue & {unhealthy: Problems} | null>} */
   #catalogue = new Query(this);
+  /** The keys that a user without the root role can read. @type {Query<{count: number}>} */
+  #ownKeys = new Query(this);
 
   connectedCallback() {
     super.connectedCallback();
@@ -41,6 +45,9 @@ class OverviewPage extends Page {
     session.addEventListener('change', () => this.requestUpdate(), { signal });
     this.poll(REFRESH_MS, () => this.#cluster.refresh(readCluster));
     this.poll(SERVICES_MS, () => this.#catalogue.refresh(readCatalogue));
+    if (!session.root) {
+      this.poll(OWN_KEYS_MS, () => this.#ownKeys.refresh(() => post('keys/summary', {}, { signal })));
+    }
   }
 
   render() {
@@ -93,10 +100,11 @@ class OverviewPage extends Page {
     const last = traffic.points.at(-1);
     const rate = typeof last?.reads === 'number' ? last.reads + (last.writes ?? 0) + (last.renewals ?? 0) : undefined;
     const watchers = members.reduce((all, member) => all + (member.watchers ?? 0), 0);
+    const keys = session.root ? newest?.keys : this.#ownKeys.error ? undefined : this.#ownKeys.value?.count;
     return html`<div class="stats">
       ${stat('Requests', known(rate, (n) => (n < 10 ? compact(n) : count(n))), 'Per second')}
-      ${stat('Keys', known(newest?.keys, count), known(newest?.revision, (n) => html`At revision ${count(n)}${history(members)}`))}
-      ${stat('Services', known(catalogue?.total, count), catalogue && plural(catalogue.totalInstances, 'instance'))}
+      ${stat(session.root ? 'Keys' : 'Visible keys', known(keys, count), known(newest?.revision, (n) => html`At revision ${count(n)}${history(members)}`))}
+      ${stat(session.root ? 'Services' : 'Visible services', known(catalogue?.total, count), catalogue && plural(catalogue.totalInstances, 'instance'))}
       ${stat('Watchers', count(watchers), 'Across all members')}
     </div>`;
   }
@@ -196,7 +204,8 @@ function verdict({ members, term, tolerance }, found, ailing, stale, doubt) {
         : html`<p>${tolerance.text}</p>
             <p>${leader ? `${nameOf(leader)} is the leader (term ${count(term)}).` : 'No leader.'}</p>
             ${ailing ? html`<p>${plural(ailing, 'service is', 'services are')} unhealthy.</p>` : nothing}
-            ${doubt ? html`<p>${doubt}</p>` : nothing}`}
+            ${doubt ? html`<p>${doubt}</p>` : nothing}
+            ${session.root ? nothing : html`<p>${HIDDEN_INSTANCES}</p>`}`}
     </div>
   </div>`;
 }

@@ -1,16 +1,18 @@
 import { html, nothing } from 'lit';
-import { get } from '../lib/api.js';
+import { explain, get } from '../lib/api.js';
 import * as catalogue from '../lib/catalogue.js';
 import { Page } from '../lib/element.js';
 import { plural } from '../lib/format.js';
 import { Query } from '../lib/query.js';
 import { namespace, navigate } from '../lib/router.js';
+import { session } from '../lib/session.js';
 import { lines } from '../lib/streams.js';
 import { icon } from '../ui/icons.js';
-import { pageHeader } from '../ui/parts.js';
+import { notice, pageHeader } from '../ui/parts.js';
 import { show, staleNotice } from '../ui/stale.js';
 import { add, drain, remove, undrain, weigh } from './services/actions.js';
 import { instancesCard } from './services/instances.js';
+import { HIDDEN_INSTANCES } from './services/labels.js';
 import { serviceList } from './services/list.js';
 import { LiveCatalogue, MAX_SERVICES, SERVICES_STEP } from './services/live.js';
 import { filterOf, query } from './services/model.js';
@@ -21,7 +23,7 @@ import { watchersCard } from './services/watchers.js';
 import { welcome } from './services/welcome.js';
 
 /** @import { Dns } from './services/instances.js' */
-/** @import { Filter } from './services/model.js' */
+/** @import { Filter, Instance } from './services/model.js' */
 /** @import { Findings } from './services/notices.js' */
 
 const REFRESH_MS = 2000;
@@ -162,8 +164,11 @@ class ServicesPage extends Page {
     void this.#live.refresh();
   };
 
-  /** @param {Promise<unknown>} action */
-  async #after(action) {
+  /** @param {Promise<unknown>} action @param {Instance} [moving] an instance whose key it may change */
+  async #after(action, moving) {
+    if (moving) {
+      this.#live.pin(moving);
+    }
     await action;
     await Promise.all([this.#live.refresh(), this.#loadFindings()]);
   }
@@ -175,7 +180,7 @@ class ServicesPage extends Page {
     const summary =
       services &&
       `${plural(services.totalInstances, 'instance')} in ${plural(services.total, 'service')}`;
-    const subtitle = summary && filtered ? `${summary} (filtered)` : summary;
+    const subtitle = summary && `${summary}${filtered ? ' (filtered)' : ''}${session.root ? '' : `. ${HIDDEN_INSTANCES}`}`;
     const adding = html`<button @click=${() => this.#after(add(service))}>${icon('plus')} Add instance</button>`;
     const lists = { value: services ?? undefined, error, readAt };
     return html`
@@ -184,27 +189,33 @@ class ServicesPage extends Page {
     `;
   }
 
+  /** Without it, a failed read would look as if all services were healthy. */
+  #problemsNotice() {
+    const { value, error } = this.#problems;
+    return error && !value ? notice('warn', 'Unhealthy services could not be listed', explain(error)) : staleNotice(this.#problems);
+  }
+
   /** @param {import('./services/model.js').Services} services @param {boolean} filtered */
   #content(services, filtered) {
-    const { instances, timeline, error } = this.#live;
+    const { instances, timeline, timelineLoaded, timelineError, error } = this.#live;
     const filter = this.#filter;
     const [dns, watchers] = [this.#dns.value, this.#watchers.value];
     const history = html`<mc-timeline .changes=${timeline} .service=${filter.service}
-      .live=${this.streaming} .unresponsive=${this.#live.unresponsive}></mc-timeline>`;
+      .loaded=${timelineLoaded} .error=${timelineError} .live=${this.streaming} .unresponsive=${this.#live.unresponsive}></mc-timeline>`;
     // If the lists have failed too, their notice covers the whole page.
     return html`
-      ${error ? nothing : staleNotice(this.#problems)} ${problemsCard(this.#problems.value)}
+      ${error ? nothing : this.#problemsNotice()} ${problemsCard(this.#problems.value)}
       ${notices(services, this.findings, (control) => this.#after(undrain(control)))}
       ${services.total === 0 && !filtered && !filter.service
-        ? html`${welcome()} ${timeline.length ? history : nothing}`
+        ? html`${welcome()} ${timeline.length || timelineError ? history : nothing}`
         : html`<div class="services-layout">
             ${serviceList(services, filter, this.#select, this.#showMore)}
             <div class="stack">
               ${instancesCard(instances, filter, {
                 dns: dns?.service === filter.service ? dns : null,
                 select: this.#select,
-                drain: (instance) => this.#after(drain(instance)),
-                undrain: (instance) => this.#after(undrain(instance)),
+                drain: (instance) => this.#after(drain(instance), instance),
+                undrain: (instance) => this.#after(undrain(instance), instance),
                 weigh: (instance) => this.#after(weigh(instance)),
                 remove: (instance) => this.#after(remove(instance)),
               })}

@@ -1,4 +1,5 @@
 import { html, nothing } from 'lit';
+import { drafts } from '../lib/drafts.js';
 import { Element } from '../lib/element.js';
 import { clock } from '../lib/format.js';
 import { current, href, namespace, navigate } from '../lib/router.js';
@@ -63,9 +64,9 @@ class App extends Element {
     const { user, permissions } = session;
     this.#seen = { user, permissions };
     if (before.user && user !== before.user) {
-      // Messages and the link can name the previous user's keys.
+      // Messages and the link can name the previous user's keys. An unsaved edit stays open.
       clearToasts();
-      navigate(this.#link.page, { namespace: 'default' }, { replace: true });
+      if (drafts.size === 0) navigate(this.#link.page, { namespace: 'default' }, { replace: true });
     } else if (before.user && permissions !== before.permissions) {
       toast('Your permissions have changed. The console shows only what you can now read.', 'warn');
     }
@@ -134,7 +135,7 @@ class App extends Element {
           </nav>
           <div class="foot">${this.#member()}${this.#account()}</div>
         </header>
-        <main tabindex="-1">
+        <main tabindex="-1" class=${session.lostSince ? 'disconnected' : nothing}>
           <div class="connection" role="status">${this.#connection()}</div>
           ${this.#page ?? this.#noPage()}
         </main>

@@ -1,5 +1,8 @@
 import { ApiError, get, rpc } from '../lib/api.js';
+import { drafts } from '../lib/drafts.js';
+import { plural } from '../lib/format.js';
 import { session } from '../lib/session.js';
+import { ask } from '../ui/dialog.js';
 
 const TIMEOUT_MS = 5000;
 
@@ -37,6 +40,11 @@ export async function logIn(name, password) {
 }
 
 /** Forgets the token. etcd's API has no call that ends one. */
-export function logOut() {
+export async function logOut() {
+  const body = `Logging out discards your unsaved changes to ${plural(drafts.size, 'key')}.`;
+  if (drafts.size > 0 && !(await ask({ title: 'Discard your changes?', body, action: 'Discard and log out', danger: true }))) {
+    return;
+  }
+  drafts.clear();
   session.update({ token: '', user: '', root: false, member: undefined, others: [], expired: false });
 }

@@ -1,6 +1,7 @@
 import { html, nothing } from 'lit';
 import { Element } from '../lib/element.js';
 import { duration } from '../lib/format.js';
+import { session } from '../lib/session.js';
 import { meter } from './parts.js';
 
 /** The time that a lease has left. Clients renew at a third of it, so less than that is a warning. */
@@ -21,6 +22,8 @@ class Countdown extends Element {
   }
 
   render() {
+    // Renewals are not seen without a connection.
+    if (session.lostSince) return html`<span class="left muted">Unknown</span>`;
     const left = Math.max(0, (this.until - performance.now()) / 1000);
     const share = left / this.total;
     return html`${this.total > 0 ? meter(share, 'Time left', share < 1 / 3 ? 'warn' : 'accent') : nothing}

@@ -3,7 +3,8 @@ import { post } from '../../lib/api.js';
 import { Element } from '../../lib/element.js';
 import { compact, count, size } from '../../lib/format.js';
 import { Query } from '../../lib/query.js';
-import { card, segmented, table } from '../../ui/parts.js';
+import { session } from '../../lib/session.js';
+import { badge, card, segmented, table } from '../../ui/parts.js';
 import { show } from '../../ui/stale.js';
 import { quiet } from './raft.js';
 
@@ -65,6 +66,12 @@ function missingNote(missing) {
   return html`<p class="list-end muted">Some clients are not included. ${reasons}</p>`;
 }
 
+/** @param {Client} client */
+function address({ user, address }) {
+  const own = user === session.user && address === session.address;
+  return html`<span class="mono">${address || 'Unix socket'}</span> ${own ? badge('Includes this console') : nothing}`;
+}
+
 /** @param {Client[]} clients */
 function clientTable(clients) {
   if (clients.length === 0) return quiet('check', 'No client traffic.');
@@ -74,7 +81,7 @@ function clientTable(clients) {
     key: (client) => `${client.address} ${client.user}`,
     columns: [
       { title: 'User', cell: (client) => client.user || html`<span class="muted">Anonymous</span>` },
-      { title: 'Address', wide: true, cell: (client) => html`<span class="mono">${client.address || 'Unix socket'}</span>` },
+      { title: 'Address', wide: true, cell: address },
       { title: 'Requests/s', numeric: true, cell: (client) => compact(client.requests_per_second) },
       { title: 'Received/s', numeric: true, cell: (client) => size(Math.round(client.received_bytes_per_second)) },
       { title: 'Sent/s', numeric: true, cell: (client) => size(Math.round(client.sent_bytes_per_second)) },

@@ -2,6 +2,7 @@ import { html, nothing } from 'lit';
 import { repeat } from 'lit/directives/repeat.js';
 import { count, duration, latency, plural, size } from '../../lib/format.js';
 import { href } from '../../lib/router.js';
+import { session } from '../../lib/session.js';
 import { icon } from '../../ui/icons.js';
 import { badge, facts } from '../../ui/parts.js';
 import { answering, downSince, lagOf, mean } from './model.js';
@@ -11,6 +12,7 @@ import { answering, downSince, lagOf, mean } from './model.js';
 /**
  * @typedef {object} Options
  * @property {string} selected The id of the member that the link names.
+ * @property {boolean} stale Whether the cluster could not be read again.
  * @property {((member: Member) => void) | null} onMakeLeader Null for a user who may not.
  */
 
@@ -67,11 +69,7 @@ function memberCard(cluster, member, options) {
         </h2>
         <p class="muted">${role}${member.self ? ', serving this console' : ''}</p>
       </div>
-      ${member.state !== 'up'
-        ? badge(ABSENT[member.state].label, ABSENT[member.state].tone)
-        : member.receivingSnapshot
-          ? badge('Catching up', 'warn')
-          : badge('Up', 'ok')}
+      ${options.stale ? badge('Unknown') : stateBadge(member)}
     </header>
     ${member.state === 'up' ? nothing : html`<p class="muted">${ABSENT[member.state].text}</p>`}
     ${facts([
@@ -83,6 +81,14 @@ function memberCard(cluster, member, options) {
     ])}
     ${leaderButton(cluster, member, options)}
   </article>`;
+}
+
+/** @param {Member} member */
+function stateBadge(member) {
+  if (member.state !== 'up') {
+    return badge(ABSENT[member.state].label, ABSENT[member.state].tone);
+  }
+  return member.receivingSnapshot ? badge('Catching up', 'warn') : badge('Up', 'ok');
 }
 
 /** @typedef {[string, unknown]} Fact */
@@ -128,7 +134,7 @@ function figures(cluster, member) {
     ['Applied', `Entry ${count(member.appliedIndex)}, term ${count(member.term)}`],
     ['Watchers', member.slowWatchers ? `${count(member.watchers)}, ${count(member.slowWatchers)} lagging` : count(member.watchers)],
     ['Heap', `${size(member.heapUsed)} of ${size(member.heapMax)}`],
-    ['Data', `${size(member.dataSize)} in ${plural(member.keys, 'key')}, including history`],
+    ['Data', `${size(member.dataSize)}${session.root ? ` in ${plural(member.keys, 'key')}` : ''}, including history`],
     ...optional('Quota', member.quota, size),
     ...optional('Disk free', member.diskFree, size),
     ...optional('Log fsync', logSync, (seconds) => `${latency(seconds)} on average`),
@@ -153,7 +159,10 @@ function optional(title, value, format) {
  * @param {Member} member
  * @param {Options} options
  */
-function leaderButton(cluster, member, { onMakeLeader }) {
+function leaderButton(cluster, member, { stale, onMakeLeader }) {
+  if (stale) {
+    return nothing;
+  }
   if (member.leader) {
     const followers = cluster.members.filter((each) => !each.leader && each.state !== 'down');
     return html`<footer class="muted">

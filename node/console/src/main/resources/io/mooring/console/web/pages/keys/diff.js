@@ -8,7 +8,6 @@ const MAX_EDITS = 2000;
 const CONTEXT_LINES = 3;
 const MAX_ROWS = 600;
 const CONTEXT_CHARACTERS = 200;
-const MAX_CHARACTERS = 1500;
 
 /** @typedef {{sign: ' ' | '-' | '+', text: string, number: number, other?: string}} Line */
 
@@ -85,16 +84,16 @@ function linesOf(values) {
   );
 }
 
-/** @param {string} text @param {number} max */
-const clip = (text, max) => (text.length > max ? `${text.slice(0, max)}…` : text);
+/** @param {string} context */
+const clip = (context) => (context.length > CONTEXT_CHARACTERS ? `${context.slice(0, CONTEXT_CHARACTERS)}…` : context);
 
-/** @param {Line} line */
-function lineText({ text, other }) {
-  if (other === undefined) return clip(text, MAX_CHARACTERS);
+/** Shortens only text that is the same in both values. @param {Line} line */
+function lineText({ sign, text, other }) {
+  if (other === undefined) return sign === ' ' ? clip(text) : text;
   const [head, tail] = commonEnds(text, other);
   const from = Math.max(0, head - CONTEXT_CHARACTERS);
-  const changed = clip(text.slice(head, text.length - tail), MAX_CHARACTERS);
-  const after = clip(text.slice(text.length - tail), CONTEXT_CHARACTERS);
+  const changed = text.slice(head, text.length - tail);
+  const after = clip(text.slice(text.length - tail));
   return html`${from ? '…' : ''}${text.slice(from, head)}<mark>${changed}</mark>${after}`;
 }
 

@@ -2,8 +2,8 @@ import { html, nothing } from 'lit';
 import { live } from 'lit/directives/live.js';
 import { explain, post, rpc } from '../../lib/api.js';
 import { toBase64 } from '../../lib/bytes.js';
+import { drafts } from '../../lib/drafts.js';
 import { Element } from '../../lib/element.js';
-import { session } from '../../lib/session.js';
 import { ask } from '../../ui/dialog.js';
 import { notice, segmented } from '../../ui/parts.js';
 import { warning, write } from '../../ui/write.js';
@@ -17,22 +17,11 @@ import { save } from './store.js';
 /** @typedef {import('./formats.js').Format} Format */
 /** @typedef {import('./formats.js').Editable & {name: string, base: Entry | null}} Draft */
 
-/**
- * Unsaved text by user and key. It outlives its editor, so neither a click on another key nor a
- * new login loses it.
- * @type {Map<string, Draft>}
- */
-const drafts = new Map();
-
 /** @param {string} key empty for a new key @param {string} [folder] where a new key was started */
-const draftId = (key, folder = '') => JSON.stringify([session.user, key, folder]);
+const draftId = (key, folder = '') => JSON.stringify([key, folder]);
 
 /** @param {string} key */
 export const hasDraft = (key) => drafts.has(draftId(key));
-
-addEventListener('beforeunload', (event) => {
-  if (drafts.size > 0) event.preventDefault();
-});
 
 /**
  * Edits `key`, whose version is `entry`; without a key it creates one in `folder`. It saves only

@@ -79,6 +79,8 @@ class History extends Element {
   /** @type {Query<{entry: import('./store.js').Entry | null, view: unknown}>} */
   #comparison = new Query(this);
   #oldest = '1';
+  /** The open row. It stays on the page when newer versions push it off the list. @type {Change | undefined} */
+  #opened;
 
   constructor() {
     super();
@@ -108,7 +110,8 @@ class History extends Element {
         this.#rows.set((rows = [...rows, ...page.rows]));
         this.next = from = page.next ?? '';
         this.#oldest = page.oldest;
-        if (requests === 0 || this.open === null) this.#compare(this.open ?? rows.find((row) => !row.deleted)?.revision ?? null);
+        if (this.open === null) this.#compare(rows.find((row) => !row.deleted)?.revision ?? null);
+        else if (requests === 0 && this.against === 'present') this.#compare(this.open);
       }
       return rows;
     });
@@ -118,7 +121,7 @@ class History extends Element {
   #compare(revision) {
     if (revision !== this.open) Object.assign(this.#comparison, { value: undefined, error: null });
     this.open = revision;
-    const row = this.#rows.value?.find((one) => one.revision === revision);
+    const row = (this.#opened = [this.#opened, ...(this.#rows.value ?? [])].find((one) => one?.revision === revision));
     if (!row) return;
     this.#comparison.load(async (signal) => {
       const earlier = String(BigInt(row.revision) - 1n);
@@ -143,22 +146,31 @@ class History extends Element {
 
   /** @param {Change[]} rows */
   #list(rows) {
-    return html`
-      <ol class="history" aria-label="Versions">
-        ${repeat(rows, (row) => row.revision, (row) => this.#row(row))}
-        <li class="history-end muted">
-          ${this.next
-            ? html`Searched back to revision ${BigInt(this.next) + 1n}.
-                <button class="small" ?disabled=${this.#rows.busy} @click=${() => this.#load(rows, this.next, rows.length + PAGE_ROWS)}>
-                  Load older versions
-                </button>`
-            : this.#oldest === '1'
-              ? rows.length > 0
-                ? 'No older versions.'
-                : 'This key has never existed.'
-              : `History before revision ${this.#oldest} has been compacted.`}
-        </li>
-      </ol>`;
+    const opened = this.#opened;
+    const older = opened && BigInt(opened.revision) <= BigInt(this.next) && !rows.some((row) => row.revision === opened.revision);
+    return html`<ol class="history" aria-label="Versions">
+      ${repeat(
+        [...rows, null, ...(older ? [opened] : [])],
+        (row) => row?.revision,
+        (row) => (row ? this.#row(row) : this.#end(rows)),
+      )}
+    </ol>`;
+  }
+
+  /** @param {Change[]} rows */
+  #end(rows) {
+    return html`<li class="history-end muted">
+      ${this.next
+        ? html`Searched back to revision ${BigInt(this.next) + 1n}.
+            <button class="small" ?disabled=${this.#rows.busy} @click=${() => this.#load(rows, this.next, rows.length + PAGE_ROWS)}>
+              Load older versions
+            </button>`
+        : this.#oldest === '1'
+          ? rows.length > 0
+            ? 'No older versions.'
+            : 'This key has never existed.'
+          : `History before revision ${this.#oldest} has been compacted.`}
+    </li>`;
   }
 
   /** @param {Change} row */

@@ -1,5 +1,5 @@
 import { html, nothing } from 'lit';
-import { post } from '../../lib/api.js';
+import { explain, post } from '../../lib/api.js';
 import { hexId } from '../../lib/bytes.js';
 import { Element } from '../../lib/element.js';
 import { count, size } from '../../lib/format.js';
@@ -9,10 +9,11 @@ import { icon } from '../../ui/icons.js';
 import { copyButton, empty, segmented } from '../../ui/parts.js';
 import { show } from '../../ui/stale.js';
 import { write } from '../../ui/write.js';
+import { checkDocument } from './documents.js';
 import { hasDraft } from './editor.js';
 import { restore } from './history.js';
 import { breadcrumbs, folderOf, keyView, placeOf, typed } from './names.js';
-import { read, remove } from './store.js';
+import { read, remove, removeAnyVersion } from './store.js';
 import './value.js';
 
 /** @type {[string, string][]} */
@@ -151,19 +152,28 @@ class Key extends Element {
 
   /** @param {import('./store.js').Entry} entry */
   async #delete(entry) {
-    const undo =
-      entry.lease === '0'
-        ? 'You can restore it from its history until the next compaction.'
-        : 'This cannot be undone, because a key with a lease cannot be restored.';
-    const body = html`This will delete ${keyView(this.key, 200)}. ${undo}`;
-    await write('Not deleted', () => ({
-      question: { title: 'Delete this key?', body, action: 'Delete', danger: true },
-      send: async () => {
-        const { done, current } = await remove(this.key, entry);
-        if (!done && current) throw new Error('This key was just modified by another client.');
-        return done ? 'Deleted' : 'The key no longer exists';
-      },
-    }));
+    const { key } = this;
+    const outcome = (/** @type {boolean} */ deleted) => (deleted ? 'Deleted' : 'The key no longer exists');
+    let modified = false;
+    await write('Not deleted', async () => {
+      const body = html`This will delete ${keyView(key, 200)}. ${await describeUndo(key, entry)}`;
+      return {
+        question: { title: 'Delete this key?', body, action: 'Delete', danger: true },
+        send: async () => {
+          const { done, current } = await remove(key, entry);
+          modified = !done && current !== null;
+          return modified ? undefined : outcome(done);
+        },
+      };
+    });
+    if (modified) {
+      const body = html`Another client has just modified ${keyView(key, 200)}. If you delete it anyway,
+        you may not be able to restore its latest value, and that client may recreate it.`;
+      await write('Not deleted', () => ({
+        question: { title: 'Not deleted: this key was modified', body, action: 'Delete anyway', danger: true },
+        send: async () => outcome(await removeAnyVersion(key)),
+      }));
+    }
     this.#entry.refresh(this.#read);
   }
 
@@ -174,6 +184,21 @@ class Key extends Element {
     link.download = typed(this.key.slice(folderOf(this.key).length)) || 'value';
     link.click();
     URL.revokeObjectURL(link.href);
+  }
+}
+
+/**
+ * Says whether `restore` would accept a version after its key is deleted.
+ * @param {string} key
+ * @param {import('./store.js').Entry} entry
+ */
+async function describeUndo(key, { lease, value }) {
+  if (lease !== '0') return 'This cannot be undone, because a key with a lease cannot be restored.';
+  try {
+    await checkDocument(key, value);
+    return 'You can restore it from its history until the next compaction.';
+  } catch (error) {
+    return `This cannot be undone in the console, which restores a document only after validating it. ${explain(error)}`;
   }
 }
 

@@ -20,7 +20,7 @@ const MAX_FOLLOWED_KEYS = 1000;
 const START = { rows: [], next: '', scanned: 0 };
 
 /** The keys below `folder` at `revision`; with a `text`, those that contain it. */
-class KeyList extends Element {
+export class KeyList extends Element {
   static properties = {
     folder: { attribute: false },
     revision: { attribute: false },
@@ -53,6 +53,17 @@ class KeyList extends Element {
     } else if (this.#outdated && this.#followed && !this.#found.busy && !this.#found.error) {
       this.#refresh();
     }
+  }
+
+  /**
+   * Returns whether a change can alter the results of the search.
+   * @param {import('./store.js').Preview & {key: string}} change
+   */
+  isAffectedBy({ key, preview: start = '', size: length = 0 }) {
+    const contains = (/** @type {string} */ bytes) => bytes.toLowerCase().includes(this.text.toLowerCase());
+    const [name, value] = [atob(key), atob(start)];
+    const mayBeListed = this.#found.busy || this.#found.value?.rows.some((row) => row.key === name);
+    return contains(name) || (this.inValues && (mayBeListed || value.length < length || contains(value)));
   }
 
   get #outdated() {

@@ -30,7 +30,7 @@ function entryOf(range) {
 }
 
 /**
- * Reads a key from this member, also while it has no quorum.
+ * Reads a key from this member, also while it has no quorum. `keysOnly` omits its value and lease.
  * @param {string} key
  * @param {{revision?: string, keysOnly?: boolean, signal?: AbortSignal}} options
  */
@@ -43,7 +43,7 @@ export async function read(key, { revision, keysOnly = false, signal }) {
  * @param {string} key
  * @param {Entry | null} expected
  * @param {object} operation
- * @returns {Promise<{done: boolean, current: Entry | null}>} `current` has no value if it was done
+ * @returns {Promise<{done: boolean, current: Entry | null}>} `current` has no value or lease if it was done
  */
 async function unlessChanged(key, expected, operation) {
   const reply = await rpc('kv/txn', {
@@ -65,7 +65,7 @@ async function unlessChanged(key, expected, operation) {
 export async function save(key, value, expected) {
   const put = { key: btoa(key), value: toBase64(value), ignore_lease: expected !== null };
   const { done, current } = await unlessChanged(key, expected, { request_put: put });
-  if (done) return { done, current: current && { ...current, value } };
+  if (done) return { done, current: current && { ...current, value, lease: expected?.lease ?? '0' } };
   // The value is already there if an earlier attempt, perhaps the browser's own, lost its response.
   return { done: current !== null && equal(current.value, value), current };
 }
@@ -73,6 +73,9 @@ export async function save(key, value, expected) {
 /** Deletes a key unless it has changed. @param {string} key @param {Entry} expected */
 export const remove = (key, expected) =>
   unlessChanged(key, expected, { request_delete_range: { key: btoa(key) } });
+
+/** Deletes any version of a key, and returns whether it existed. @param {string} key */
+export const removeAnyVersion = async (key) => Boolean((await rpc('kv/deleterange', { key: btoa(key) })).deleted);
 
 /**
  * Deletes all keys of a prefix, and returns their number.

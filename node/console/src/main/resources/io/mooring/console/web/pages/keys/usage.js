@@ -67,23 +67,29 @@ class KeyUsage extends Element {
     if (this.#error) return html`<div class="list-end">${notice('bad', 'The scan failed', explain(this.#error))}</div>`;
     if (!this.#usage) return html`<p class="list-end muted">Find out which keys and prefixes use the most space, including their history.</p>`;
     const { children, total, compacted } = this.#usage;
-    return html`${children.length > 0 ? this.#table(children) : nothing}
+    return html`${children.length > 0 ? this.#table(children, total) : nothing}
       <p class="list-end" role="status">
         Total keys: ${count(total.keys)}; live: ${size(total.live_bytes)}; history: ${size(total.history_bytes)}.
         ${compacted ? 'The store was compacted during the scan, so the history sizes may be too large.' : nothing}
       </p>`;
   }
 
-  /** @param {Child[]} children */
-  #table(children) {
-    const link = (/** @type {Child} */ child) => {
+  /** @param {Child[]} children the largest ones @param {Sizes} total */
+  #table(children, total) {
+    const unlisted = (/** @type {keyof Sizes} */ field) =>
+      Math.max(0, children.reduce((left, child) => left - child[field], total[field]));
+    const rest = { keys: unlisted('keys'), live_bytes: unlisted('live_bytes'), history_bytes: unlisted('history_bytes') };
+    /** @type {(Child | Sizes)[]} */
+    const rows = rest.keys || rest.history_bytes ? [...children, rest] : children;
+    const link = (/** @type {Child | Sizes} */ child) => {
+      if (!('name' in child)) return html`<span class="muted">All others</span>`;
       const name = this.folder + atob(child.name);
       return html`<a class="key-link" href=${href('keys', placeOf(child.is_prefix ? 'prefix' : 'key', name))}>${keyView(atob(child.name) || name, 120)}</a>`;
     };
     return table({
       label: 'Largest keys and prefixes',
-      rows: children,
-      key: (child) => child.name,
+      rows,
+      key: (child) => ('name' in child ? child.name : null),
       columns: [
         { title: 'Prefix or key', wide: true, cell: link },
         { title: 'Keys', numeric: true, cell: (child) => count(child.keys) },

@@ -3,6 +3,7 @@ import { repeat } from 'lit/directives/repeat.js';
 import { Element, pause } from '../../lib/element.js';
 import { count, duration } from '../../lib/format.js';
 import { Query } from '../../lib/query.js';
+import { session } from '../../lib/session.js';
 import { card, empty, notice, stat, table } from '../../ui/parts.js';
 import { show } from '../../ui/stale.js';
 import { keyLink } from '../keys/names.js';
@@ -97,7 +98,7 @@ class LeaseLists extends Element {
   /** @param {Queues} queues */
   #queues(queues) {
     if (queues.rows.length === 0) {
-      return empty('lock', 'No locks or elections', 'They appear here when a client acquires a lock or campaigns in an election.');
+      return this.#none('lock', 'locks or elections', 'They appear here when a client acquires a lock or campaigns in an election.');
     }
     const ambiguous = queues.rows.some((queue) => queue.requests.some((request) => /.\/[1-9]\d*\/[^/]+$/s.test(atob(request.key))));
     const inFilter = (/** @type {string} */ name) =>
@@ -127,7 +128,7 @@ class LeaseLists extends Element {
 
   /** @param {Leases} leases */
   #leases(leases) {
-    if (leases.rows.length === 0) return empty('lease', 'No leases', 'Keys attached to a lease are deleted when its owner stops renewing it.');
+    if (leases.rows.length === 0) return this.#none('lease', 'leases', 'Keys attached to a lease are deleted when its owner stops renewing it.');
     /** @param {Lease} lease */
     const keys = ({ keys: [first], count: all, more }) =>
       first
@@ -144,6 +145,14 @@ class LeaseLists extends Element {
       rows: leases.rows,
       key: (/** @type {Lease} */ lease) => lease.lease,
     })}${this.#rest(leases, leases.rows.length)}`;
+  }
+
+  /** @param {'lock' | 'lease'} symbol @param {string} things @param {string} introduction */
+  #none(symbol, things, introduction) {
+    const visible = session.root ? '' : ' visible to you';
+    return this.start
+      ? empty('search', `No matching ${things}`, `None${visible} has a key with this prefix.`)
+      : empty(symbol, `No ${things}${visible}`, introduction);
   }
 
   /** @param {Listing} listing @param {number} shown */

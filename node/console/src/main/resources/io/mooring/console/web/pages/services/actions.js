@@ -71,32 +71,41 @@ function override(control) {
 }
 
 /** @param {Instance} instance */
-export function remove({ service, id, address, control }) {
+export function remove(instance) {
+  const { service, id, address, control } = instance;
   const name = address || id;
   const kept = override(control);
-  return write('Could not remove the instance', () => ({
-    question: {
-      title: `Remove ${name}?`,
-      body: html`This will deregister the instance and its health checks from
-        <strong>${service}</strong>.
-        ${kept ? `Its override (${kept}) is kept, and applies if it is added again.` : nothing}`,
-      action: 'Remove',
-      danger: true,
-    },
-    send: async () => {
-      const { deleted } = await catalogue.change('deregister', { service, id });
-      return deleted ? `Removed ${name}` : `${name} is no longer registered`;
-    },
-  }));
+  return write('Could not remove the instance', async () => {
+    const last = await lastHealthyGuard(instance);
+    return {
+      question: {
+        title: `Remove ${name}?`,
+        body: html`<div class="stack">
+          <p>
+            This will deregister the instance and its health checks from <strong>${service}</strong>.
+            ${kept ? `Its override (${kept}) is kept, and applies if it is added again.` : nothing}
+          </p>
+          ${last.notice}
+        </div>`,
+        action: 'Remove',
+        danger: true,
+      },
+      check: last.check,
+      send: async () => {
+        const { deleted } = await catalogue.change('deregister', { service, id });
+        return deleted ? outcome(`Removed ${name}`, await last.aftermath()) : `${name} is no longer registered`;
+      },
+    };
+  });
 }
 
 /** @param {Instance} instance */
 export function drain(instance) {
-  const { service, id, address, framework, status, ownerObeys } = instance;
+  const { service, id, address, framework, ownerObeys } = instance;
   const name = address || id;
   return write('Could not drain the instance', async () => {
-    const up = await catalogue.list('instances', { service, status: 'UP', limit: 1 });
-    const last = status === 'UP' && up.total === 1;
+    const last = await lastHealthyGuard(instance);
+    const checkUnchanged = unchanged(instance, drainState);
     const direct = `${frameworkName(framework)} clients read the instance’s key directly, and
       draining does not change that key. To stop their traffic, stop the instance.`;
     return {
@@ -111,16 +120,17 @@ export function drain(instance) {
           ${ownerObeys
             ? nothing
             : notice('warn', 'Some clients will still send it traffic', direct)}
-          ${last ? notice('bad', 'This is the last healthy instance of the service') : nothing}
+          ${last.notice}
         </div>`,
         fields: [{ name: 'reason', label: 'Reason (optional)', maxLength: 200 }],
         action: 'Drain',
         danger: true,
       },
-      check: unchanged(instance, drainState),
+      check: () => checkUnchanged().then(last.check),
       send: async ({ reason }) => {
         const body = { service, id, reason, by: session.user || 'console' };
-        return outcome(`Drained ${name}`, await catalogue.change('drain', body));
+        const response = await catalogue.change('drain', body);
+        return outcome(`Drained ${name}`, await last.aftermath(), response.warning);
       },
     };
   });
@@ -170,14 +180,46 @@ export function weigh(instance) {
     check: unchanged(instance, (each) => `its weight is now ${each.weight}`),
     send: async ({ weight }) => {
       const response = await catalogue.change('weight', { service, id, weight });
-      return outcome(`Updated the weight of ${name}`, response);
+      return outcome(`Updated the weight of ${name}`, response.warning);
     },
   }));
 }
 
-/** @param {string} done @param {{warning?: string}} response */
-function outcome(done, response) {
-  return response.warning ? warning(`${done}. ${response.warning}`) : done;
+/** @param {string} done @param {(string | undefined)[]} warnings */
+function outcome(done, ...warnings) {
+  const text = warnings.filter(Boolean).join(' ');
+  return text ? warning(`${done}. ${text}`) : done;
+}
+
+/**
+ * Warns once if a write takes a service's last healthy instance out of service. Another operator
+ * can cause that at any time, so there are three chances: `notice` for the dialog, `check` before
+ * the write, and `aftermath` after it.
+ *
+ * @param {Instance} instance
+ */
+async function lastHealthyGuard(instance) {
+  /** @returns {Promise<Instance[]>} */
+  const healthy = async () =>
+    (await catalogue.list('instances', { service: instance.service, status: 'UP', limit: 2 })).instances;
+  const isLast = (/** @type {Instance[]} */ up) => up.length === 1 && up[0].id === instance.id;
+  let up = await healthy();
+  let warned = isLast(up);
+  return {
+    notice: warned ? notice('bad', 'This is the last healthy instance of the service') : nothing,
+    check: async () => {
+      up = await healthy();
+      if (!warned && isLast(up)) {
+        warned = true;
+        throw new Error('It is now the last healthy instance of the service. To continue anyway, try again.');
+      }
+    },
+    // The write has succeeded, so a failed read must not be reported as its error.
+    aftermath: async () =>
+      !warned && up.length > 0 && (await healthy().catch(() => up)).length === 0
+        ? 'The service now has no healthy instances.'
+        : undefined,
+  };
 }
 
 /** @param {Instance} instance */

@@ -27,6 +27,10 @@ export const STATUSES = {
   DRAINED: ['Drained', 'warn'],
 };
 
+/** An instance that is not up moves to a standby key, which needs a permission of its own. */
+export const HIDDEN_INSTANCES =
+  'Only instances that you have permission to read are included. Others may be down or drained.';
+
 /** @param {string} framework */
 export function frameworkName(framework) {
   return FRAMEWORKS[framework] ?? framework;

@@ -1,13 +1,14 @@
 import * as catalogue from '../../lib/catalogue.js';
-import { changeInstances, changeServices, inScope, query } from './model.js';
+import { changeInstances, changeServices, inScope, query, rowKey } from './model.js';
 
-/** @import { Change, Filter, Instances, Services } from './model.js' */
+/** @import { Change, Filter, Instance, Instances, Services } from './model.js' */
 
 
 export const SERVICES_STEP = 100;
 export const MAX_SERVICES = 1000;
 const INSTANCES_LIMIT = 50;
 const TIMELINE_LIMIT = 50;
+const MAX_PINNED = 10;
 
 /** More changes than this during one request are not replayed; the next request has them. */
 const MAX_RECENT = 2000;
@@ -25,6 +26,10 @@ export class LiveCatalogue {
   instances = null;
   /** @type {Change[]} The newest first. */
   timeline = [];
+  /** Whether the timeline includes the changes from before the stream was opened. */
+  timelineLoaded = false;
+  /** @type {unknown} Why it does not. */
+  timelineError = null;
   /** @type {string[]} The members that did not respond when the timeline was read. */
   unresponsive = [];
   /** @type {unknown} */
@@ -35,6 +40,8 @@ export class LiveCatalogue {
 
   /** @type {Change[]} The oldest first. */
   #recent = [];
+  /** @type {Instance[]} */
+  #pinned = [];
   #loading = new AbortController();
   #filter;
   #onUpdate;
@@ -55,8 +62,18 @@ export class LiveCatalogue {
     }
     this.abort();
     this.#filter = filter;
+    this.#pinned = [];
     this.timeline = this.timeline.filter((change) => inScope(change.instance, filter));
     return this.reload();
+  }
+
+  /**
+   * Keeps an instance on the current page. Pages are sorted by key, which a drain or undrain changes.
+   *
+   * @param {Instance} instance
+   */
+  pin(instance) {
+    this.#pinned = [...this.#pinned.filter((each) => rowKey(each) !== rowKey(instance)), instance].slice(-MAX_PINNED);
   }
 
   /** Gives up the requests under way. */
@@ -75,15 +92,17 @@ export class LiveCatalogue {
   /** Reads everything. The time of the leases comes last, since it has to wait for a leader. */
   async reload() {
     const { signal } = this.#loading;
+    this.timelineLoaded = false;
     await this.#load(() => [this.#loadServices(), this.#loadInstances(false), this.#loadTimeline()]);
     if (!signal.aborted) {
       await this.#load(() => [this.#loadInstances(true)]);
     }
   }
 
-  /** Reads the lists that can change without a change in the stream. */
+  /** Reads the lists that can change without a change in the stream, and retries the timeline. */
   refresh() {
-    return this.#load(() => [this.#loadServices(), this.#loadInstances(true)]);
+    const retries = () => (this.timelineError ? [this.#loadTimeline()] : []);
+    return this.#load(() => [this.#loadServices(), this.#loadInstances(true), ...retries()]);
   }
 
   /** @param {Change} change */
@@ -133,8 +152,17 @@ export class LiveCatalogue {
   /** @param {boolean} ttl */
   async #loadInstances(ttl) {
     const { service, search, status, meta, page } = this.#filter;
+    const selection = { service, search, status, meta, ttl };
     /** @type {Instances} */
-    const list = await this.#get('instances', { service, search, status, meta, page, ttl, limit: INSTANCES_LIMIT });
+    const list = await this.#get('instances', { ...selection, page, limit: INSTANCES_LIMIT });
+    if (page || list.nextPage) {
+      const isMissing = (/** @type {Instance} */ instance) => list.instances.every((each) => rowKey(each) !== rowKey(instance));
+      /** @type {Instances[]} */
+      const moved = await Promise.all(
+        this.#pinned.filter(isMissing).map(({ service, id }) => this.#get('instances', { ...selection, service, id })),
+      );
+      moved.forEach(({ instances }) => list.instances.push(...instances.filter(isMissing)));
+    }
     const known = new Map(this.instances?.instances.map(({ lease }) => [lease?.id, lease]));
     for (const { lease } of list.instances) {
       if (lease?.remainingMs !== undefined) {
@@ -148,10 +176,20 @@ export class LiveCatalogue {
     this.instances = list;
   }
 
+  /** Has its own error, which a successful read of the other lists does not clear. */
   async #loadTimeline() {
     const { service, meta } = this.#filter;
+    const { signal } = this.#loading;
     /** @type {{revision: number, changes: Change[], unresponsive: string[]}} */
-    const list = await this.#get('changes', { service, meta, limit: TIMELINE_LIMIT });
+    let list;
+    try {
+      list = await this.#get('changes', { service, meta, limit: TIMELINE_LIMIT });
+    } catch (error) {
+      this.timelineError = signal.aborted ? this.timelineError : error;
+      return;
+    }
+    this.timelineError = null;
+    this.timelineLoaded = true;
     const newer = this.#since(list.revision).filter((change) => inScope(change.instance, this.#filter));
     this.unresponsive = list.unresponsive;
     const all = [...newer.reverse(), ...list.changes];

@@ -38,6 +38,8 @@
  * @property {{id: string, ttlSeconds: number | null, remainingMs?: number, held?: boolean, until?: number} | null} lease
  *   `until` is added here: the deadline on the clock of `performance.now`.
  * @property {number} weight
+ * @property {number} priority
+ * @property {number} modRevision
  * @property {string | null} via the API through which a member has registered it
  * @property {{id: string, url: string | null, intervalMs: number | null, ttlSeconds: number | null, status: string, reason: string}[]} checks
  * @property {boolean} ownerObeys

@@ -1,9 +1,10 @@
 import { html, nothing } from 'lit';
 import { repeat } from 'lit/directives/repeat.js';
+import { explain } from '../../lib/api.js';
 import { Element } from '../../lib/element.js';
 import { clock } from '../../lib/format.js';
 import { icon } from '../../ui/icons.js';
-import { card } from '../../ui/parts.js';
+import { card, loading, notice } from '../../ui/parts.js';
 import { serviceLink, statusReasons, STATUSES } from './labels.js';
 import { changeKey } from './live.js';
 
@@ -18,13 +19,15 @@ const MARKS = /** @type {const} */ ({
 const STATUS_ICONS = /** @type {const} */ ({ UP: 'check', STARTING: 'clock', DOWN: 'warning', DRAINED: 'pause' });
 
 /** The fields whose change is named. @type {(keyof Instance)[]} */
-const FIELDS = ['endpoints', 'version', 'weight', 'metadata', 'checks'];
+const FIELDS = ['endpoints', 'version', 'weight', 'priority', 'metadata', 'checks'];
 
 /** The latest arrivals, departures and changes. It can be paused, to read it during a storm. */
 class Timeline extends Element {
   static properties = {
     changes: { attribute: false },
     service: {},
+    loaded: { attribute: false },
+    error: { attribute: false },
     live: { attribute: false },
     unresponsive: { attribute: false },
     paused: { state: true },
@@ -36,6 +39,10 @@ class Timeline extends Element {
     this.changes = [];
     /** The selected service, or empty. */
     this.service = '';
+    /** Whether the earlier changes have been read. */
+    this.loaded = false;
+    /** @type {unknown} Why they could not be read. */
+    this.error = null;
     /** Whether the stream of changes is open. */
     this.live = true;
     /** @type {string[]} The members whose departures may be missing. */
@@ -60,14 +67,23 @@ class Timeline extends Element {
     const hint = this.unresponsive.length
       ? `${state}. Earlier departures may be missing: ${this.unresponsive.join(', ')} did not respond`
       : state;
-    return card(
-      { title: 'Timeline', hint, actions: toggle, flush: true },
-      changes.length === 0
-        ? html`<p class="timeline-empty muted">No recent changes.</p>`
-        : html`<ol class="timeline" tabindex="0" aria-label="Latest changes">
-            ${repeat(changes, changeKey, (change) => this.#entry(change))}
-          </ol>`,
-    );
+    const failure = this.error
+      ? html`<div class="stale">${notice('warn', 'Earlier changes could not be loaded', `${explain(this.error)} Retrying.`)}</div>`
+      : nothing;
+    return card({ title: 'Timeline', hint, actions: toggle, flush: true }, html`${failure}${this.#list(changes)}`);
+  }
+
+  /** @param {Change[]} changes */
+  #list(changes) {
+    if (changes.length > 0) {
+      return html`<ol class="timeline" tabindex="0" aria-label="Latest changes">
+        ${repeat(changes, changeKey, (change) => this.#entry(change))}
+      </ol>`;
+    }
+    if (this.error) {
+      return nothing;
+    }
+    return this.loaded ? html`<p class="timeline-empty muted">No recent changes.</p>` : loading();
   }
 
   /** @param {Change} change */
@@ -106,7 +122,14 @@ function describe({ type, instance, previous, reason: cause }) {
     return 'has a new lease';
   }
   const fields = FIELDS.filter((field) => JSON.stringify(previous[field]) !== JSON.stringify(instance[field]));
-  return fields.length ? `changed its ${fields.join(', ')}` : 'changed';
+  if (fields.length > 0) {
+    return `changed its ${fields.join(', ')}`;
+  }
+  if (previous.key !== instance.key) {
+    return `moved to the key ${instance.key}`;
+  }
+  // Only an override can change an instance without writing its key.
+  return previous.modRevision === instance.modRevision ? 'had its override changed' : 'rewrote its key, with no change to the fields shown here';
 }
 
 customElements.define('mc-timeline', Timeline);

@@ -1,4 +1,4 @@
-import { html, nothing } from 'lit';
+import { html } from 'lit';
 import { root } from '../../lib/catalogue.js';
 import { session } from '../../lib/session.js';
 import { card, copyButton, empty } from '../../ui/parts.js';
@@ -18,9 +18,8 @@ export function welcome() {
   return html`
     ${empty(
       'services',
-      'No services yet',
-      html`Instances appear here when they register.
-      ${session.root ? nothing : 'You can only see instances whose keys you have permission to read.'}`,
+      session.root ? 'No services yet' : 'No services visible to you',
+      'Instances appear here when they register.',
     )}
     <div class="grid welcome">
       ${card(
