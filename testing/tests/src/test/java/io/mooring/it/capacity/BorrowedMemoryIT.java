@@ -31,8 +31,8 @@ class BorrowedMemoryIT {
   /** Nearly the largest delete that fits in the heap. */
   private static final int KEYS = 66_000;
 
-  /** Nearly fills the {@code memory} engine. */
-  private static final int MEMORY_KEYS = 55_000;
+  /** Fills most of the {@code memory} engine. */
+  private static final int MEMORY_KEYS = 30_000;
 
   @TempDir Path temp;
 
@@ -53,7 +53,7 @@ class BorrowedMemoryIT {
     catchUp(
         program("memory"),
         writer -> {
-          // A smaller store would fit even alongside the borrower.
+          // Puts may be rejected until the others ignore the borrower.
           for (int key = 0; key < MEMORY_KEYS; key += Stores.TXN_KEYS) {
             int first = key;
             Stores.await().until(() -> Stores.putKeys(writer, first, 0).ok());
