@@ -84,8 +84,8 @@ public record ServiceProblem(
 
   /**
    * Returns whether a manually registered instance was deregistered. An application also
-   * deregisters when it shuts down, which may be an outage, but it has a lease or uses a
-   * compatibility API.
+   * deregisters when it shuts down, which may be an outage, but it has a lease or a TTL check, or
+   * uses a compatibility API.
    */
   private static boolean isRetirement(Change departure) {
     Instance instance = departure.instance();
@@ -93,6 +93,7 @@ public record ServiceProblem(
     return cause != null
         && cause.kind() == DeleteCause.Kind.DEREGISTERED
         && instance.leaseId() == 0
+        && instance.checks().stream().allMatch(check -> check.ttlSeconds() == 0)
         && MANUAL_ORIGINS.contains(instance.origin().via());
   }
 

@@ -93,7 +93,8 @@ class RegistrationApiTest {
     assertThat(api.outcome("POST renew", name + ",'check':'other'}")).startsWith("404");
 
     assertThat(api.call("POST deregister", name + "}").getBoolean("deleted")).isTrue();
-    assertThat(api.each("problems?namespace=quiet", "reason")).as("retired").isEmpty();
+    assertThat(api.each("problems?namespace=quiet", "reason"))
+        .containsExactly("the last instance, a, left: deregistered");
     assertThat(
             api.rpc(
                     "kv/range",
@@ -101,6 +102,10 @@ class RegistrationApiTest {
                 .getMap())
         .doesNotContainKey("kvs");
     assertThat(api.outcome("POST renew", name + "}")).startsWith("404");
+
+    register("quiet", "job", "");
+    assertThat(api.call("POST deregister", name + "}").getBoolean("deleted")).isTrue();
+    assertThat(api.each("problems?namespace=quiet", "reason")).as("retired").isEmpty();
 
     register("quiet", "job", "");
     api.delete("/namespaces/quiet/services/job/a");
