@@ -16,6 +16,7 @@ import { quiet } from './raft.js';
  * @property {number} received_bytes_per_second
  * @property {number} sent_bytes_per_second
  * @property {number} watchers
+ * @property {number} connections
  * @property {number} rejections_per_second
  */
 /** @typedef {{clients: Client[], missing: {member: string, reason: string}[]}} Busiest */
@@ -23,7 +24,13 @@ import { quiet } from './raft.js';
 const REFRESH_MS = 3000;
 
 /** @type {[string, string][]} */
-const SORTS = [['bytes', 'Bytes'], ['requests', 'Requests'], ['watchers', 'Watchers'], ['rejections', 'Rejections']];
+const SORTS = [
+  ['bytes', 'Bytes'],
+  ['requests', 'Requests'],
+  ['watchers', 'Watchers'],
+  ['connections', 'Connections'],
+  ['rejections', 'Rejections'],
+];
 
 /** The table of `mooring top`. Requires the root role. */
 class BusiestClients extends Element {
@@ -86,6 +93,7 @@ function clientTable(clients) {
       { title: 'Received/s', numeric: true, cell: (client) => size(Math.round(client.received_bytes_per_second)) },
       { title: 'Sent/s', numeric: true, cell: (client) => size(Math.round(client.sent_bytes_per_second)) },
       { title: 'Watchers', numeric: true, cell: (client) => count(client.watchers) },
+      { title: 'Connections', numeric: true, cell: (client) => count(client.connections) },
       { title: 'Rejections/s', numeric: true, cell: (client) => compact(client.rejections_per_second) },
     ],
   });

@@ -54,6 +54,7 @@
  * @property {Instance} instance
  * @property {Instance} [previous]
  * @property {string} [reason] Why the instance left the catalog.
+ * @property {string | null} [clientAddress] Where the request that removed it came from.
  */
 
 /** @typedef {{revision: number, incomplete: boolean, total: number, nextPage: string | null}} List */

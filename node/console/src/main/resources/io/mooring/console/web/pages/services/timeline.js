@@ -106,10 +106,11 @@ class Timeline extends Element {
 }
 
 /** @param {Change} change */
-function describe({ type, instance, previous, reason: cause }) {
+function describe({ type, instance, previous, reason: cause, clientAddress }) {
   const status = STATUSES[instance.status][0].toLowerCase();
   if (type === 'left') {
-    return cause ? `left: ${cause}` : 'no longer matches the filter';
+    const source = clientAddress ? ` (from ${clientAddress})` : '';
+    return cause ? `left: ${cause}${source}` : 'no longer matches the filter';
   }
   if (type === 'arrived') {
     return instance.status === 'UP' ? 'registered' : `registered (${status})`;
