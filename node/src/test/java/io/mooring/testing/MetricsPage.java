@@ -40,7 +40,7 @@ public final class MetricsPage {
   }
 
   /** Returns the sum of all samples of a family; for a histogram, the number of its values. */
-  double total(String family) {
+  public double total(String family) {
     String name = "histogram".equals(types.get(family)) ? family + "_count" : family;
     double total = 0;
     for (Map.Entry<String, Double> sample : values.entrySet()) {

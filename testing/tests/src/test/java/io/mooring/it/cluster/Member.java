@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -88,11 +89,11 @@ final class Member implements AutoCloseable {
             "--data-dir",
             dataDir.toString(),
             "--listen-client-urls",
-            ServerProcess.url(clientPort),
+            clientListenUrls(),
             "--advertise-client-urls",
-            ServerProcess.url(clientPort),
+            program.url(clientPort),
             "--listen-peer-urls",
-            ServerProcess.url(peerPort),
+            program.url(peerPort),
             "--initial-advertise-peer-urls",
             advertisedPeerUrl,
             "--initial-cluster",
@@ -105,6 +106,13 @@ final class Member implements AutoCloseable {
       command.add("--election-timeout=500");
     }
     process = ServerProcess.run(command, Map.of(), clientPort);
+  }
+
+  /** The fixtures connect without TLS, so a member with certificates accepts both on its port. */
+  private String clientListenUrls() {
+    return Stream.of(program.url(clientPort), ServerProcess.url(clientPort))
+        .distinct()
+        .collect(Collectors.joining(","));
   }
 
   /** Returns the member's answer to Maintenance.Status, or null if there is none in time. */

@@ -6,8 +6,10 @@ import io.mooring.testing.TcpProxy.Route;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 
@@ -25,6 +27,12 @@ public final class PeerNet implements AutoCloseable {
   private final List<TcpProxy> proxies = new ArrayList<>();
   private final Supplier<List<Long>> pids;
 
+  /** The pairs whose first member cannot open a connection to the second. */
+  private final Set<Pair> firewalled = new HashSet<>();
+
+  /** Carries the connections of {@link #firewalled} pairs, and is always cut. */
+  private final Link blackHole = new Link();
+
   /**
    * Creates a network without members.
    *
@@ -33,6 +41,7 @@ public final class PeerNet implements AutoCloseable {
    */
   PeerNet(Supplier<List<Long>> pids) {
     this.pids = pids;
+    blackHole.cut();
   }
 
   /** Adds the next member and returns the port at which the others reach it. */
@@ -57,6 +66,25 @@ public final class PeerNet implements AutoCloseable {
    */
   synchronized void refuse(int member, boolean now) {
     proxies.get(member).refuse(now);
+  }
+
+  /**
+   * Leaves the connections that one member opens to another from now on without a response, like a
+   * firewall that drops SYN packets. Open connections and the opposite direction keep working.
+   */
+  public synchronized void dropNewConnections(int from, int to) {
+    firewalled.add(new Pair(from, to));
+  }
+
+  /** Closes the connections that one member has opened to another. */
+  public synchronized void closeConnections(int from, int to) {
+    proxies.get(to).reset(route -> route.forth().equals(link(from, to)));
+  }
+
+  /** Undoes {@link #dropNewConnections} for all members, and fails the pending attempts. */
+  public synchronized void allowNewConnections() {
+    firewalled.clear();
+    proxies.forEach(proxy -> proxy.reset(route -> route.forth().equals(blackHole)));
   }
 
   /** Blocks traffic from one member to another. The opposite direction stays open. */
@@ -136,16 +164,28 @@ public final class PeerNet implements AutoCloseable {
         .sum();
   }
 
+  /** Returns the number of bytes sent between all members so far. */
+  public synchronized long passedBytes() {
+    return links.values().stream().mapToLong(Link::passedBytes).sum();
+  }
+
   @Override
   public synchronized void close() {
     proxies.forEach(TcpProxy::close);
+    blackHole.heal();
     links.values().forEach(Link::heal);
   }
 
   /** Refuses a connection of unknown origin, since no cut would apply to it. */
   private Route route(Socket accepted, int to) {
     int from = SocketOwner.find(accepted.getPort(), accepted.getLocalPort(), pids.get());
-    return from < 0 ? null : new Route(link(from, to), link(to, from));
+    return from < 0 ? null : route(from, to);
+  }
+
+  private synchronized Route route(int from, int to) {
+    return firewalled.contains(new Pair(from, to))
+        ? new Route(blackHole, blackHole)
+        : new Route(link(from, to), link(to, from));
   }
 
   private synchronized Link link(int from, int to) {

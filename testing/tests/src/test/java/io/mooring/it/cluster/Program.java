@@ -57,6 +57,21 @@ public record Program(String name, List<String> command) {
     return new Program(name, longer);
   }
 
+  /** Returns this program with a lower limit on open files. */
+  public Program withFileLimit(int files) {
+    List<String> longer = new ArrayList<>();
+    longer.add(Tools.need("prlimit", "util-linux").toString());
+    longer.add("--nofile=" + files);
+    longer.addAll(command);
+    return new Program(name, longer);
+  }
+
+  /** Returns the URL that a member advertises for a port: HTTPS if it has {@code --certs-dir}. */
+  String url(int port) {
+    boolean hasCertificates = command.stream().anyMatch(flag -> flag.startsWith("--certs-dir"));
+    return (hasCertificates ? "https" : "http") + "://127.0.0.1:" + port;
+  }
+
   /** Returns Mooring with further flags for its JVM, which override earlier ones. */
   public Program withJvmFlags(String... flags) {
     List<String> longer = new ArrayList<>(command);

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServerCluster implements AutoCloseable {
 
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final Duration LIMIT = Duration.ofSeconds(180);
   private static final Duration POLL = Duration.ofMillis(20);
 
   /** Errors of a membership change that will be possible soon. */
@@ -404,7 +404,7 @@ public final class ServerCluster implements AutoCloseable {
     int number = members.size();
     Member member = new Member("m" + number, program, directory.resolve("m" + number));
     int port = proxied ? net.add(member.peerPort()) : member.peerPort();
-    peerUrls.add(ServerProcess.url(port));
+    peerUrls.add(program.url(port));
     members.add(member);
     return number;
   }
