@@ -1,0 +1,374 @@
+package io.mooring.it.day;
+
+import static io.mooring.it.day.Day.FOLLOWER;
+import static io.mooring.it.day.Day.LEADER;
+import static io.mooring.it.day.Day.REMOTE;
+import static io.mooring.it.day.Day.VOTERS;
+import static io.mooring.it.day.Day.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import io.mooring.api.testing.Volume;
+import io.mooring.cli.Terminal;
+import io.mooring.client.BlockingClient;
+import io.mooring.client.Bytes;
+import io.mooring.client.Delete;
+import io.mooring.client.Discovery;
+import io.mooring.client.Get;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringClient;
+import io.mooring.client.Op;
+import io.mooring.client.Put;
+import io.mooring.client.Txn;
+import io.mooring.client.Watch;
+import io.mooring.client.WatchEvent;
+import io.mooring.client.Watcher;
+import io.mooring.it.day.Api.Instance;
+import io.mooring.it.day.Condition.Operation;
+import io.mooring.testing.CatalogueClient;
+import io.mooring.testing.JsonClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.function.Executable;
+
+/**
+ * What applications and operators do, in order. A step checks its results, and declares any bulk
+ * data that members must exchange for it with {@link Day#expectWrite} or {@link Day#expectBytes}.
+ * Later steps run even if it fails.
+ */
+@SuppressWarnings("try") // some resources only have to stay open
+enum Step {
+
+  /** Registers an instance through each API of each voting member. */
+  REGISTER {
+    @Override
+    void run(Day day) {
+      for (Api api : day.enabled(Api.REGISTERING)) {
+        VOTERS.forEach(member -> day.pay.add(register(day, api, member, "pay", ALL_DAY)));
+      }
+      assertThat(day.store(LEADER).instances("pay")).hasSameSizeAs(day.pay);
+    }
+  },
+
+  /** Every API of every member lists all instances, and so does a client with all endpoints. */
+  LIST {
+    @Override
+    void run(Day day) {
+      VOTERS.forEach(member -> awaitListed(day, member));
+      try (MooringClient client = day.connect(day.endpoints(), ALL_DAY)) {
+        assertThat(client.blocking().instances("pay")).hasSameSizeAs(day.pay);
+      }
+      assertThat(day.mooring(day.endpoints(), "services pay -w json")).hasLineCount(day.pay.size());
+    }
+  },
+
+  /** Once one member has acknowledged a write, the others reflect it. */
+  READ_AFTER_WRITE {
+    @Override
+    void run(Day day) {
+      for (int writer : VOTERS) {
+        for (int reader : VOTERS) {
+          String value = "from m" + writer + " to m" + reader;
+          day.store(writer).put("/config/greeting", value);
+          assertThat(day.store(reader).get("/config/greeting").map(KeyValue::value))
+              .contains(Bytes.of(value));
+          long lease = grant(day, writer, ALL_DAY);
+          if (reader == LEADER) { // as in etcd, a follower lists the leases that it has applied
+            assertThat(BlockingClient.await(day.client(reader).leases().list()))
+                .as("leases " + value)
+                .contains(lease);
+          }
+          BlockingClient.await(day.client(reader).leases().revoke(lease));
+        }
+      }
+    }
+  },
+
+  /** Watchers on each member see instances arrive and leave, once and in order. */
+  WATCH {
+    @Override
+    void run(Day day) {
+      for (int member : VOTERS) {
+        List<WatchEvent> events = new CopyOnWriteArrayList<>();
+        try (Watcher watcher = watch(day, member, "/services/mail/", events);
+            Discovery discovery = day.store(member).discover("mail")) {
+          List<Api> apis = day.enabled(Api.REGISTERING);
+          List<Instance> instances =
+              apis.stream()
+                  .map(api -> register(day, api, (member + 1) % 3, "mail", ALL_DAY))
+                  .toList();
+          await("discovery").until(discovery::instances, all -> all.size() == apis.size());
+          instances.forEach(instance -> instance.deregister().run());
+          await("discovery").until(discovery::instances, List::isEmpty);
+          await("events").until(() -> events, all -> all.size() >= 2 * apis.size());
+          List<Bytes> keys = events.stream().map(WatchEvent::key).distinct().toList();
+          assertThat(keys).hasSameSizeAs(apis);
+          assertThat(events.stream().map(event -> event.type() + " " + event.key()))
+              .containsExactlyElementsOf(
+                  Stream.of("PUT ", "DELETE ")
+                      .flatMap(type -> keys.stream().map(key -> type + key))
+                      .toList());
+        }
+      }
+    }
+  },
+
+  /**
+   * Instances renew through every API of both followers, which also forward large writes. They
+   * outlive an instance with the same TTL that registers after them and never renews.
+   */
+  RENEW_UNDER_WRITE_LOAD {
+    @Override
+    void run(Day day) throws InterruptedException {
+      List<WatchEvent> events = new CopyOnWriteArrayList<>();
+      List<Instance> instances = new ArrayList<>();
+      List<Future<?>> tasks = new ArrayList<>();
+      ScheduledExecutorService clients = new ScheduledThreadPoolExecutor(16);
+      try (Watcher watcher = watch(day, LEADER, "/services/worker/", events)) {
+        for (int member : List.of(FOLLOWER, REMOTE)) {
+          for (Api api : day.enabled(Api.REGISTERING)) {
+            Instance instance = register(day, api, member, "worker", TTL);
+            instances.add(instance);
+            tasks.add(clients.scheduleWithFixedDelay(instance.renew(), 0, 1, TimeUnit.SECONDS));
+          }
+        }
+        Runnable writes =
+            () -> Stream.of(FOLLOWER, REMOTE).forEach(by -> put(day, by, "/jobs/state", 100_000));
+        tasks.add(clients.scheduleWithFixedDelay(writes, 0, 200, TimeUnit.MILLISECONDS));
+        int crashed = day.nextInstancePort();
+        String key = Api.key("worker", crashed);
+        day.store(LEADER)
+            .execute(Put.of(key, Api.value("worker", crashed)).withLease(grant(day, LEADER, TTL)));
+        await("expiry").until(() -> deletedKeys(events).contains(key));
+        for (Future<?> task : tasks) {
+          if (task.isDone()) { // a periodic task ends only by failing
+            assertThat(task).succeedsWithin(Duration.ZERO);
+          }
+        }
+        assertThat(deletedKeys(events)).as("expired instances").containsExactly(key);
+      } finally {
+        clients.shutdown();
+        assertThat(clients.awaitTermination(1, TimeUnit.HOURS)).isTrue();
+        instances.forEach(instance -> instance.deregister().run());
+      }
+    }
+  },
+
+  /** A large service is deployed and deleted. Every member's catalog reports the changes. */
+  READ_CHANGES {
+    @Override
+    void run(Day day) {
+      for (int batch = 0; batch < BATCH_INSTANCES / 100; batch++) {
+        Op<?>[] puts =
+            IntStream.generate(day::nextInstancePort)
+                .limit(100)
+                .mapToObj(port -> Put.of(Api.key("batch", port), Api.value("batch", port)))
+                .toArray(Op<?>[]::new);
+        day.store(LEADER).execute(Txn.of(puts));
+        day.expectWrite(LEADER, 100 * 120);
+      }
+      assertThat(day.store(LEADER).execute(Delete.prefix("/services/batch/")).deleted())
+          .isEqualTo(BATCH_INSTANCES);
+      if (!day.serves(Api.CATALOG)) {
+        return;
+      }
+      for (int member : VOTERS) {
+        CatalogueClient catalog = new CatalogueClient(day.http(day.url(member)));
+        try (CatalogueClient.Lines stream = catalog.watch("service=cart")) {
+          assertThat(stream.next().getString("type")).isEqualTo("progress");
+          Instance cart = register(day, Api.CATALOG, (member + 1) % 3, "cart", ALL_DAY);
+          assertThat(stream.nextChange()).isEqualTo("arrived i" + cart.port());
+          cart.deregister().run();
+          assertThat(stream.nextChange()).isEqualTo("left i" + cart.port());
+        }
+        assertThat(catalog.each("changes?service=cart&limit=2", "type"))
+            .containsExactly("left", "arrived");
+        assertDepartures(day, List.of(day.url(member)));
+      }
+      // Each member may compare its departures with those of each other member.
+      day.forEachPair((from, to) -> day.expectBytes(DEPARTURES_BYTES));
+    }
+  },
+
+  /** Runs the commands of the diagnosis guide against all endpoints, and against each member. */
+  DIAGNOSE {
+    @Override
+    void run(Day day) {
+      assertAll(
+          Stream.concat(
+                  Stream.of(day.endpoints()), VOTERS.stream().map(each -> List.of(day.url(each))))
+              .flatMap(endpoints -> diagnose(day, endpoints)));
+    }
+
+    private Stream<Executable> diagnose(Day day, List<String> endpoints) {
+      Executable status =
+          () ->
+              assertThat(day.mooring(endpoints, "status"))
+                  .contains(day.members().stream().map(member -> "m" + member).toList())
+                  .contains("leader");
+      Executable departed = () -> assertDepartures(day, endpoints);
+      Executable top = () -> assertThat(day.mooring(endpoints, "top")).contains("127.0.0.1");
+      Executable du =
+          () ->
+              assertThat(day.mooring(endpoints, "du /services/"))
+                  .containsPattern("/services/pay/ +" + day.pay.size() + " ");
+      return day.serves(Api.GATEWAY)
+          ? Stream.of(status, departed, top, du)
+          : Stream.of(status, departed);
+    }
+  },
+
+  /** Health checks and metrics are always served, and a disabled API never is. */
+  PROBE_ROUTES {
+    @Override
+    void run(Day day) {
+      JsonClient http = day.http(day.url(REMOTE));
+      Stream.of("/livez", "/readyz", "/health", "/version")
+          .forEach(path -> Api.send(http, "GET " + path, ""));
+      Map.of(
+              "POST /v3/maintenance/status", Api.GATEWAY,
+              "POST /diagnostics/usage", Api.GATEWAY,
+              "POST /diagnostics/clients", Api.GATEWAY,
+              "GET /console/", Api.CONSOLE,
+              "GET /catalogue/v1/services", Api.CATALOG)
+          .forEach(
+              (request, api) ->
+                  assertThat(http.send(request, request.startsWith("GET") ? "" : "{}").statusCode())
+                      .as(request)
+                      .isEqualTo(day.serves(api) ? 200 : 404));
+    }
+  },
+
+  /** A member restarts. It fetches only what it missed, and a watch on it resumes. */
+  RESTART {
+    @Override
+    void run(Day day) {
+      List<WatchEvent> events = new CopyOnWriteArrayList<>();
+      try (Watcher watcher = watch(day, REMOTE, "/config/", events)) {
+        day.restartRemote(Operation.RESTART, () -> day.store(FOLLOWER).put("/config/missed", "1"));
+        day.store(REMOTE).put("/config/later", "2");
+        await("events").until(() -> events, all -> all.size() >= 2);
+      }
+      assertThat(events)
+          .map(event -> event.key().toString())
+          .containsExactly("/config/missed", "/config/later");
+      assertThat(day.cluster().output(REMOTE)).doesNotContain(SNAPSHOT_INSTALLED);
+      awaitListed(day, REMOTE);
+      assertDepartures(day, List.of(day.url(REMOTE)));
+    }
+  },
+
+  /** A member misses more than the Raft log retains, and receives the store exactly once. */
+  CATCH_UP_FROM_SNAPSHOT {
+    @Override
+    void run(Day day) {
+      int files = Volume.of(2, 8);
+      day.restartRemote(
+          Operation.SNAPSHOT,
+          () -> {
+            compact(day);
+            day.pay.remove(0).deregister().run();
+            day.pay.add(register(day, Api.GRPC, FOLLOWER, "pay", ALL_DAY));
+            IntStream.range(0, files).forEach(i -> put(day, LEADER, "/files/" + i, MEGABYTE));
+            IntStream.range(0, 10).forEach(i -> put(day, LEADER, "/files/0", MEGABYTE));
+            compact(day);
+          });
+      day.expectBytes((files + 1L) * MEGABYTE);
+      assertThat(day.cluster().output(REMOTE)).containsOnlyOnce(SNAPSHOT_INSTALLED);
+      Get all = Get.prefix("/");
+      assertThat(day.store(REMOTE).execute(all).keyValues())
+          .matches(day.store(LEADER).execute(all).keyValues()::equals, "equals the leader's keys");
+      awaitListed(day, REMOTE);
+      assertDepartures(day, List.of(day.url(REMOTE)));
+    }
+  },
+
+  /** The nightly job compares the members, saves a backup and reclaims disk space. */
+  MAINTAIN {
+    @Override
+    void run(Day day) {
+      day.mooring(day.endpoints(), "member hash");
+      List<String> options = new ArrayList<>(day.options(day.endpoints()));
+      options.removeIf(option -> option.startsWith("--command-timeout")); // a backup has none
+      options.add(day.file("backup").toString());
+      new Terminal().output("snapshot save", options);
+      assertThat(day.file("backup")).isNotEmptyFile();
+      assertThat(day.mooring(day.endpoints(), "defrag --cluster"))
+          .contains(VOTERS.stream().map(day::url).toList());
+    }
+  };
+
+  private static final Duration ALL_DAY = Duration.ofHours(1);
+  private static final Duration TTL = Day.ELECTION_TIMEOUT.multipliedBy(2);
+  private static final int MEGABYTE = 1_000_000;
+  private static final int BATCH_INSTANCES = 800;
+  private static final long DEPARTURES_BYTES = BATCH_INSTANCES * 500L;
+  private static final String SNAPSHOT_INSTALLED = "installed the Raft snapshot";
+
+  abstract void run(Day day) throws Exception;
+
+  private static Instance register(Day day, Api api, int member, String service, Duration ttl) {
+    day.expectWrite(member, 2_000);
+    return api.register(day, member, service, day.nextInstancePort(), ttl);
+  }
+
+  private static long grant(Day day, int member, Duration ttl) {
+    return BlockingClient.await(day.client(member).leases().grant(ttl)).id();
+  }
+
+  /** Writes an incompressible value. */
+  private static void put(Day day, int member, String key, int bytes) {
+    byte[] value = new byte[bytes];
+    new Random(key.hashCode()).nextBytes(value);
+    day.expectWrite(member, bytes);
+    day.store(member).put(Bytes.of(key), Bytes.of(value));
+  }
+
+  private static void compact(Day day) {
+    day.store(LEADER).compact(day.store(LEADER).put("/compacted", "").revision());
+  }
+
+  /** Collects the events that follow all acknowledged writes. */
+  private static Watcher watch(Day day, int member, String prefix, List<WatchEvent> events) {
+    long revision = day.store(member).execute(Get.key(prefix)).revision();
+    return day.store(member)
+        .watch(
+            Watch.prefix(prefix).fromRevision(revision + 1),
+            update -> events.addAll(update.events()));
+  }
+
+  private static List<String> deletedKeys(List<WatchEvent> events) {
+    return events.stream()
+        .filter(event -> event.type() == WatchEvent.Type.DELETE)
+        .map(event -> event.key().toString())
+        .toList();
+  }
+
+  private static void awaitListed(Day day, int member) {
+    List<Integer> ports = day.pay.stream().map(Instance::port).sorted().toList();
+    for (Api api : day.enabled(Api.LISTING)) {
+      await("%s of m%s lists %s".formatted(api, member, ports))
+          .until(() -> api.list(day, member, "pay").sorted().toList(), ports::equals);
+    }
+  }
+
+  /** The instance that crashed under the write load is still listed, with its cause. */
+  private static void assertDepartures(Day day, List<String> endpoints) {
+    if (day.serves(Api.CATALOG)) {
+      assertThat(day.mooring(endpoints, "services --departed worker"))
+          .containsOnlyOnce("lease expired")
+          .contains("deregistered")
+          .doesNotContain("unknown");
+    }
+  }
+}
