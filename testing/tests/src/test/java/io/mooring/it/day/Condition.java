@@ -36,6 +36,11 @@ enum Condition {
     void impose(Day day) {
       day.members().stream().filter(to -> to != REMOTE).forEach(to -> block(day, REMOTE, to));
     }
+
+    @Override
+    boolean prevents(Operation operation) {
+      return operation == Operation.QUERY_PEERS;
+    }
   },
 
   /** The remote member connects to the others, but they cannot connect to it. */
@@ -47,7 +52,7 @@ enum Condition {
 
     @Override
     boolean prevents(Operation operation) {
-      return operation == Operation.SNAPSHOT;
+      return operation != Operation.RESTART;
     }
   },
 
@@ -95,7 +100,9 @@ enum Condition {
   /** What needs a new connection, according to "Peer connectivity" in the manual. */
   enum Operation {
     RESTART,
-    SNAPSHOT
+    SNAPSHOT,
+    /** Collecting the other members' clients or departures. */
+    QUERY_PEERS
   }
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
@@ -117,7 +124,7 @@ enum Condition {
   /** Changes the network of the running cluster. May be called again. */
   void impose(Day day) {}
 
-  /** Returns whether the firewall must be opened for an operation on the remote member. */
+  /** Returns whether an operation that involves the remote member cannot succeed. */
   boolean prevents(Operation operation) {
     return false;
   }

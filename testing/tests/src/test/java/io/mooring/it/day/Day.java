@@ -144,14 +144,17 @@ final class Day implements AutoCloseable {
     }
   }
 
-  /** Stops the remote member, runs an action, and starts the member until it has caught up. */
+  /**
+   * Stops the remote member, runs an action, starts the member and waits until it has caught up.
+   * Opens the firewall for as long as the operation needs it.
+   */
   void restartRemote(Operation operation, Runnable meanwhile) {
     restarts.incrementAndGet();
     cluster().sigterm(REMOTE);
     try {
       meanwhile.run();
     } finally {
-      boolean prevented = conditions.stream().anyMatch(each -> each.prevents(operation));
+      boolean prevented = prevents(operation);
       if (prevented) {
         net().allowNewConnections();
       }
@@ -199,6 +202,10 @@ final class Day implements AutoCloseable {
 
   boolean isUnder(Condition condition) {
     return conditions.contains(condition);
+  }
+
+  boolean prevents(Operation operation) {
+    return conditions.stream().anyMatch(condition -> condition.prevents(operation));
   }
 
   boolean serves(Api api) {
@@ -289,8 +296,25 @@ final class Day implements AutoCloseable {
   String mooring(List<String> endpoints, String command) {
     Terminal terminal = new Terminal();
     String output = terminal.output(command, options(endpoints));
-    assertThat(terminal.err()).as("warnings of %s at %s", command, endpoints).isEmpty();
+    assertThat(terminal.err().lines())
+        .as("warnings of %s at %s", command, endpoints)
+        .allMatch(line -> line.startsWith("Scanning ")); // the progress of du
     return output;
+  }
+
+  /**
+   * Runs a command that collects data from all members. If members cannot connect to each other, it
+   * may return partial output, but must then say so.
+   */
+  String survey(List<String> endpoints, String command) {
+    if (!prevents(Operation.QUERY_PEERS)) {
+      return mooring(endpoints, command);
+    }
+    Terminal terminal = new Terminal();
+    int exitCode = terminal.run(command, options(endpoints));
+    assertThat(terminal.err().lines()).allMatch(line -> line.contains(" did not respond"));
+    assertThat(exitCode).as(command).isBetween(0, terminal.err().isEmpty() ? 0 : 1);
+    return terminal.out();
   }
 
   /** Returns the connection options of a command. */

@@ -48,8 +48,8 @@ class OrdinaryDayIT {
   /** Covers a step's small requests and its handshakes. */
   private static final long STEP_BYTES = 100_000;
 
-  /** Covers the heartbeats and pings of one follower or learner. */
-  private static final long IDLE_BYTES_PER_SECOND = 3_000;
+  /** Covers the heartbeats and pings of one follower or learner, with the overhead of TLS. */
+  private static final long IDLE_BYTES_PER_SECOND = 4_000;
 
   static Stream<List<Condition>> conditions() {
     String chosen = System.getProperty("conditions");

@@ -182,6 +182,8 @@ enum Step {
       if (!day.serves(Api.CATALOG)) {
         return;
       }
+      // Each member may compare its departures with those of each other member.
+      day.forEachPair((from, to) -> day.expectBytes(DEPARTURES_BYTES));
       for (int member : VOTERS) {
         CatalogueClient catalog = new CatalogueClient(day.http(day.url(member)));
         try (CatalogueClient.Lines stream = catalog.watch("service=cart")) {
@@ -193,10 +195,8 @@ enum Step {
         }
         assertThat(catalog.each("changes?service=cart&limit=2", "type"))
             .containsExactly("left", "arrived");
-        assertDepartures(day, List.of(day.url(member)));
       }
-      // Each member may compare its departures with those of each other member.
-      day.forEachPair((from, to) -> day.expectBytes(DEPARTURES_BYTES));
+      day.members().forEach(member -> assertDepartures(day, List.of(day.url(member))));
     }
   },
 
@@ -217,7 +217,7 @@ enum Step {
                   .contains(day.members().stream().map(member -> "m" + member).toList())
                   .contains("leader");
       Executable departed = () -> assertDepartures(day, endpoints);
-      Executable top = () -> assertThat(day.mooring(endpoints, "top")).contains("127.0.0.1");
+      Executable top = () -> assertThat(day.survey(endpoints, "top")).contains("127.0.0.1");
       Executable du =
           () ->
               assertThat(day.mooring(endpoints, "du /services/"))
@@ -303,8 +303,11 @@ enum Step {
       options.add(day.file("backup").toString());
       new Terminal().output("snapshot save", options);
       assertThat(day.file("backup")).isNotEmptyFile();
-      assertThat(day.mooring(day.endpoints(), "defrag --cluster"))
-          .contains(VOTERS.stream().map(day::url).toList());
+      Terminal defrag = new Terminal();
+      int exitCode = defrag.run("defrag --cluster", day.options(day.endpoints()));
+      assertThat(defrag.out()).contains(VOTERS.stream().map(day::url).toList());
+      // As in etcd, a learner rejects the request.
+      assertThat(exitCode).as(defrag.err()).isEqualTo(day.isUnder(Condition.LEARNER) ? 1 : 0);
     }
   };
 
@@ -365,7 +368,7 @@ enum Step {
   /** The instance that crashed under the write load is still listed, with its cause. */
   private static void assertDepartures(Day day, List<String> endpoints) {
     if (day.serves(Api.CATALOG)) {
-      assertThat(day.mooring(endpoints, "services --departed worker"))
+      assertThat(day.survey(endpoints, "services --departed worker"))
           .containsOnlyOnce("lease expired")
           .contains("deregistered")
           .doesNotContain("unknown");
