@@ -196,7 +196,20 @@ enum Step {
         assertThat(catalog.each("changes?service=cart&limit=2", "type"))
             .containsExactly("left", "arrived");
       }
-      day.members().forEach(member -> assertDepartures(day, List.of(day.url(member))));
+      for (int member : day.members()) {
+        if (day.isUnder(Condition.SLOW_LINK) && !day.prevents(Operation.QUERY_PEERS)) {
+          // The first request starts copying all departures, and waits only 2 s for them.
+          CatalogueClient catalog = new CatalogueClient(day.http(day.url(member)));
+          await("departures of the other members")
+              .until(
+                  () ->
+                      catalog
+                          .get("changes?departed=true&limit=1")
+                          .getJsonArray("unresponsive")
+                          .isEmpty());
+        }
+        assertDepartures(day, List.of(day.url(member)));
+      }
     }
   },
 
