@@ -197,7 +197,7 @@ enum Step {
             .containsExactly("left", "arrived");
       }
       for (int member : day.members()) {
-        if (day.isUnder(Condition.SLOW_LINK) && !day.prevents(Operation.QUERY_PEERS)) {
+        if (!day.prevents(Operation.QUERY_PEERS)) {
           // The first request starts copying all departures, and waits only 2 s for them.
           CatalogueClient catalog = new CatalogueClient(day.http(day.url(member)));
           await("departures of the other members")
