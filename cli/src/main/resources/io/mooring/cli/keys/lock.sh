@@ -11,7 +11,6 @@
 # Reports are lines in the file "events", which LauncherJob reads. Variables have a prefix so that
 # they don't overwrite the caller's. The container image has no programs other than the shell.
 
-_lock_events=$_lock_directory/events
 _lock_start=$_lock_directory/start
 _lock_signals='HUP INT QUIT TERM USR1 USR2 ALRM PIPE ABRT TRAP SYS IO PROF VTALRM XCPU XFSZ'
 if [ -d /proc/self ]; then
@@ -23,8 +22,8 @@ fi
 # Waits for signals while the holder lives. Its command line must not match `pkill -f mooring`.
 # shellcheck disable=SC2016 # another shell expands it
 _lock_witness='
-  for signal in $SIGNALS; do trap "echo broadcast $signal >>\"\$EVENTS\"" "$signal"; done
-  echo "witness $$" >>"$EVENTS"
+  for signal in $SIGNALS; do trap "echo broadcast $signal >&$EVENTS" "$signal"; done
+  echo "witness $$" >&"$EVENTS"
   kill -KILL "$PPID"
   command -v sleep || sleep() { true | read -r _ <>/proc/self/fd/0; }
   while kill -0 "$HOLDER"; do sleep 1 & wait; done'
@@ -47,18 +46,18 @@ _lock_run() {
     (
       # shellcheck disable=SC2086 # a list
       trap : $_lock_signals
-      echo "runner $(_lock_pid)" >>"$_lock_events"
+      echo "runner $(_lock_pid)" >&"$_lock_events"
       kill -KILL "$_lock_waiter"
       (
         # A holder that gives up deletes the start file and then reads the events, so either it
         # finds this process or the command does not run.
-        echo "command $(_lock_pid)" >>"$_lock_events" && [ -f "$_lock_start" ] || exit
+        echo "command $(_lock_pid)" >&"$_lock_events" && [ -f "$_lock_start" ] || exit
         # shellcheck disable=SC1090
         . "$_lock_start"
-        eval "exec 2>&$_lock_stderr $_lock_stderr>&-"
+        eval "exec 2>&$_lock_stderr $_lock_stderr>&- $_lock_events>&-"
         exec "$@"
       )
-      echo "exit $?" >>"$_lock_events"
+      echo "exit $?" >&"$_lock_events"
     )
     :
   )
@@ -69,7 +68,7 @@ _lock_remove_directory() { [ ! -d "$_lock_directory" ] || rm -rf "$_lock_directo
 _lock_on_signal() {
   _lock_woken=yes
   if [ -f "$_lock_directory/listening" ] || [ -n "$_lock_started" ]; then
-    [ ! -f "$_lock_events" ] || echo "signal $1" >>"$_lock_events"
+    echo "signal $1" >&"$_lock_events"
   else
     # The holder is starting or prompting for a password, and has not contacted the cluster.
     kill -KILL "${!:-}" 2>/dev/null
@@ -81,16 +80,22 @@ _lock_on_signal() {
   fi
 }
 
-# Finds a descriptor that the caller does not use, to save standard error in.
+# Finds two descriptors that the caller does not use. One saves standard error. The other keeps the
+# events file open, because the temporary directory may be cleaned up while the command runs.
 true 9>&2 || exec 2>/dev/null
+_lock_events=''
 for _lock_stderr in 9 8 7 6 5 4 3 none; do
   if [ $_lock_stderr = none ]; then
-    echo 'mooring: lock: file descriptors 3 to 9 are all in use; close one of them' >&2
+    echo 'mooring: lock: at least two of file descriptors 3 to 9 must be unused' >&2
     _lock_remove_directory
     exit 1
   fi
-  (eval ": 2>&$_lock_stderr") 2>/dev/null || break
+  if ! (eval ": 2>&$_lock_stderr") 2>/dev/null; then
+    [ -z "$_lock_events" ] || break
+    _lock_events=$_lock_stderr
+  fi
 done
+eval "exec $_lock_events>>\"\$_lock_directory/events\""
 
 _lock_started=''
 for _lock_signal in $_lock_signals; do

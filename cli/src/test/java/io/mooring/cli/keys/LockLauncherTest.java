@@ -197,6 +197,20 @@ class LockLauncherTest {
   }
 
   @Test
+  void signalsAndTheExitCodeSurviveACleanupOfTheTemporaryDirectory() throws Exception {
+    runLocked(
+        """
+        trap 'exit 7' TERM
+        rm -r "$TMPDIR"/mooring-lock-* && : >cleaned
+        for i in $(seq 300); do sleep 0.1; done
+        """);
+    read("cleaned");
+    signal("TERM", lock.pid());
+    assertThat(lock.waitFor()).isEqualTo(7);
+    assertThat(queue()).isEmpty();
+  }
+
+  @Test
   void losingTheLockKillsEvenAnOrphan() throws Exception {
     runLocked(ORPHAN + "sleep 600");
     ProcessHandle orphan = awaitOrphan();
