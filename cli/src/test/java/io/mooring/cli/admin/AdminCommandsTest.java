@@ -153,7 +153,7 @@ class AdminCommandsTest {
   }
 
   @Test
-  void aLearnersRejectionIsRetriedOnlyIfThereIsAnotherEndpoint() {
+  void aLearnersRejectionIsRetriedUnlessTheCallIsForThatMember() {
     startFirst();
     startLearner("b");
     String learner = "http://127.0.0.1:" + cluster.clientPort("b");
@@ -167,10 +167,10 @@ class AdminCommandsTest {
     assertThat(defrag.out()).contains("Finished defragmenting " + voter).hasLineCount(1);
     assertThat(defrag.err()).endsWith("failed to defragment " + rejection + "\n");
 
-    for (String line : List.of("put k v", "get k --user ann:pw", "watch k", "member hash")) {
-      assertThatThrownBy(() -> new Terminal().run(line + " --endpoints " + learner))
-          .hasMessage(rejection);
-    }
+    // The learner may be promoted at any moment.
+    assertThatThrownBy(
+            () -> new Terminal().run("put k v --command-timeout 3s --endpoints " + learner))
+        .hasMessageContaining("timed out");
     new Terminal().output("put k v --endpoints " + learner + "," + voter);
   }
 

@@ -117,9 +117,6 @@ final class ConnectionManager {
 
   private long failoverStartNs;
 
-  /** Whether any member has served a call that needs a leader. */
-  private boolean reachedVoter;
-
   private boolean closed;
 
   ConnectionManager(
@@ -175,7 +172,6 @@ final class ConnectionManager {
   /** Records that a member has served a call that needs a leader. */
   void onServed(Connection serving, long nowNs) {
     serving.lastServedNs = nowNs;
-    reachedVoter = true;
     outages.onServed(nowNs, serving.endpoint);
     if (serving == connection && connectedMember != null) {
       suspected = false;
@@ -193,15 +189,6 @@ final class ConnectionManager {
     if (rejecting == connection && connectedMember != null) {
       connectedMember.learner = true;
     }
-  }
-
-  /**
-   * Returns false if a {@link ClientSettings#failFast} client was given only learners. Other
-   * clients keep trying, because a learner is normally promoted within seconds, and an endpoint may
-   * be a load balancer.
-   */
-  boolean mayReachVoter() {
-    return !settings.failFast || reachedVoter || members.stream().anyMatch(it -> !it.learner);
   }
 
   private void endFailover(long nowNs) {

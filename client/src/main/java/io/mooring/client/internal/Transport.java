@@ -464,14 +464,14 @@ public final class Transport {
   }
 
   /**
-   * Classifies a failed attempt. A learner's rejection is final unless a retry can reach a voting
-   * member.
+   * Classifies a failed attempt. A learner's rejection is final only if the call is for that
+   * member. Other calls are retried, because a member that is joining is promoted within seconds.
    */
   AttemptFailure classify(
       Operation operation, Connection connection, Throwable cause, boolean sent) {
     if (StatusException.is(cause, EtcdError.LEARNER_UNSUPPORTED)) {
       connectionManager.onLearner(connection);
-      if (operation.target != null || !connectionManager.mayReachVoter()) {
+      if (operation.target != null) {
         return new AttemptFailure(
             connection.endpoint,
             cause,
