@@ -24,6 +24,7 @@ public final class Terminal {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
   private byte[] input = new byte[0];
+  private boolean inputStaysOpen;
   private Map<String, String> environment = Map.of();
   private Clock clock = Clock.systemUTC();
   private volatile Consumer<String> signalHandler = signal -> {};
@@ -92,6 +93,12 @@ public final class Terminal {
     return this;
   }
 
+  /** Leaves standard input open, so that a read past the input fails instead of blocking. */
+  public Terminal keepingInputOpen() {
+    inputStaysOpen = true;
+    return this;
+  }
+
   public Terminal at(Instant now) {
     clock = Clock.fixed(now, ZoneOffset.UTC);
     return this;
@@ -104,7 +111,15 @@ public final class Terminal {
     return Commands.run(
         words,
         new Invocation(
-            new ByteArrayInputStream(input),
+            new ByteArrayInputStream(input) {
+              @Override
+              public synchronized int read() {
+                if (inputStaysOpen && available() == 0) {
+                  throw new AssertionError("the command would wait for more input");
+                }
+                return super.read();
+              }
+            },
             new PrintStream(out, true, UTF_8),
             new PrintStream(err, true, UTF_8),
             environment,

@@ -97,7 +97,7 @@ public final class TxnCommand extends ClientCommand {
         readSection("success requests (get, put, del):", requestParser, invocation);
     List<TxnOperation<?>> failure =
         readSection("failure requests (get, put, del):", requestParser, invocation);
-    rejectTrailingInput(invocation);
+    rejectTrailingInput(invocation.in());
     Txn txn =
         Txn.when(comparisons.toArray(Compare[]::new)).then(ops(success)).otherwise(ops(failure));
     TxnResult result = cluster.client().blocking().execute(txn);
@@ -131,15 +131,14 @@ public final class TxnCommand extends ClientCommand {
   }
 
   /**
-   * Fails if anything but white space follows the last section, as it does if a stray empty line
-   * has moved requests into the wrong section. Interactive input has no end to wait for.
+   * Fails if anything but whitespace follows the last section, as it does if a stray empty line has
+   * moved requests into the wrong section. Does not wait for more input, because the caller may
+   * keep standard input open until it has the result, as etcdctl allows.
    */
-  private void rejectTrailingInput(Invocation invocation) {
-    InputStream in = invocation.in();
-    boolean prompted = interactive || invocation.host().isStdinTerminal();
+  private void rejectTrailingInput(InputStream in) {
     lineNumber++;
     try {
-      for (int next; (!prompted || in.available() > 0) && (next = in.read()) >= 0; ) {
+      for (int next; in.available() > 0 && (next = in.read()) >= 0; ) {
         if (!TxnLine.isSpace(next) || ++inputBytes >= MAX_INPUT_MIB << 20) {
           throw invalidLine(
               "unexpected input after the third section; each empty line ends a section");

@@ -93,6 +93,12 @@ class TxnCommandTest {
   }
 
   @Test
+  void theCallerNeedNotCloseStandardInput() {
+    assertThat(terminal("\nput open 1\n\n\n").keepingInputOpen().output("txn"))
+        .isEqualTo("SUCCESS\n\nOK\n");
+  }
+
+  @Test
   void controlCharactersAreOrdinaryArguments() {
     terminal("\nput 0 \"\\x00\"\nput 1 x\037\n\n\n \n").output("txn");
     assertThat(terminal("\nget \"\\x00\" 2\n\n\n").output("txn"))
