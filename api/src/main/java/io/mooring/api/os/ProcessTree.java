@@ -97,6 +97,22 @@ public final class ProcessTree {
     }
   }
 
+  /** Sends SIGTERM to the processes outside another's process group. Works only on Linux. */
+  public void terminateOutsideGroupOf(ProcessHandle other) {
+    String group = processGroup(other);
+    refresh().stream()
+        .filter(process -> !processGroup(process).equals(group))
+        .forEach(ProcessHandle::destroy);
+  }
+
+  private static String processGroup(ProcessHandle process) {
+    return ProcFs.lines(process.pid() + "/status").stream()
+        .filter(line -> line.startsWith("NSpgid:"))
+        .map(line -> line.split("\t", -1)[1])
+        .findFirst()
+        .orElse("");
+  }
+
   /** Kills all processes. It suspends them first, so that none forks a child that survives. */
   public void kill() {
     Set<ProcessHandle> suspended = new HashSet<>();

@@ -221,6 +221,10 @@ public final class LauncherJob implements LockedJob {
       case "broadcast" -> {
         lastBroadcastNs.put(value, System.nanoTime());
         report(value, false);
+        if (value.equals("TERM") && processes.containsKey("command")) {
+          // A process that has left the group may have missed it, and would keep the lock forever.
+          commandProcesses().terminateOutsideGroupOf(ProcessHandle.current());
+        }
       }
       case "exit" -> exitCode.complete(Integer.parseInt(value));
       default -> {

@@ -211,6 +211,20 @@ class LockLauncherTest {
   }
 
   @Test
+  void terminatingTheProcessGroupAlsoStopsAChildThatLeftIt() throws Exception {
+    runLocked(
+        """
+        setsid sh -c 'trap ": >stopped; exit" TERM; : >ready
+          for i in $(seq 300); do sleep 0.1; done' &
+        wait
+        """);
+    read("ready");
+    signal("TERM", -lock.pid());
+    assertThat(lock.waitFor()).isEqualTo(143);
+    assertThat(files.resolve("stopped")).exists();
+  }
+
+  @Test
   void losingTheLockKillsEvenAnOrphan() throws Exception {
     runLocked(ORPHAN + "sleep 600");
     ProcessHandle orphan = awaitOrphan();
