@@ -105,6 +105,7 @@ public final class Terminal {
   }
 
   /** Returns the exit code of the words, which are those of {@code first} and then {@code more}. */
+  @SuppressWarnings("InputStreamSlowMultibyteRead") // the superclass reads arrays in bulk
   public int run(String first, List<String> more) {
     List<String> words = new ArrayList<>(List.of(first.split(" ", -1)));
     words.addAll(more);
