@@ -115,7 +115,9 @@ final class MemberStartup {
   private final Loops loops;
   private final StartedComponents components;
 
-  /** Null until the file has been read, so that a failed startup does not overwrite it. */
+  /**
+   * Does nothing until the catalog starts, so that a failed startup does not overwrite the file.
+   */
   private volatile Runnable saveDepartures = () -> {};
 
   private MemberStartup(MemberCore core, StartedComponents components) {

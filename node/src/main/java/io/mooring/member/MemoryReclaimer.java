@@ -1,13 +1,14 @@
 package io.mooring.member;
 
 import io.mooring.base.LogThrottle;
+import io.mooring.base.MemoryLedger;
 import io.mooring.eventloop.ClientShares;
 import io.mooring.eventloop.ClientShares.Resource;
-import io.mooring.net.http.ClientConnections;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,9 +38,9 @@ final class MemoryReclaimer {
   private static final long ABSENCE_NS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * For this long after an absence, clients must also leave 1/8 of the heap free. Catching up fills
-   * the Raft log's memory and the peer buffers at the same time as the store grows, and a member
-   * whose heap is nearly full is too slow to close connections.
+   * For this long after an absence, the growth of the data counts twice, for up to 1/8 of the heap.
+   * Catching up fills the Raft log's memory and the peer buffers at the same time as the store
+   * grows, and a member whose heap is nearly full is too slow to close connections.
    */
   private static final long CATCH_UP_NS = TimeUnit.MINUTES.toNanos(1);
 
@@ -52,25 +53,36 @@ final class MemoryReclaimer {
   private static final Batch NO_BATCH = new Batch(0, 0);
 
   private final ClientShares shares;
-  private final ClientConnections connections;
+  private final LongConsumer closeLargest;
   private final LongSupplier tableBytes;
+  private final LongSupplier clockNs;
   private final LogThrottle warningThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
   private final AtomicReference<Batch> largestBatch = new AtomicReference<>(NO_BATCH);
 
   // Written only by check().
   private long leaderSeenNs = NEVER;
-  private long catchUpEndsNs = System.nanoTime();
-  private volatile long catchUpBytes;
+  private long catchUpEndsNs;
+  private volatile boolean catchingUp;
+
+  /** What clients could afford when the member last had a leader and was not catching up. */
+  private volatile long affordableBeforeBytes;
 
   /**
    * Creates a reclaimer.
    *
+   * @param closeLargest closes the connections that hold at least this much memory
    * @param tableBytes measures the revision memory that leases, users and roles are using
    */
-  MemoryReclaimer(ClientShares shares, ClientConnections connections, LongSupplier tableBytes) {
+  MemoryReclaimer(
+      ClientShares shares,
+      LongConsumer closeLargest,
+      LongSupplier tableBytes,
+      LongSupplier clockNs) {
     this.shares = shares;
-    this.connections = connections;
+    this.closeLargest = closeLargest;
     this.tableBytes = tableBytes;
+    this.clockNs = clockNs;
+    this.catchUpEndsNs = clockNs.getAsLong();
   }
 
   /**
@@ -78,10 +90,10 @@ final class MemoryReclaimer {
    * until the disconnected clients have released their memory, or for a few seconds at most.
    */
   void makeRoom(long batchBytes) {
-    long beganNs = System.nanoTime();
+    long beganNs = clockNs.getAsLong();
     largestBatch.updateAndGet(
         old -> batchBytes >= old.heapBytes ? new Batch(batchBytes, beganNs) : old);
-    while (disconnectExcess(batchBytes) && System.nanoTime() - beganNs < MAX_WAIT_NS) {
+    while (disconnectExcess(batchBytes) && clockNs.getAsLong() - beganNs < MAX_WAIT_NS) {
       LockSupport.parkNanos(POLL_INTERVAL_NS);
     }
   }
@@ -96,34 +108,46 @@ final class MemoryReclaimer {
    * Called several times per second, from one thread; never blocks.
    */
   void check(boolean hasLeader) {
-    long nowNs = System.nanoTime();
+    long nowNs = clockNs.getAsLong();
     if (hasLeader) {
       if (leaderSeenNs != NEVER && nowNs - leaderSeenNs > ABSENCE_NS) {
         catchUpEndsNs = nowNs + CATCH_UP_NS;
       }
       leaderSeenNs = nowNs;
     }
-    catchUpBytes =
-        nowNs - catchUpEndsNs < 0 ? shares.ledger().totalBytes() / CATCH_UP_HEAP_DIVISOR : 0;
+    catchingUp = nowNs - catchUpEndsNs < 0;
+    if (hasLeader && !catchingUp) {
+      affordableBeforeBytes = shares.ledger().affordableLastingBytes(tableBytes.getAsLong());
+    }
     largestBatch.updateAndGet(old -> nowNs - old.grewAtNs < BATCH_RETENTION_NS ? old : NO_BATCH);
     disconnectExcess(0);
   }
 
   /** Returns whether clients were holding too much memory. */
   private boolean disconnectExcess(long batchBytes) {
-    long excessBytes = shares.excessBytes(tableBytes.getAsLong() + batchBytes + catchUpBytes);
+    MemoryLedger ledger = shares.ledger();
+    long revisionBytes = tableBytes.getAsLong() + batchBytes;
+    if (catchingUp) {
+      long growthBytes = affordableBeforeBytes - ledger.affordableLastingBytes(revisionBytes);
+      revisionBytes +=
+          Math.max(0, Math.min(growthBytes, ledger.totalBytes() / CATCH_UP_HEAP_DIVISOR));
+    }
+    long excessBytes = shares.excessBytes(revisionBytes);
     if (excessBytes == 0) {
       return false;
     }
     long heldBytes = shares.totalUsage(Resource.MEMORY);
-    if (warningThrottle.tryAcquire(System.nanoTime())) {
+    if (warningThrottle.tryAcquire(clockNs.getAsLong())) {
       LOG.warn(
           "disconnecting the clients that use the most memory, because committed writes need it;"
               + " clients are using {} MiB, and the largest consumer is {}. Increase the heap",
           heldBytes >> 20,
           shares.largestHolder(Resource.MEMORY));
     }
-    connections.closeLargest(excessBytes + heldBytes / MARGIN_DIVISOR);
+    // Otherwise the clients would reconnect, borrow the memory again, and be disconnected again.
+    long affordableBytes = ledger.affordableLastingBytes(revisionBytes);
+    ledger.reducePromise(affordableBytes - affordableBytes / MARGIN_DIVISOR);
+    closeLargest.accept(excessBytes + heldBytes / MARGIN_DIVISOR);
     return true;
   }
 }

@@ -139,7 +139,9 @@ final class OpenedMember {
     readers =
         new ReaderThreads(
             Math.max(2, host.resources().processors()), ledger.account(MemoryUse.WAITING_READS));
-    reclaimer = new MemoryReclaimer(shares, loops.connections(), this::tableBytes);
+    reclaimer =
+        new MemoryReclaimer(
+            shares, loops.connections()::closeLargest, this::tableBytes, System::nanoTime);
     try {
       restored = restore();
     } catch (RuntimeException | LinkageError e) {

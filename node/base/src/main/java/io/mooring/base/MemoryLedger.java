@@ -222,6 +222,11 @@ public final class MemoryLedger {
     return lastingGuaranteedBytes + Math.max(bytes, (long) (CLIENT_HEADROOM_FACTOR * poolBytes));
   }
 
+  /** Lowers {@link #promisedBytes}, because committed data has taken part of that memory. */
+  public void reducePromise(long maxBytes) {
+    promisedBytes = Math.min(promisedBytes, maxBytes);
+  }
+
   /**
    * Returns how much of a lender's limit is unavailable because clients hold that memory long-term.
    */
