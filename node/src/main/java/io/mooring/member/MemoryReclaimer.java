@@ -38,13 +38,11 @@ final class MemoryReclaimer {
   private static final long ABSENCE_NS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * For this long after an absence, the growth of the data counts twice, for up to 1/8 of the heap.
-   * Catching up fills the Raft log's memory and the peer buffers at the same time as the store
-   * grows, and a member whose heap is nearly full is too slow to close connections.
+   * For this long after an absence, the growth of the data counts twice. Catching up fills the Raft
+   * log's memory and the peer buffers at the same time as the store grows, and a member whose heap
+   * is nearly full is too slow to close connections.
    */
   private static final long CATCH_UP_NS = TimeUnit.MINUTES.toNanos(1);
-
-  private static final int CATCH_UP_HEAP_DIVISOR = 8;
 
   private static final long NEVER = Long.MIN_VALUE;
 
@@ -129,8 +127,7 @@ final class MemoryReclaimer {
     long revisionBytes = tableBytes.getAsLong() + batchBytes;
     if (catchingUp) {
       long growthBytes = affordableBeforeBytes - ledger.affordableLastingBytes(revisionBytes);
-      revisionBytes +=
-          Math.max(0, Math.min(growthBytes, ledger.totalBytes() / CATCH_UP_HEAP_DIVISOR));
+      revisionBytes += Math.max(0, growthBytes);
     }
     long excessBytes = shares.excessBytes(revisionBytes);
     if (excessBytes == 0) {

@@ -31,7 +31,7 @@ class BorrowedMemoryIT {
   /** Nearly the largest delete that fits in the heap. */
   private static final int KEYS = 66_000;
 
-  /** Fills most of the {@code memory} engine. */
+  /** With their tombstones, these keys exceed the quota of the {@code memory} engine. */
   private static final int MEMORY_KEYS = 30_000;
 
   @TempDir Path temp;
@@ -59,6 +59,7 @@ class BorrowedMemoryIT {
             Stores.await().until(() -> Stores.putKeys(writer, first, 0).ok());
           }
           Stores.await().until(() -> Stores.deleteBelow(writer, MEMORY_KEYS).ok());
+          Stores.deleteAndCompact(writer, MEMORY_KEYS); // frees the space
           Stores.awaitWrites(writer);
         });
   }
