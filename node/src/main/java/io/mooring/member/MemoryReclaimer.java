@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * member would otherwise run out of heap (G7).
  *
  * <p>Admission normally rejects such writes, but it ignores the clients of an unreachable member,
- * which may be down for good. That member later receives the writes in the log or a Raft snapshot,
- * and cannot reject them. Thread-safe.
+ * which may be permanently down. That member later receives the writes in the log or a Raft
+ * snapshot, and cannot reject them. Thread-safe.
  */
 final class MemoryReclaimer {
 

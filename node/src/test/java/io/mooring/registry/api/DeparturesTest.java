@@ -104,7 +104,7 @@ class DeparturesTest {
       Path file = directory.resolve("c/member/departures");
       until(
           () -> {
-            // The gap that follows a start closes in the background.
+            // The gap that follows a restart closes in the background.
             cluster.stop("c");
             boolean isComplete = !read(file).contains("\"completeRevision\":0");
             if (isComplete) {
