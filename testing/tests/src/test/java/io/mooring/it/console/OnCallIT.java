@@ -136,8 +136,8 @@ class OnCallIT {
       browser.awaitText("dialog", "probes are disabled; set --health-check-networks");
       browser.checkAccessibility();
       browser.type("[name=url]", "");
-      browser.type("[name=ttl]", "1h" + Keys.ENTER);
-      browser.awaitText(ROWS, "10.0.0.7:5432", "Added manually", "Up", "TTL 1 h");
+      browser.type("[name=ttl]", "" + Keys.ENTER);
+      browser.awaitText(ROWS, "10.0.0.7:5432", "Added manually", "Up");
 
       browser.press("Weight 100 of 10.0.0.7:5432");
       browser.type("[name=weight]", "25" + Keys.ENTER);
@@ -156,6 +156,7 @@ class OnCallIT {
       browser.type("[name=endpoint]", "postgres://10.0.0.7:5432");
       browser.type("[name=ttl]", "10 min" + Keys.ENTER);
       browser.awaitText(".toast", "An earlier override still applies: weight 25");
+      browser.awaitText(ROWS, "10.0.0.7:5432", "Added manually", "Up", "TTL 10 min");
     }
   }
 
