@@ -24,6 +24,7 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * forgets all tokens on restart. When it has too many tokens, it evicts the least recently used.
  * The affected clients get {@link EtcdError#INVALID_TOKEN} and reauthenticate automatically.
  *
- * <p>Thread-safe, except for {@link #onIssued}.
+ * <p>Thread-safe.
  */
 public final class SimpleTokens implements Tokens {
 
@@ -64,6 +65,10 @@ public final class SimpleTokens implements Tokens {
   private final LongSupplier nowNs;
   private final SecureRandom random = new SecureRandom();
   private final ConcurrentMap<ByteString, Session> sessions = new ConcurrentHashMap<>();
+
+  /** Guards {@link #sweep}. Only tokens that are issued locally come from several threads. */
+  private final AtomicBoolean sweeping = new AtomicBoolean();
+
   private Iterator<Map.Entry<ByteString, Session>> sweep = sessions.entrySet().iterator();
 
   /** The state of a token on this member, apart from its hash. */
@@ -171,6 +176,19 @@ public final class SimpleTokens implements Tokens {
                     : Future.failedFuture(outcome.rejection().exception()));
   }
 
+  @Override
+  public Future<String> issueLocally(Loop loop, long deadlineNs, String user, View view) {
+    String secret = newSecret();
+    IssueToken token = IssueToken.newBuilder().setUser(user).setDigest(digest(secret)).build();
+    onIssued(view.appliedIndex(), token, view.auth().revision());
+    return Future.succeededFuture(secret + "." + view.appliedIndex());
+  }
+
+  @Override
+  public boolean detectsStaleView() {
+    return true;
+  }
+
   private static long indexOf(Outcome outcome) {
     return ((IssuedToken) Check.present(outcome.response(), "no response")).getIndex();
   }
@@ -178,7 +196,10 @@ public final class SimpleTokens implements Tokens {
   @Override
   public void onIssued(long index, IssueToken token, long authRevision) {
     long now = nowNs.getAsLong();
-    sweep(now);
+    if (sweeping.compareAndSet(false, true)) {
+      sweep(now);
+      sweeping.set(false);
+    }
     memory.acquire(SESSION_BYTES);
     Session session = new Session(token.getUser(), index, authRevision, now);
     if (sessions.put(token.getDigest(), session) != null) {

@@ -46,6 +46,19 @@ public interface Tokens {
   Future<String> issue(Loop loop, long deadlineNs, String user, View view);
 
   /**
+   * Like {@link #issue}, but for a member without a leader. The token may be valid only on this
+   * member, in which case its client authenticates again when it moves to another.
+   */
+  default Future<String> issueLocally(Loop loop, long deadlineNs, String user, View view) {
+    return issue(loop, deadlineNs, user, view);
+  }
+
+  /** Whether {@link #issue} fails if the user's password has changed since the given view. */
+  default boolean detectsStaleView() {
+    return false;
+  }
+
+  /**
    * Registers a token that any member has issued through the Raft log. Called on the apply thread.
    *
    * @param index the command's log index

@@ -17,6 +17,7 @@ import io.mooring.auth.Tokens;
 import io.mooring.base.Limits;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
+import io.mooring.raft.Availability;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
@@ -77,9 +78,17 @@ public final class AuthService {
 
   private Future<ReplyBuffer> authenticate(
       CallContext context, AuthenticateRequest request, int attempt) {
-    return consensus
-        .linearizable(context.loop(), context.deadlineNs())
-        .compose(view -> login(context, request, view))
+    if (Availability.rejectsWrites(consensus)) {
+      // Serializable reads need no leader, so neither does the login that they require.
+      return login(context, request, consensus.view(), true);
+    }
+    View local = consensus.view();
+    Future<View> current =
+        attempt == 1 && isCheckedWhenIssued(request, local)
+            ? Future.succeededFuture(local)
+            : consensus.linearizable(context.loop(), context.deadlineNs());
+    return current
+        .compose(view -> login(context, request, view, false))
         .recover(
             cause ->
                 isTransient(cause) && attempt < MAX_ATTEMPTS
@@ -96,7 +105,19 @@ public final class AuthService {
         || EtcdException.is(cause, EtcdError.LEADER_CHANGED);
   }
 
-  private Future<ReplyBuffer> login(CallContext context, AuthenticateRequest request, View view) {
+  /**
+   * Returns whether a login can skip the linearizable read, which saves a round trip: the password
+   * is known to be right in the local view, and issuing the token proves that it still is.
+   */
+  private boolean isCheckedWhenIssued(AuthenticateRequest request, View view) {
+    return tokens.detectsStaleView()
+        && consensus.leaderlessNs() == 0
+        && view.auth().enabled()
+        && credentialCache.isCached(view.auth(), request.getName(), request.getPassword());
+  }
+
+  private Future<ReplyBuffer> login(
+      CallContext context, AuthenticateRequest request, View view, boolean leaderless) {
     if (!view.auth().enabled()) {
       return Future.failedFuture(EtcdError.AUTH_NOT_ENABLED.exception());
     }
@@ -107,7 +128,11 @@ public final class AuthService {
     String name = request.getName();
     return credentialCache
         .verify(context.loop(), context.deadlineNs(), view.auth(), name, request.getPassword())
-        .compose(unused -> tokens.issue(context.loop(), context.deadlineNs(), name, view))
+        .compose(
+            unused ->
+                leaderless
+                    ? tokens.issueLocally(context.loop(), context.deadlineNs(), name, view)
+                    : tokens.issue(context.loop(), context.deadlineNs(), name, view))
         .map(
             token ->
                 proposer.reply(

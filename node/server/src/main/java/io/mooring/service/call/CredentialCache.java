@@ -110,6 +110,11 @@ public final class CredentialCache {
                     : Future.failedFuture(EtcdError.AUTH_FAILED.exception()));
   }
 
+  /** Returns whether {@link #verify} would accept a password without hashing it. */
+  public boolean isCached(AuthTable auth, String user, String password) {
+    return verifiedPasswordsOf(user, storedHash(auth, user)).contains(password.getBytes(UTF_8));
+  }
+
   private PasswordHasher.VerifiedPasswords verifiedPasswordsOf(String user, ByteString hash) {
     return new PasswordHasher.VerifiedPasswords() {
       @Override
