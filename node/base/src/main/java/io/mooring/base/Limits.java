@@ -273,6 +273,9 @@ public final class Limits {
    */
   public static final long HELD_LOG_BYTES = 1L << 30;
 
+  /** Read replicas per cluster. The leader sends each of them the whole log. */
+  public static final int READ_REPLICAS = 16;
+
   /**
    * Maximum rate at which a leader sends Raft snapshots, in bytes per second: half of a gigabit
    * link.

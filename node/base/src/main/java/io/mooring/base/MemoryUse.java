@@ -184,6 +184,11 @@ public enum MemoryUse {
     return limitMebibytes == 0 ? partBytes : Math.min(partBytes, (long) limitMebibytes << 20);
   }
 
+  /** Returns the smallest heap on which this use has the given limit. */
+  public long heapBytesFor(long limitBytes) {
+    return limitBytes * limitHeapDivisor;
+  }
+
   long guaranteedBytes(long heapBytes, long limitBytes) {
     return kind == Kind.SET_ASIDE
         ? limitBytes

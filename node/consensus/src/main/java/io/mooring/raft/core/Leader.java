@@ -1,7 +1,9 @@
 package io.mooring.raft.core;
 
 import io.mooring.base.Check;
+import io.mooring.base.ReadReplicas;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -9,6 +11,10 @@ import org.jspecify.annotations.Nullable;
  * The leader role. It orders the entries of its term, replicates them in parallel with its own disk
  * write, and commits those that are durable on a quorum. It sends at the end of a turn, so that all
  * proposals in the turn share one append and all reads share one round of heartbeats.
+ *
+ * <p>It also feeds the read replicas. Their progress is kept apart from the members', which alone
+ * is consulted for commits, reads, check-quorum and transfers (R35). A replica is sent only
+ * committed entries (R36), so it needs one message per batch where a follower needs two.
  */
 final class Leader implements Role {
 
@@ -23,6 +29,7 @@ final class Leader implements Role {
   private final Raft raft;
   private final RaftLog log;
   private final TreeMap<Long, Progress> progress = new TreeMap<>();
+  private final TreeMap<Long, Progress> replicas = new TreeMap<>();
   private final ReadIndexQueue reads;
 
   /** Index of this term's empty entry. No read is confirmed until it is committed (R12). */
@@ -52,6 +59,7 @@ final class Leader implements Role {
     this.termStartIndex = log.lastIndex() + 1;
     this.pendingConfigIndex = log.lastIndex();
     updateProgress(raft.configuration());
+    updateReplicas(raft.replicas());
   }
 
   /**
@@ -156,6 +164,7 @@ final class Leader implements Role {
   private boolean isQuorumActive() {
     boolean active = raft.quorum().isReached(this::isActive);
     progress.values().forEach(Progress::getAndResetActive);
+    replicas.values().forEach(Progress::getAndResetActive);
     return active;
   }
 
@@ -164,31 +173,44 @@ final class Leader implements Role {
     return member == raft.memberId() || each != null && each.isActive();
   }
 
+  /** Starts a round that includes everyone, which makes up for any earlier round that was lost. */
   private void onHeartbeatInterval() {
-    sendHeartbeats(true);
+    long round = reads.beginRound(readIndex(), hasCommittedInTerm());
+    progress.forEach((member, each) -> sendHeartbeat(member, each, round));
+    progress.forEach(this::resendIfLost);
+    replicas.forEach((replica, each) -> sendHeartbeat(replica, each, round));
+    replicas.forEach(this::resendIfLost);
+  }
+
+  private void resendIfLost(long member, Progress to) {
+    if (member != raft.memberId() && to.onHeartbeatInterval()) {
+      sendAppend(member, to, true);
+    }
+  }
+
+  /**
+   * Starts a round that confirms the waiting reads. Every read and renewal through a read replica
+   * needs one, so a cluster with replicas asks only the voters that completed the last quorum. If
+   * one of them stops responding, the next periodic round confirms the reads and replaces it.
+   */
+  private void beginReadRound() {
+    long round = reads.beginRound(readIndex(), true);
+    List<Long> fastest =
+        replicas.isEmpty() ? List.of() : reads.fastestQuorum(raft.quorum(), raft.memberId());
     progress.forEach(
         (member, each) -> {
-          if (member != raft.memberId() && each.onHeartbeatInterval()) {
-            sendAppend(member, each, true);
+          if (raft.configuration().isVoter(member)
+              && (fastest.isEmpty() || fastest.contains(member))) {
+            sendHeartbeat(member, each, round);
           }
         });
   }
 
-  /**
-   * Sends a round of heartbeats. Each call starts a new round, which makes up for any earlier round
-   * that was lost.
-   */
-  private void sendHeartbeats(boolean withLearners) {
-    long round = reads.beginRound(readIndex(), hasCommittedInTerm());
-    progress.forEach(
-        (member, each) -> {
-          if (member != raft.memberId() && (withLearners || raft.configuration().isVoter(member))) {
-            long followerCommitIndex = Math.min(each.matchIndex(), log.committedIndex());
-            raft.send(
-                new Message.Heartbeat(
-                    raft.memberId(), member, raft.term(), followerCommitIndex, round));
-          }
-        });
+  private void sendHeartbeat(long member, Progress to, long round) {
+    if (member != raft.memberId()) {
+      long commitIndex = Math.min(to.matchIndex(), log.committedIndex());
+      raft.send(new Message.Heartbeat(raft.memberId(), member, raft.term(), commitIndex, round));
+    }
   }
 
   // Messages.
@@ -221,6 +243,24 @@ final class Leader implements Role {
           READ_INDEX_REPLY,
           VOTE_REQUEST ->
           throw new AssertionError(message.kind());
+    }
+  }
+
+  /** Handles a read replica's message from this term. */
+  void stepFromReplica(Message message) {
+    Progress from = replicas.get(message.from());
+    if (message instanceof Message.Propose propose) {
+      handleForwardedProposals(propose);
+    } else if (message instanceof Message.ReadIndex request) {
+      handleReadIndex(request);
+    } else if (from != null) {
+      from.onMessageReceived();
+      if (message instanceof Message.AppendRejected rejected) {
+        handleAppendRejected(rejected, from);
+      } else if (message instanceof Message.Appended appended
+          && appended.matchIndex() <= log.lastIndex()) {
+        from.onAcknowledged(appended.matchIndex(), log.base().index());
+      }
     }
   }
 
@@ -368,8 +408,8 @@ final class Leader implements Role {
   }
 
   private void confirmReads() {
-    if (reads.hasReadsAwaitingRound() && hasCommittedInTerm()) {
-      sendHeartbeats(false);
+    if (reads.isRoundDue() && hasCommittedInTerm()) {
+      beginReadRound();
     }
     for (ReadIndexQueue.Round round : reads.takeConfirmed(raft.quorum(), raft.memberId())) {
       for (ReadIndexQueue.Read read : round.reads()) {
@@ -432,8 +472,12 @@ final class Leader implements Role {
     return best;
   }
 
+  private @Nullable Progress memberOrReplica(long id) {
+    return (ReadReplicas.isReplica(id) ? replicas : progress).get(id);
+  }
+
   void onUnreachable(long memberId) {
-    Progress each = progress.get(memberId);
+    Progress each = memberOrReplica(memberId);
     if (each != null) {
       each.onUnreachable();
     }
@@ -445,7 +489,7 @@ final class Leader implements Role {
    */
   void onLogRead(LogRead read, EntryId previous, List<Entry> entries) {
     long member = read.memberId();
-    Progress to = progress.get(member);
+    Progress to = memberOrReplica(member);
     if (to == null || !to.finishDiskRead(read.previousIndex())) {
       return; // the member was removed, or now needs different entries
     }
@@ -460,7 +504,8 @@ final class Leader implements Role {
 
   /**
    * Returns the lowest index that any other member is missing, or {@link Long#MAX_VALUE} if there
-   * are no other members.
+   * are no other members. A read replica counts only until it has caught up after a snapshot, which
+   * it might otherwise never do (R39).
    */
   long firstMissingIndex() {
     long first = Long.MAX_VALUE;
@@ -470,11 +515,16 @@ final class Leader implements Role {
         first = Math.min(first, each == null ? 1 : each.firstMissingIndex());
       }
     }
+    for (Progress each : replicas.values()) {
+      if (each.isSnapshotRecipient()) {
+        first = Math.min(first, each.firstMissingIndex());
+      }
+    }
     return first;
   }
 
   void onSnapshotSent(long memberId) {
-    Progress each = progress.get(memberId);
+    Progress each = memberOrReplica(memberId);
     if (each != null) {
       each.onSnapshotSent(log.base().index());
     }
@@ -559,6 +609,19 @@ final class Leader implements Role {
     }
   }
 
+  /** Starts feeding the read replicas that have connected, and forgets those that have not. */
+  void updateReplicas(Set<Long> connected) {
+    replicas.keySet().retainAll(connected);
+    RaftLimits limits = raft.limits();
+    for (long replica : connected) {
+      replicas.computeIfAbsent(
+          replica,
+          id ->
+              new Progress(
+                  limits, limits.maxInflightBytesPerReplica(), log.committedIndex() + 1, true));
+    }
+  }
+
   /**
    * Recomputes the commit index after a configuration change, which may have changed the quorum.
    */
@@ -587,6 +650,9 @@ final class Leader implements Role {
             replicate(member, each);
           }
         });
+    if (!replicas.isEmpty()) {
+      replicas.forEach(this::replicate);
+    }
   }
 
   private void replicate(long member, Progress to) {
@@ -595,16 +661,20 @@ final class Leader implements Role {
       // append or heartbeat carries the commit index.
       sendAppend(member, to, to.state() == Progress.State.PROBE);
     }
-    if (to.state() == Progress.State.REPLICATE && to.nextIndex() > log.lastIndex()) {
+    if (to.state() == Progress.State.REPLICATE && to.nextIndex() > lastIndexFor(member)) {
       to.onCaughtUp();
     }
+  }
+
+  private long lastIndexFor(long member) {
+    return ReadReplicas.isReplica(member) ? log.committedIndex() : log.lastIndex();
   }
 
   private boolean hasMoreFor(long member, Progress to) {
     return switch (to.state()) {
       case PROBE -> true;
       case REPLICATE ->
-          to.nextIndex() <= log.lastIndex()
+          to.nextIndex() <= lastIndexFor(member)
               || to.commitSent() < Math.max(log.committedIndex(), indexToAnnounce(member));
       case SNAPSHOT -> false;
     };
@@ -631,7 +701,10 @@ final class Leader implements Role {
       return;
     }
     List<Entry> entries =
-        to.maySend() ? log.entriesFrom(to.nextIndex(), raft.limits().maxMessageBytes()) : List.of();
+        to.maySend()
+            ? log.entriesBetween(
+                to.nextIndex(), lastIndexFor(member), raft.limits().maxMessageBytes())
+            : List.of();
     send(member, to, log.idAt(previous), entries, requiresAck);
   }
 

@@ -87,7 +87,12 @@ final class Progress {
    * @param active true for a new member, which counts as active until the next quorum check
    */
   Progress(RaftLimits limits, long nextIndex, boolean active) {
-    this.inflight = new Inflight(limits);
+    this(limits, limits.maxInflightBytes(), nextIndex, active);
+  }
+
+  /** Like the other constructor, but with a different limit for the unacknowledged bytes. */
+  Progress(RaftLimits limits, long maxInflightBytes, long nextIndex, boolean active) {
+    this.inflight = new Inflight(limits.maxInflightMessages(), maxInflightBytes);
     this.nextIndex = nextIndex;
     this.active = active;
   }
@@ -359,19 +364,21 @@ final class Progress {
    */
   private static final class Inflight {
 
-    private final RaftLimits limits;
+    private final int maxMessages;
+    private final long maxBytes;
     private final ArrayDeque<Sent> sent = new ArrayDeque<>();
     private long bytes;
 
     private record Sent(long lastIndex, long bytes) {}
 
-    Inflight(RaftLimits limits) {
-      this.limits = limits;
+    Inflight(int maxMessages, long maxBytes) {
+      this.maxMessages = maxMessages;
+      this.maxBytes = maxBytes;
     }
 
     /** Whether nothing more may be sent. A single append may exceed the byte limit. */
     boolean isFull() {
-      return sent.size() >= limits.maxInflightMessages() || bytes >= limits.maxInflightBytes();
+      return sent.size() >= maxMessages || bytes >= maxBytes;
     }
 
     void add(long lastIndex, long sizeBytes) {

@@ -1,8 +1,10 @@
 package io.mooring.raft.core;
 
 import io.mooring.base.Check;
+import io.mooring.base.ReadReplicas;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,7 @@ public final class Raft {
   private HardState hardState;
 
   private long lastReadContext;
+  private Set<Long> replicas = Set.of();
 
   /**
    * Index of the entry before the oldest one on disk, or {@link Long#MAX_VALUE} while that is
@@ -95,6 +98,10 @@ public final class Raft {
         || !message.isWellFormed()) {
       return; // R17, B90
     }
+    if (ReadReplicas.isReplica(message.from())) {
+      stepFromReplica(message);
+      return;
+    }
     if (message instanceof Message.ProposalsRejected rejected) {
       output.onProposalsRejected(rejected);
       return;
@@ -115,6 +122,15 @@ public final class Raft {
       return;
     }
     role.step(message);
+  }
+
+  /** Only a leader listens to a read replica, and never adopts its term (R35). */
+  private void stepFromReplica(Message message) {
+    if (role instanceof Leader leader && message.term() == term()) {
+      leader.stepFromReplica(message);
+    } else if (message instanceof Message.Propose propose) {
+      rejectAll(propose);
+    }
   }
 
   /**
@@ -201,6 +217,16 @@ public final class Raft {
     return null;
   }
 
+  /**
+   * Reports which read replicas are connected. This member feeds them whenever it is the leader.
+   */
+  public void reportReplicas(Set<Long> connected) {
+    replicas = connected;
+    if (role instanceof Leader leader) {
+      leader.updateReplicas(connected);
+    }
+  }
+
   /** Reports that messages to a member were probably lost. */
   public void reportUnreachable(long memberId) {
     if (role instanceof Leader leader) {
@@ -273,7 +299,7 @@ public final class Raft {
   }
 
   private long maxRetainedBytes() {
-    if (configuration.members().size() == 1) {
+    if (configuration.members().size() == 1 && replicas.isEmpty()) {
       return 0;
     }
     if (role instanceof Leader leader && leader.isSendingSnapshot()) {
@@ -657,6 +683,10 @@ public final class Raft {
 
   RaftLog log() {
     return log;
+  }
+
+  Set<Long> replicas() {
+    return replicas;
   }
 
   Quorum quorum() {

@@ -57,6 +57,14 @@ public record RaftLimits(
    */
   private static final int SNAPSHOT_RETENTION_FACTOR = 8;
 
+  /**
+   * Entries sent to one read replica but not yet acknowledged. Those read from disk stay on the
+   * heap until they are sent, so this scales with the heap: all replicas together use 1/8 at most.
+   */
+  long maxInflightBytesPerReplica() {
+    return Math.min(maxInflightBytes, Math.max(1, 4 * maxApplyingBytes / Limits.READ_REPLICAS));
+  }
+
   /** Size of the applied entries kept in memory during a snapshot transfer. */
   public long retainedDuringSnapshotBytes() {
     return retainedBytes * SNAPSHOT_RETENTION_FACTOR;

@@ -213,9 +213,14 @@ final class RaftLog {
    * are any.
    */
   List<Entry> entriesFrom(long index, long maxBytes) {
+    return entriesBetween(index, lastIndex(), maxBytes);
+  }
+
+  /** Like {@link #entriesFrom}, but returns no entry after {@code maxIndex}. */
+  List<Entry> entriesBetween(long index, long maxIndex, long maxBytes) {
     long bytes = 0;
     long to = index - 1;
-    while (to < lastIndex()) {
+    while (to < maxIndex) {
       bytes += window.get(to + 1).sizeBytes();
       if (bytes > maxBytes && to >= index) {
         break;

@@ -1,6 +1,7 @@
 package io.mooring.raft.core;
 
 import io.mooring.base.Check;
+import io.mooring.base.ReadReplicas;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,14 @@ final class ReadIndexQueue {
   /** The latest round that each member has acknowledged. */
   private final TreeMap<Long, Long> lastAckedRoundByMember = new TreeMap<>();
 
+  /** The first members to acknowledge {@link #latestAckedRound}, in the order in which they did. */
+  private final List<Long> fastestMembers = new ArrayList<>();
+
+  private long latestAckedRound;
+
+  /** Whether {@link #awaitingRound} contains a read that is not from a read replica. */
+  private boolean memberIsWaiting;
+
   private long lastRound;
   private int waitingCount;
 
@@ -50,12 +59,16 @@ final class ReadIndexQueue {
     }
     waitingCount++;
     awaitingRound.add(read);
+    memberIsWaiting |= !ReadReplicas.isReplica(read.memberId);
     return true;
   }
 
-  /** Whether any read is waiting for a round to begin. */
-  boolean hasReadsAwaitingRound() {
-    return !awaitingRound.isEmpty();
+  /**
+   * Whether a round must begin now. Reads from read replicas never start a second round while one
+   * is in flight, so their cost to the voters does not grow with the number of replicas.
+   */
+  boolean isRoundDue() {
+    return memberIsWaiting || (!awaitingRound.isEmpty() && rounds.isEmpty());
   }
 
   /**
@@ -71,15 +84,38 @@ final class ReadIndexQueue {
     if (mayRead && !awaitingRound.isEmpty()) {
       rounds.add(new Round(lastRound, readIndex, awaitingRound));
       awaitingRound = new ArrayList<>();
+      memberIsWaiting = false;
     }
     return lastRound;
   }
 
   /** Records a member's response to a round, which also acknowledges all earlier rounds. */
   void onAcknowledged(long memberId, long round) {
-    if (round <= lastRound) {
-      lastAckedRoundByMember.merge(memberId, round, Math::max);
+    if (round > lastRound) {
+      return;
     }
+    lastAckedRoundByMember.merge(memberId, round, Math::max);
+    if (round > latestAckedRound) {
+      latestAckedRound = round;
+      fastestMembers.clear();
+    }
+    if (round == latestAckedRound && !fastestMembers.contains(memberId)) {
+      fastestMembers.add(memberId);
+    }
+  }
+
+  /**
+   * Returns the fewest members that completed a quorum for the latest acknowledged round, or an
+   * empty list if that round has none yet.
+   */
+  List<Long> fastestQuorum(Quorum quorum, long self) {
+    for (int count = 1; count <= fastestMembers.size(); count++) {
+      List<Long> first = fastestMembers.subList(0, count);
+      if (quorum.isReached(voter -> voter == self || first.contains(voter))) {
+        return first;
+      }
+    }
+    return List.of();
   }
 
   /**
