@@ -36,15 +36,15 @@ final class DirectoryFileWriter {
   private DirectoryFile written;
 
   /**
-   * Reads or creates the file. Blocks.
+   * Starts with the file as it is on disk.
    *
    * @param filesLoop a thread that may block
    */
-  DirectoryFileWriter(DataDirectory directory, Loop filesLoop) throws IOException {
+  DirectoryFileWriter(DataDirectory directory, DirectoryFile stored, Loop filesLoop) {
     this.directory = directory;
     this.filesLoop = filesLoop;
     this.retry = CoalescingTask.after(filesLoop, RETRY_NS, this::write);
-    this.current = directory.directoryFile();
+    this.current = stored;
     this.written = current;
   }
 

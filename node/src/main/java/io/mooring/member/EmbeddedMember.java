@@ -301,8 +301,9 @@ public final class EmbeddedMember {
   private static void publishPeerUrls(MemberCore core) {
     long memberId = core.opened.info.memberId();
     List<String> urls = PeerUrls.sortedStrings(core.opened.config.urls().advertisePeer());
-    if (core.raft().view().members().list().stream()
-        .anyMatch(m -> m.getID() == memberId && m.getPeerURLsList().equals(urls))) {
+    if (core.opened.config.cluster().isReadReplica()
+        || core.raft().view().members().list().stream()
+            .anyMatch(m -> m.getID() == memberId && m.getPeerURLsList().equals(urls))) {
       return;
     }
     UpdateMember update = UpdateMember.newBuilder().setId(memberId).addAllPeerUrls(urls).build();

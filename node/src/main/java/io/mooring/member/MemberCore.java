@@ -48,6 +48,7 @@ public final class MemberCore implements RaftVerticle.Components {
             new ClusterNetwork.MemberContext(
                 opened.config,
                 opened.info,
+                opened.host.resources().heapBytes(),
                 opened.tls.peers(),
                 opened.storage.bootstrap().members(),
                 opened.restored.apply()::view,

@@ -51,6 +51,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,6 +87,9 @@ import org.slf4j.LoggerFactory;
  * <p>A registry must serve its service lists without a quorum (G5). If a member with a DNS or
  * compatibility API listener restarts and finds no leader, it loads the catalog and opens its
  * client ports before step 6, and responds like any member that has lost its leader.
+ *
+ * <p>A read replica always does so. It listens for no peers and publishes no attributes, and with a
+ * leader it opens its client ports only once its catalog is loaded and it has caught up.
  *
  * <h2>Shutdown</h2>
  *
@@ -161,6 +165,11 @@ final class MemberStartup {
     components.add("stopping corruption reporting", corruption::stop);
     components.add("stopping requests to former members", MembershipWiring.startAnnouncer(core));
 
+    if (isReplica()) {
+      ReplicaMonitor monitor = new ReplicaMonitor(core);
+      monitor.start();
+      components.add("stopping the search for a leader", monitor::stop);
+    }
     GrpcStats grpcStats = new GrpcStats(config.logs().extensiveMetrics());
     Catalogue catalogue = newCatalogue(); // starts no thread yet
     LeaseVerticle<BackgroundTasks> leaseVerticle =
@@ -182,7 +191,7 @@ final class MemberStartup {
     closeOnShutdown("closing the metrics listeners", metrics::close);
 
     List<Integer> clientPorts;
-    if (hasRegistryListeners() && MissingQuorumDetector.await(core)) {
+    if ((hasRegistryListeners() || isReplica()) && MissingQuorumDetector.await(core)) {
       LOG.warn(
           "no leader yet; serving registry reads from this member's local state, which may be"
               + " stale");
@@ -197,6 +206,9 @@ final class MemberStartup {
       joinCluster(background, api);
       sharePasswords(passwords);
       opened.host.hooks().beforeClients(core.raft()::othersCanServe);
+      if (isReplica()) {
+        awaitCaughtUp(catalogue);
+      }
       clientPorts = listenForClients(api);
     }
     background.replicaTasks.leases().onClientPortsOpened();
@@ -210,6 +222,23 @@ final class MemberStartup {
   private void deploy(VerticleBase verticle, String name) {
     loops.deploy(verticle, name);
     components.add("stopping " + name, () -> loops.undeploy(verticle, name));
+  }
+
+  private boolean isReplica() {
+    return config.cluster().isReadReplica();
+  }
+
+  /** Waits for the catalog, and for what was written during startup unless there is no leader. */
+  private void awaitCaughtUp(Catalogue catalogue) {
+    Future<?> caughtUp =
+        core.raft()
+            .linearizable(loops.caller(), Long.MAX_VALUE)
+            .transform(
+                read ->
+                    config.catalogue().enabled()
+                        ? catalogue.current(loops.caller()).mapEmpty()
+                        : Future.succeededFuture());
+    BlockingFutures.awaitWithoutTimeout(opened.fatal.failOnFatalError(caughtUp), "catching up");
   }
 
   private boolean servesDns() {
@@ -268,7 +297,9 @@ final class MemberStartup {
    * as leader.
    */
   private void joinCluster(BackgroundTasks background, ClientApi api) {
-    publishAttributes();
+    if (!isReplica()) {
+      publishAttributes();
+    }
     MembershipWiring.awaitPromotion(core);
     BlockingFutures.awaitWithoutTimeout(
         opened.fatal.failOnFatalError(opened.storage.directoryFileWriter().flush(loops.caller())),
@@ -428,9 +459,11 @@ final class MemberStartup {
     components.add("stopping the password cache requests", rounds::stop);
   }
 
+  /** Includes the read replicas. */
   private List<Long> connectedMembers() {
-    return core.raft().view().members().list().stream()
-        .map(Member::getID)
+    return Stream.concat(
+            core.raft().view().members().list().stream().map(Member::getID),
+            core.network().connectedReplicas().stream())
         .filter(memberId -> core.network().connectedNs(memberId) >= 0)
         .toList();
   }

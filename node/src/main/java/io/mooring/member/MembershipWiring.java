@@ -120,7 +120,8 @@ final class MembershipWiring {
       BlockingFutures.awaitWithoutTimeout(
           core.opened.fatal.failOnFatalError(promotion.start()), "waiting for promotion");
     }
-    // An operator may have promoted the member, or switched it to manual membership.
+    // An operator may have promoted the member, or switched it to manual membership. A read replica
+    // has now caught up.
     if (directoryFileWriter.isJoining()) {
       BlockingFutures.await(
           core.opened.fatal.failOnFatalError(directoryFileWriter.endJoining(loop).otherwiseEmpty()),

@@ -21,12 +21,16 @@ final class MissingQuorumDetector {
   private final Consensus consensus;
   private final long memberId;
   private final long electionTimeoutNs;
+  private final boolean isCompleteReplica;
   private final Promise<Boolean> quorumMissing = Promise.promise();
 
   private MissingQuorumDetector(MemberCore core) {
     this.loop = core.loops().caller();
     this.consensus = core.raft();
     this.memberId = core.opened.info.memberId();
+    this.isCompleteReplica =
+        core.opened.config.cluster().isReadReplica()
+            && !core.opened.storage.directoryFileWriter().isJoining();
     this.electionTimeoutNs = core.opened.config.timing().electionTimeoutNs();
   }
 
@@ -66,7 +70,7 @@ final class MissingQuorumDetector {
     RaftStatus status = consensus.status();
     View view = consensus.view();
     Member self = view.members().get(memberId);
-    boolean hasServed = self != null && self.getClientURLsCount() > 0;
+    boolean hasServed = isCompleteReplica || (self != null && self.getClientURLsCount() > 0);
     return hasServed && status.leaderId() == 0 && view.appliedIndex() >= status.commitIndex();
   }
 }

@@ -2,10 +2,12 @@ package io.mooring.member;
 
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.base.HealthWarnings;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
+import io.mooring.base.ReadReplicas;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.UnknownSetting;
@@ -16,10 +18,14 @@ import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.cluster.MemberNames;
 import io.mooring.member.bootstrap.AutoBootstrap;
 import io.mooring.member.bootstrap.ClusterProbe;
+import io.mooring.member.bootstrap.LeaderSearch;
 import io.mooring.member.bootstrap.SrvDiscovery;
 import io.mooring.member.bootstrap.TokenDiscovery;
+import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.MemberFolder;
 import io.mooring.member.listeners.InternalListeners;
+import io.mooring.membership.ReplicaAdmission;
 import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.net.dial.SrvResolver;
 import io.mooring.net.http.ClientConnections;
@@ -29,8 +35,10 @@ import io.mooring.replica.Environment;
 import io.mooring.replica.RestoredReplica;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerRequest;
+import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The first startup stage: the member has its threads, files and restored state, but doesn't
@@ -80,7 +88,15 @@ final class OpenedMember {
     Loops loops =
         Loops.start(connections, !config.catalogue().probedNetworks().isEmpty(), host, fatal);
     try {
-      return repairAndOpen(config, host, loops, tls, fatal);
+      boolean isReplica = config.cluster().isReadReplica();
+      FormatFile stored = MemberFolder.format(config.dataDir());
+      if (stored != null) {
+        stored.checkRole(isReplica, config.dataDir().toAbsolutePath().normalize());
+      }
+      return isReplica
+          ? new ReplicaStartup(config, host, loops, tls)
+              .open(leader -> new OpenedMember(config, host, loops, tls, fatal, leader))
+          : repairAndOpen(config, host, loops, tls, fatal);
     } catch (RuntimeException | LinkageError e) {
       loops.close();
       throw e;
@@ -96,7 +112,7 @@ final class OpenedMember {
     while (true) {
       repair.run(); // throws on a second corruption, which ends this loop
       try {
-        return new OpenedMember(config, host, loops, tls, fatal);
+        return new OpenedMember(config, host, loops, tls, fatal, null);
       } catch (RuntimeException e) {
         if (fatal.hasFailed() || !repair.isNeeded()) {
           throw e;
@@ -106,7 +122,12 @@ final class OpenedMember {
   }
 
   private OpenedMember(
-      NodeConfig config, Host host, Loops loops, MemberTls tls, MemberFatalHandler fatal) {
+      NodeConfig config,
+      Host host,
+      Loops loops,
+      MemberTls tls,
+      MemberFatalHandler fatal,
+      @Nullable ClusterDescription replicaLeader) {
     this.config = config;
     this.host = host;
     this.loops = loops;
@@ -122,6 +143,7 @@ final class OpenedMember {
             ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
             new AutoBootstrap(
                 config, loops.peer(), loops.files(), tls.peers(), tls.clients(), host.closing()),
+            replicaLeader,
             probes -> startMetricsListeners(loops.peer(), config, tls, probes),
             loops.files(),
             fatal);
@@ -129,7 +151,9 @@ final class OpenedMember {
     info =
         new MemberInfo(
             identity.clusterId(),
-            identity.memberId(),
+            config.cluster().isReadReplica()
+                ? ReadReplicas.newId(new SecureRandom())
+                : identity.memberId(),
             Version.ETCD,
             Version.ETCD_CLUSTER,
             Version.MOORING,
@@ -153,6 +177,14 @@ final class OpenedMember {
     names = new MemberNames(storage.bootstrap().members(), () -> restored.apply().view().members());
     raft =
         new RaftVerticle<>(fatal, (raftLoop, linkLoop) -> new MemberCore(this, raftLoop, linkLoop));
+  }
+
+  static LeaderSearch leaderSearch(NodeConfig config, Host host, Loops loops, MemberTls tls) {
+    return new LeaderSearch(
+        config,
+        loops.peer(),
+        tls.peers(),
+        ReplicaAdmission.credentials(config.cluster().token(), host.resources().heapBytes()));
   }
 
   static InternalListeners startMetricsListeners(

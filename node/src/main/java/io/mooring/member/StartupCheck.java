@@ -112,6 +112,7 @@ public record StartupCheck(NodeConfig config, Consumer<String> errors, Consumer<
       if (stored == null) {
         EtcdDirectory.rejectEtcdData(config);
       } else {
+        stored.checkRole(config.cluster().isReadReplica(), config.dataDir());
         checkStore(stored, engines);
       }
     } catch (StartupException e) {

@@ -1,5 +1,7 @@
 package io.mooring.member;
 
+import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineState;
@@ -97,6 +99,7 @@ final class StorageOpener {
    * @param probe queries the other members on first startup
    * @param autoBootstrap used instead of {@code discovery} and {@code probe} if
    *     initial-cluster-state is auto or join
+   * @param replicaLeader the leader's description, for a read replica's first startup
    * @param listenForProbes opens the metrics URLs during a conversion or a long verification
    * @param files the thread that preallocates Raft log segments
    * @param fatal called when the engine fails in the background; also records corruption
@@ -109,6 +112,7 @@ final class StorageOpener {
       UnaryOperator<NodeConfig> discovery,
       ClusterProbe probe,
       AutoBootstrap autoBootstrap,
+      @Nullable ClusterDescription replicaLeader,
       Function<StartupProbes, InternalListeners> listenForProbes,
       Loop files,
       MemberFatalHandler fatal) {
@@ -136,6 +140,8 @@ final class StorageOpener {
     Bootstrap bootstrap;
     if (owner != null) {
       bootstrap = Bootstrap.forRestart(owner);
+    } else if (replicaLeader != null) {
+      bootstrap = Bootstrap.ofReplica(config, replicaLeader);
     } else {
       bootstrap =
           config.cluster().joinsAutomatically()
@@ -157,15 +163,23 @@ final class StorageOpener {
       } else {
         store = opener.openUnchanged(listenForProbes, files);
       }
-      RestoreCheck.check(config, store.log, store.engine);
-      DirectoryFileWriter directoryFileWriter = new DirectoryFileWriter(opener.directory, files);
-      boolean forced = opener.establishCluster(store, bootstrap, owner, directoryFileWriter.file());
-      if (owner != null && hasCommittedNothing(store)) {
-        bootstrap =
-            config.cluster().joinsAutomatically()
-                ? autoBootstrap.resume(owner)
-                : Bootstrap.rejoin(discovery.apply(config), probe, owner);
+      boolean forced = false;
+      if (!config.cluster().isReadReplica()) {
+        RestoreCheck.check(config, store.log, store.engine);
+        forced = opener.establishCluster(store, bootstrap, owner);
+        if (owner != null && hasCommittedNothing(store)) {
+          bootstrap =
+              config.cluster().joinsAutomatically()
+                  ? autoBootstrap.resume(owner)
+                  : Bootstrap.rejoin(discovery.apply(config), probe, owner);
+        }
       }
+      DirectoryFile file =
+          replicaLeader == null
+              ? opener.directory.directoryFile()
+              : opener.adoptHistory(replicaLeader.getReplicaVerdict().getDirectories());
+      DirectoryFileWriter directoryFileWriter =
+          new DirectoryFileWriter(opener.directory, file, files);
       opener.recordStart(directoryFileWriter, forced);
       return new MemberStorage(
           host,
@@ -271,19 +285,27 @@ final class StorageOpener {
    * @param owner null on first startup
    * @return whether this startup forced a new cluster
    */
-  private boolean establishCluster(
-      Store store, Bootstrap bootstrap, @Nullable Identity owner, DirectoryFile file)
+  private boolean establishCluster(Store store, Bootstrap bootstrap, @Nullable Identity owner)
       throws IOException {
     boolean forced = false;
     if (bootstrap.bootstrapEntry() != null) {
       InitialEntries.bootstrap(store.log, bootstrap.bootstrapEntry());
     } else if (owner != null) {
+      DirectoryFile file = directory.directoryFile();
       forced =
           ForcedCluster.applyAtStartup(
               config, directory, file.previousStart(), store.log, store.engine);
       CopyCheck.check(config, owner.memberId(), file, store.log, store.engine);
     }
     return forced;
+  }
+
+  /** Records which history a new read replica copies, before it receives any of it (R38). */
+  private DirectoryFile adoptHistory(DirectoryIds leaderIds) throws IOException {
+    long own = directory.directoryFile().ids().getOwn();
+    DirectoryFile file = new DirectoryFile(leaderIds.toBuilder().setOwn(own).build(), true);
+    directory.store(file);
+    return file;
   }
 
   private static boolean hasCommittedNothing(Store store) {

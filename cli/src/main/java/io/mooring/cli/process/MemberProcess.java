@@ -118,7 +118,9 @@ public final class MemberProcess {
     if (!Boolean.getBoolean(WARM_UP_PROPERTY)) {
       return Hooks.NONE;
     }
-    boolean isNew = MemberFolder.format(config.dataDir()) == null;
+    // Nobody is waiting for a new read replica, so it takes as long as a restarting member.
+    boolean isNew =
+        MemberFolder.format(config.dataDir()) == null && !config.cluster().isReadReplica();
     boolean secure = config.urls().listenClient().stream().anyMatch(MemberUrl::isSecure);
     return new Hooks() {
       @Override
@@ -227,11 +229,14 @@ public final class MemberProcess {
   /** Returns the banner's entries in display order. */
   private static Map<String, String> bannerEntries(NodeConfig config) {
     Map<String, String> entries = new LinkedHashMap<>();
-    entries.put("member", config.name());
+    boolean isReplica = config.cluster().isReadReplica();
+    entries.put(isReplica ? "read replica" : "member", config.name());
     entries.put("storage engine", MemberFolder.engine(config));
     entries.put("data directory", config.dataDir().toAbsolutePath().normalize().toString());
     entries.put("clients", join(config.urls().listenClient()));
-    entries.put("peers", join(config.urls().listenPeer()));
+    if (!isReplica) {
+      entries.put("peers", join(config.urls().listenPeer()));
+    }
     ConsoleUrl.of(config).ifPresent(url -> entries.put("console", url));
     return entries;
   }

@@ -1,11 +1,14 @@
 package io.mooring.peer;
 
 import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.base.ReadReplicas;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 
 /**
  * Binds each member ID to one data directory (R30). A member that comes back with an empty
@@ -23,6 +26,11 @@ import java.util.Set;
  *   disagrees with served voters that form a majority          stops: their history differs
  *   otherwise                                                  rejects the peer and continues
  * </pre>
+ *
+ * <p>A recovery keeps the cluster ID and the survivor's directory, but may drop committed entries.
+ * The other members are removed, but a read replica cannot be, so each recovery {@linkplain
+ * #withRecovery adds a marker} to the bindings. A replica is bound to no directory, and stays with
+ * the recoveries that it started with (R38).
  *
  * <p>The guard uses no threads, files or clocks. Confined to the Raft event loop unless a method
  * says otherwise.
@@ -76,7 +84,7 @@ public final class DirectoryGuard {
 
   /** Records that this member has applied an entry from a leader. */
   public void markServed() {
-    if (ids.getOwn() != 0) {
+    if (ids.getOwn() != 0 && !ReadReplicas.isReplica(memberId)) {
       addBindings(Map.of(memberId, ids.getOwn()));
     }
   }
@@ -132,7 +140,8 @@ public final class DirectoryGuard {
     DirectoryIds.Builder merged = ids.toBuilder();
     bindings.forEach(
         (member, directory) -> {
-          if (member != 0 && directory != 0 && merged.getServedCount() < MAX_BINDINGS) {
+          boolean ignored = member.equals(directory) && ReadReplicas.isReplica(memberId);
+          if (member != 0 && directory != 0 && !ignored && merged.getServedCount() < MAX_BINDINGS) {
             merged.putServed(member, directory);
           }
         });
@@ -140,6 +149,26 @@ public final class DirectoryGuard {
       ids = merged.build();
       listener.onBindingsChanged(ids);
     }
+  }
+
+  /** Returns the IDs with a marker for a new recovery: a random number that is bound to itself. */
+  public static DirectoryIds withRecovery(DirectoryIds ids, RandomGenerator random) {
+    long marker = random.nextLong() | 1;
+    return ids.toBuilder().putServed(marker, marker).build();
+  }
+
+  /** Returns whether a read replica's data can be a prefix of a member's history. */
+  public static boolean isSameHistory(DirectoryIds replica, DirectoryIds member) {
+    return recoveries(replica).equals(recoveries(member))
+        && replica.getServedMap().entrySet().stream()
+            .noneMatch(it -> differ(it.getValue(), member.getServedOrDefault(it.getKey(), 0)));
+  }
+
+  private static Set<Long> recoveries(DirectoryIds ids) {
+    return ids.getServedMap().entrySet().stream()
+        .filter(binding -> binding.getKey().equals(binding.getValue()))
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
   }
 
   /** An ID of 0 means unknown, and never counts as different. */

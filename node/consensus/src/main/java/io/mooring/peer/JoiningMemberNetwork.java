@@ -90,7 +90,15 @@ public final class JoiningMemberNetwork {
    */
   public Future<List<ClusterDescription>> describeAll(
       Collection<String> urls, long timeoutNs, BiConsumer<String, Throwable> onFailure) {
-    DescribeCluster request = DescribeCluster.getDefaultInstance();
+    return describeAll(urls, DescribeCluster.getDefaultInstance(), timeoutNs, onFailure);
+  }
+
+  /** Like the other overload, but with the given request. */
+  public Future<List<ClusterDescription>> describeAll(
+      Collection<String> urls,
+      DescribeCluster request,
+      long timeoutNs,
+      BiConsumer<String, Throwable> onFailure) {
     List<Future<ClusterDescription>> calls =
         urls.stream()
             .map(
@@ -165,7 +173,7 @@ public final class JoiningMemberNetwork {
   }
 
   /** Any certificate here is verified, because only a listener with a trusted CA requests one. */
-  private static boolean hasCertificate(@Nullable SSLSession session) {
+  public static boolean hasCertificate(@Nullable SSLSession session) {
     try {
       return session != null && session.getPeerCertificates().length > 0;
     } catch (SSLPeerUnverifiedException withoutCertificate) {

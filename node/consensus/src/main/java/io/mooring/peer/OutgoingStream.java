@@ -6,6 +6,7 @@ import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.RenewalRequest;
+import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Future;
@@ -124,6 +125,15 @@ final class OutgoingStream implements FrameChannel.Listener {
     return peerVersion;
   }
 
+  boolean isSecure() {
+    return channel.tlsSession() != null;
+  }
+
+  /** Writes a small frame, even if the connection is full. */
+  void write(PeerFrame frame) {
+    channel.write(frame);
+  }
+
   /** Writes messages until the outbox is empty or the connection is full. */
   void write(PeerOutbox outbox) {
     while (!outbox.isEmpty() && !channel.isFull()) {
@@ -139,15 +149,12 @@ final class OutgoingStream implements FrameChannel.Listener {
    *
    * @param response completed later if this method returns true
    */
-  boolean tryRequest(ByteString payload, long timeoutNs, Promise<ByteString> response) {
+  boolean tryRequest(RenewalRequest.Builder request, long timeoutNs, Promise<ByteString> response) {
     if (overflowBytes > MAX_OVERFLOW_BYTES || requests.isFull()) {
       return false;
     }
     long id = requests.add(timeoutNs, response);
-    PeerFrame frame =
-        PeerFrame.newBuilder()
-            .setRequest(RenewalRequest.newBuilder().setId(id).setPayload(payload))
-            .build();
+    PeerFrame frame = PeerFrame.newBuilder().setRequest(request.setId(id)).build();
     if (channel.isFull()) {
       overflowBytes += frame.getSerializedSize();
     }
@@ -189,7 +196,7 @@ final class OutgoingStream implements FrameChannel.Listener {
       }
       case RECEIVING -> liveness.reset();
       case RESPONSE -> requests.complete(frame.getResponse());
-      case GREETING, BATCH, PING, REQUEST, BODY_NOT_SET -> onUnreadableFrame();
+      case GREETING, BATCH, PING, REQUEST, SNAPSHOT_WAITING, BODY_NOT_SET -> onUnreadableFrame();
     }
   }
 
@@ -224,11 +231,15 @@ final class OutgoingStream implements FrameChannel.Listener {
       welcomed.tryComplete(this);
       return;
     }
+    boolean tooOld =
+        network.self().isReplica()
+            && welcome.getRejection() == GreetingResponse.Rejection.NO_COMMON_PROTOCOL;
+    String reason = tooOld ? "its release does not support this read replica" : welcome.getText();
     network
         .warnings()
         .warn(
             "member %s %s rejected this member: %s"
-                .formatted(network.name(memberId), route, welcome.getText()));
+                .formatted(network.name(memberId), route, reason));
     onClosed(new RejectedException(welcome));
     if (welcome.getRejection() == GreetingResponse.Rejection.REMOVED) {
       network.events().onRemoved();
@@ -271,6 +282,9 @@ final class OutgoingStream implements FrameChannel.Listener {
       frame.setDirectories(sentDirectoryIds);
     }
     network.events().addToPing(frame);
+    if (ReadReplicas.isReplica(memberId)) {
+      frame.addAllReplicas(network.replicas());
+    }
     channel.write(frame.build());
   }
 }

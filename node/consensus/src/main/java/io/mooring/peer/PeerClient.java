@@ -33,6 +33,9 @@ final class PeerClient {
    */
   private static final int IDLE_TIMEOUT_SECONDS = 60;
 
+  /** With the default 64 KiB, an 80 ms round trip would limit a snapshot to 0.8 MB per second. */
+  private static final int WINDOW_BYTES = 4 << 20;
+
   /** The server responded to the upgrade request with a status other than 101. */
   private static final class NotUpgradedException extends Exception {
 
@@ -79,6 +82,14 @@ final class PeerClient {
     return grpcConnections
         .request(url, method)
         .onFailure(cause -> reportMisconfiguration(url, cause));
+  }
+
+  /** Starts a gRPC call to the first URL that accepts the connection. */
+  <I, O> Future<GrpcClientRequest<I, O>> request(List<URI> urls, ServiceMethod<O, I> method) {
+    Future<GrpcClientRequest<I, O>> first = request(urls.get(0), method);
+    return urls.size() == 1
+        ? first
+        : first.recover(cause -> request(urls.subList(1, urls.size()), method));
   }
 
   /** Closes the connection to a URL if it is unresponsive, so that later calls reconnect. */
@@ -134,6 +145,7 @@ final class PeerClient {
         .setTcpNoDelay(true)
         .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
         .setConnectTimeout((int) TimeUnit.NANOSECONDS.toMillis(connectTimeoutNs));
+    options.getInitialSettings().setInitialWindowSize(WINDOW_BYTES);
     return secure ? tls.enableTls(options) : options;
   }
 

@@ -90,7 +90,9 @@ final class PeerDialer {
   /** Makes the first attempt immediately. */
   void start() {
     startedNs = loop.nowNs();
-    dial();
+    if (!urls.isEmpty()) {
+      dial();
+    }
   }
 
   /** Resumes dialing after the minimum delay. Called when a stream has broken. */
@@ -99,7 +101,9 @@ final class PeerDialer {
     nextUrlIndex = 0;
     connectionRefusedCount = 0;
     backoff.reset();
-    dialLater();
+    if (!urls.isEmpty()) {
+      dialLater();
+    }
   }
 
   /** Skips the delay before the next attempt, because the member is known to be running. */

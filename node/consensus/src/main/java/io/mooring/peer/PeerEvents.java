@@ -2,8 +2,12 @@ package io.mooring.peer;
 
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.internalpb.PeerFrame;
+import io.mooring.api.internalpb.ReplicaCredentials;
+import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.raft.core.Message;
 import java.util.List;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the peer transport's events on behalf of Raft. Called on the Raft event loop, and must
@@ -43,6 +47,20 @@ public interface PeerEvents {
 
   /** Adds this member's status to an outgoing ping; see {@link PeerNetwork#lastPing}. */
   default void addToPing(PeerFrame.Builder ping) {}
+
+  /**
+   * Returns why this member does not accept a read replica, or null if it does.
+   *
+   * @param tls null for a connection without TLS
+   */
+  default @Nullable String checkReplica(ReplicaCredentials replica, @Nullable SSLSession tls) {
+    return "this member does not accept read replicas";
+  }
+
+  /** Completes the status that a read replica has reported with what only this member knows. */
+  default ReplicaStatus onReplicaReported(ReplicaStatus status) {
+    return status;
+  }
 
   /** Delivers the capacity that a peer reported in a ping. */
   default void onCapacityReported(long memberId, MemberCapacity capacity) {}

@@ -1,5 +1,6 @@
 package io.mooring.peer;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.mooring.api.internalpb.TransferFrame;
@@ -40,6 +41,16 @@ final class PeerGrpc {
           TransferFrame.getDefaultInstance(),
           TransferResponse.getDefaultInstance());
 
+  /**
+   * {@link #TRANSFER} in reverse. {@link SnapshotSender} checks the greeting in its first frame.
+   */
+  static final PeerMethod<TransferResponse, TransferFrame> FETCH =
+      PeerMethod.of(
+          "Fetch",
+          PeerMethod.Access.SAME_HISTORY,
+          TransferResponse.getDefaultInstance(),
+          TransferFrame.getDefaultInstance());
+
   static final String TRANSFER_PATH = SERVICE.pathOf(TRANSFER.name());
 
   /** The metadata key for the greeting, used if the request message has no field for it. */
@@ -68,6 +79,16 @@ final class PeerGrpc {
       response.get().onFailure(e -> LOG.debug("a response was not sent: {}", e.getMessage()));
     } catch (IllegalStateException ended) {
       LOG.debug("a call had ended before its response: {}", ended.getMessage());
+    }
+  }
+
+  /** Parses a message of the prototype's class. */
+  @SuppressWarnings("unchecked") // a message's parser returns the message's class
+  static <T extends MessageLite> Future<T> parse(T prototype, ByteString bytes) {
+    try {
+      return Future.succeededFuture((T) prototype.getParserForType().parseFrom(bytes));
+    } catch (IOException malformed) {
+      return Future.failedFuture(malformed);
     }
   }
 

@@ -5,7 +5,9 @@ import static java.lang.Long.toHexString;
 import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.api.internalpb.ReplicaCredentials;
 import io.mooring.base.MemberUrl;
+import io.mooring.base.ReadReplicas;
 import io.mooring.base.Version;
 import io.mooring.net.dial.Connector;
 import io.mooring.net.tls.TlsSupport;
@@ -27,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param peerUrls this member's peer URLs, which peers use until their member table lists this
  *     member
  * @param tls authenticates this member to its peers and verifies their certificates
+ * @param replica what a read replica presents to the members; null for a member
  */
 public record PeerIdentity(
     long clusterId,
@@ -34,7 +37,8 @@ public record PeerIdentity(
     String version,
     long processNonce,
     List<URI> peerUrls,
-    TlsSupport tls) {
+    TlsSupport tls,
+    @Nullable ReplicaCredentials replica) {
 
   /** The oldest peer protocol version that this release supports: that of the previous release. */
   static final int OLDEST_PROTOCOL = 2;
@@ -42,19 +46,29 @@ public record PeerIdentity(
   /** Each release raises this, so that a later one can tell it from its predecessor. */
   static final int NEWEST_PROTOCOL = 3;
 
+  /** The first version in which members feed read replicas. */
+  private static final int OLDEST_REPLICA_PROTOCOL = 3;
+
   public PeerIdentity {
     peerUrls = List.copyOf(peerUrls);
+  }
+
+  boolean isReplica() {
+    return ReadReplicas.isReplica(memberId);
   }
 
   /** Creates the greeting that opens each stream to another member. */
   PeerGreeting greeting(long to) {
     PeerGreeting.Builder greeting = PeerGreeting.newBuilder();
     peerUrls.forEach(url -> greeting.addPeerUrls(url.toString()));
+    if (replica != null) {
+      greeting.setReplica(replica);
+    }
     return greeting
         .setClusterId(clusterId)
         .setFrom(memberId)
         .setTo(to)
-        .setOldestProtocol(OLDEST_PROTOCOL)
+        .setOldestProtocol(isReplica() ? OLDEST_REPLICA_PROTOCOL : OLDEST_PROTOCOL)
         .setNewestProtocol(NEWEST_PROTOCOL)
         .setVersion(version)
         .setProcess(processNonce)

@@ -1,6 +1,8 @@
 package io.mooring.peer;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.internalpb.PeerFrame;
+import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.net.dial.ConnectFailure;
 import io.mooring.peer.PeerDialer.Target;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
@@ -20,6 +22,8 @@ import org.slf4j.LoggerFactory;
  *   reverse stream  uses a connection opened by the peer's {@link ReverseDialer};
  *                   the dialer keeps trying, and a dialed stream replaces this one
  * </pre>
+ *
+ * <p>A link to a read replica has no URLs, and always uses a reverse stream.
  *
  * <p>While the link is connecting, messages wait in its outbox. If connecting fails or the stream
  * breaks, the outbox is cleared and Raft is told that the member is unreachable. Confined to the
@@ -122,8 +126,20 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   }
 
   /** See {@link OutgoingStream#tryRequest}. Returns false if there is no stream. */
-  boolean tryRequest(ByteString payload, long timeoutNs, Promise<ByteString> response) {
-    return stream != null && stream.tryRequest(payload, timeoutNs, response);
+  boolean tryRequest(RenewalRequest.Builder request, long timeoutNs, Promise<ByteString> response) {
+    return stream != null && stream.tryRequest(request, timeoutNs, response);
+  }
+
+  /** Whether the link has a stream that uses TLS. */
+  boolean isSecure() {
+    return stream != null && stream.isSecure();
+  }
+
+  /** Asks a read replica to fetch the Raft snapshot that is waiting for it. */
+  void announceSnapshot() {
+    if (stream != null) {
+      stream.write(PeerFrame.newBuilder().setSnapshotWaiting(true).build());
+    }
   }
 
   /** See {@link OutgoingStream#pingIfChanged}. */
@@ -193,6 +209,9 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
           urls());
     }
     switchToStream(dialed);
+    if (network.self().isReplica()) {
+      onPingInterval(); // no member will connect back, so don't wait for that
+    }
   }
 
   @Override

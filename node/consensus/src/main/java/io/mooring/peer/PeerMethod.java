@@ -61,7 +61,10 @@ public record PeerMethod<Q extends MessageLite, A extends MessageLite>(
     MEMBER,
     /** A member that also passes the {@link DirectoryGuard}. */
     SAME_HISTORY,
-    /** A member in the member table, over mutual TLS. Both ends check the connection. */
+    /**
+     * A member in the member table or a read replica, over mutual TLS. Both ends check the
+     * connection.
+     */
     MUTUAL_TLS
   }
 

@@ -8,7 +8,10 @@ import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
+import io.mooring.api.internalpb.RenewalRequest;
+import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.base.MemberUrl;
+import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.VertxLoop;
@@ -30,6 +33,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +46,9 @@ import org.jspecify.annotations.Nullable;
  * greeting therefore gets a link too, and is a <em>guest</em> until the table lists it as removed.
  * Guests are kept even when the table is not empty, because a joining member's table starts with
  * the cluster's initial members, which may not include the current leader.
+ *
+ * <p>A read replica opens all of its connections itself, so it needs no address that members can
+ * reach. A member has a link to it for as long as its stream is open.
  */
 public final class PeerNetwork {
 
@@ -78,6 +85,7 @@ public final class PeerNetwork {
   private final PeerWarnings warnings;
   private final PeerEndpoint endpoint;
   private final PeerSessions sessions;
+  private final ConnectedReplicas replicas;
 
   /** One entry for each event loop that has made a gRPC call to another member. */
   private final Map<Loop, PeerCalls> calls = new ConcurrentHashMap<>();
@@ -141,6 +149,8 @@ public final class PeerNetwork {
     this.outgoing = new Mailbox<>(raftLoop, MAX_MAILBOX_BATCHES, this::deliver);
     this.warnings = new PeerWarnings(raftLoop);
     this.sessions = new PeerSessions(this);
+    this.replicas =
+        new ConnectedReplicas(raftLoop, config.pingIntervalNs(), sessions::isReceivingFrom);
     this.snapshots = new SnapshotSender(this);
     this.endpoint = new PeerEndpoint(this, methods);
   }
@@ -258,6 +268,15 @@ public final class PeerNetwork {
 
   private <Q extends MessageLite, A extends MessageLite> Future<A> callOnCallerLoop(
       Loop caller, long memberId, PeerMethod<Q, A> method, Q request, long timeoutNs) {
+    if (ReadReplicas.isReplica(memberId)) {
+      RenewalRequest.Builder call =
+          RenewalRequest.newBuilder()
+              .setMethod(method.name())
+              .setPayload(request.toByteString())
+              .setTimeoutNs(timeoutNs);
+      return callOnStream(caller, memberId, call, method.access() == Access.MUTUAL_TLS, timeoutNs)
+          .compose(response -> PeerGrpc.parse(method.response(), response));
+    }
     List<URI> urls = callUrls(memberId);
     if (urls == null || closed) {
       return Future.failedFuture(
@@ -289,15 +308,48 @@ public final class PeerNetwork {
    */
   public Future<ByteString> callOnStream(
       Loop caller, long memberId, ByteString request, long timeoutNs) {
+    return callOnStream(
+        caller, memberId, RenewalRequest.newBuilder().setPayload(request), false, timeoutNs);
+  }
+
+  private Future<ByteString> callOnStream(
+      Loop caller,
+      long memberId,
+      RenewalRequest.Builder request,
+      boolean needsMutualTls,
+      long timeoutNs) {
     Promise<ByteString> response = caller.promise();
     raftLoop.execute(
         () -> {
           PeerLink link = links.get(memberId);
-          if (link == null || !link.tryRequest(request, timeoutNs, response)) {
+          if (link != null && needsMutualTls && !(link.isSecure() && self.tls().isMutual())) {
+            response.fail(new PeerUnavailableException("no mutual TLS"));
+          } else if (link == null || !link.tryRequest(request, timeoutNs, response)) {
             response.fail(new PeerUnavailableException("the stream is down or overloaded"));
           }
         });
     return response.future();
+  }
+
+  /** Returns the read replicas that are connected to this member, or recently were. Thread-safe. */
+  public List<ReplicaStatus> replicas() {
+    return replicas.list();
+  }
+
+  /** Returns the read replicas with streams in both directions. Thread-safe. */
+  public Set<Long> connectedReplicas() {
+    List<ReplicaStatus> known = replicas.list();
+    return known.isEmpty()
+        ? Set.of()
+        : known.stream()
+            .map(ReplicaStatus::getId)
+            .filter(id -> connectedForNs(id) >= 0)
+            .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** Returns how many responsive read replicas this member has accepted. Thread-safe. */
+  public int acceptedReplicaCount() {
+    return (int) sessions.replicaIds().stream().filter(sessions::isReceivingFrom).count();
   }
 
   /** Returns a member's latest ping, or null if it has no stream to this member. Thread-safe. */
@@ -370,7 +422,8 @@ public final class PeerNetwork {
     linksToFlush.forEach(PeerLink::flush);
   }
 
-  private void updateLinks() {
+  /** Must be called on the Raft event loop. */
+  void updateLinks() {
     if (closed || repairing) {
       return;
     }
@@ -378,6 +431,7 @@ public final class PeerNetwork {
     guests.keySet().removeAll(current.removed());
     Map<Long, List<URI>> urlsByMember = new HashMap<>(guests);
     urlsByMember.putAll(current.urls());
+    sessions.replicaIds().forEach(replica -> urlsByMember.put(replica, List.of()));
     Set<Long> members = Set.copyOf(urlsByMember.keySet());
     peerLoop.execute(() -> snapshots.retainMembers(members));
     urlsByMember.keySet().removeIf(isPartitioned::test);
@@ -427,6 +481,10 @@ public final class PeerNetwork {
     }
     pingIfChanged();
     return null;
+  }
+
+  void onReplicaPing(ReplicaStatus status) {
+    replicas.onPing(events.onReplicaReported(status));
   }
 
   private void pingIfChanged() {
@@ -483,16 +541,40 @@ public final class PeerNetwork {
    * Creates a link to a member that sent a valid greeting, even if it is not in the member table.
    */
   void addGuest(PeerGreeting greeting) {
-    long memberId = greeting.getFrom();
-    List<URI> urls = PeerAddresses.parseReachable(greeting.getPeerUrlsList());
+    addGuest(greeting.getFrom(), PeerAddresses.parseReachable(greeting.getPeerUrlsList()));
+  }
+
+  /** Creates a link to a member, even if it is not in the member table. Thread-safe. */
+  public void addGuest(long memberId, List<URI> urls) {
     boolean hasRoom = guests.containsKey(memberId) || guests.size() < MAX_GUESTS;
     if (!urls.isEmpty() && hasRoom && !urls.equals(guests.put(memberId, urls))) {
       raftLoop.execute(this::updateLinks);
     }
   }
 
+  /** Returns whether a greeting comes from a read replica whose Raft stream has been accepted. */
+  boolean isAcceptedReplica(PeerGreeting greeting) {
+    return ReadReplicas.isReplica(greeting.getFrom())
+        && sessions.isCurrent(greeting.getFrom(), greeting.getProcess());
+  }
+
+  SnapshotSender snapshotSender() {
+    return snapshots;
+  }
+
+  /** See {@link PeerLink#announceSnapshot}. */
+  void announceSnapshot(long replicaId) {
+    raftLoop.execute(
+        () -> {
+          PeerLink link = links.get(replicaId);
+          if (link != null) {
+            link.announceSnapshot();
+          }
+        });
+  }
+
   /** Returns the directory IDs that this member currently knows. */
-  DirectoryIds directoryIds() {
+  public DirectoryIds directoryIds() {
     return directoryGuard.ids();
   }
 
@@ -549,7 +631,9 @@ public final class PeerNetwork {
    * been {@linkplain #partitionFrom partitioned} from this member.
    */
   @Nullable List<URI> callUrls(long memberId) {
-    List<URI> registeredUrls = addresses.urls().get(memberId);
+    // A read replica may need a snapshot from a leader that its member table does not list yet.
+    List<URI> registeredUrls =
+        addresses.urls().getOrDefault(memberId, self.isReplica() ? guests.get(memberId) : null);
     PeerLink link = links.get(memberId);
     if (link == null && isPartitioned.test(memberId)) {
       return null;

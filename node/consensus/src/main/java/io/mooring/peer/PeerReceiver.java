@@ -1,5 +1,6 @@
 package io.mooring.peer;
 
+import com.google.protobuf.ByteString;
 import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerBatch;
@@ -8,7 +9,9 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.internalpb.RenewalResponse;
+import io.mooring.base.ReadReplicas;
 import io.mooring.raft.core.Message;
+import io.vertx.core.Future;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,6 +92,7 @@ final class PeerReceiver implements FrameChannel.Listener {
       case BATCH -> handleBatch(frame.getBatch());
       case PING -> handlePing(frame);
       case REQUEST -> handleRequest(frame.getRequest());
+      case SNAPSHOT_WAITING -> handleSnapshotWaiting();
       case GREETING_RESPONSE, PONG, RECEIVING, RESPONSE ->
           rejectAsMalformed("a response in place of a request");
       case BODY_NOT_SET -> rejectAsMalformed("an empty frame");
@@ -199,7 +203,11 @@ final class PeerReceiver implements FrameChannel.Listener {
   private void handlePing(PeerFrame frame) {
     pingReceived = true;
     lastPing = frame;
-    if (frame.hasDirectories() && greeted) {
+    if (ReadReplicas.isReplica(memberId)) {
+      if (frame.getReplicasCount() == 1 && greeted) {
+        network.onReplicaPing(frame.getReplicas(0).toBuilder().setId(memberId).build());
+      }
+    } else if (frame.hasDirectories() && greeted) {
       GreetingResponse rejection = network.mergeDirectoryIds(memberId, frame.getDirectories());
       if (rejection != null) {
         rejectMember(memberId, rejection);
@@ -233,18 +241,25 @@ final class PeerReceiver implements FrameChannel.Listener {
       return;
     }
     RenewalResponse.Builder response = RenewalResponse.newBuilder().setId(request.getId());
-    network
-        .streamHandler()
-        .handle(network.raftLoop(), memberId, request.getPayload())
-        .onComplete(
-            result -> {
-              if (result.succeeded()) {
-                response.setPayload(result.result());
-              }
-              if (!closed) {
-                respond(PeerFrame.newBuilder().setResponse(response));
-              }
-            });
+    Future<ByteString> handled =
+        request.getMethod().isEmpty()
+            ? network.streamHandler().handle(network.raftLoop(), memberId, request.getPayload())
+            : network.endpoint().handleFromStream(request, channel.tlsSession());
+    handled.onComplete(
+        result -> {
+          if (result.succeeded()) {
+            response.setPayload(result.result());
+          }
+          if (!closed) {
+            respond(PeerFrame.newBuilder().setResponse(response));
+          }
+        });
+  }
+
+  private void handleSnapshotWaiting() {
+    if (admitSender() && network.self().isReplica()) {
+      network.endpoint().fetchSnapshot(memberId);
+    }
   }
 
   private void handleBatch(PeerBatch batch) {

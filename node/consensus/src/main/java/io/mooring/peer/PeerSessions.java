@@ -5,11 +5,14 @@ import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.base.MemberUrl;
+import io.mooring.base.ReadReplicas;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,6 +77,11 @@ final class PeerSessions {
    */
   GreetingResponse accept(PeerGreeting greeting, PeerReceiver stream) {
     GreetingResponse welcome = network.checkGreeting(greeting);
+    if (ReadReplicas.isReplica(greeting.getFrom())) {
+      return welcome.getRejection() == Rejection.NONE
+          ? acceptReplica(greeting, stream, welcome)
+          : welcome;
+    }
     if (welcome.getRejection() == Rejection.NONE
         || welcome.getRejection() == Rejection.OTHER_DIRECTORY) {
       network.mergeDirectoryIds(greeting.getFrom(), greeting.getDirectories());
@@ -86,6 +94,32 @@ final class PeerSessions {
       network.addGuest(greeting);
     }
     return welcome;
+  }
+
+  /** Unlike a member's, a read replica's directory IDs are only compared, never merged (R35). */
+  private GreetingResponse acceptReplica(
+      PeerGreeting greeting, PeerReceiver stream, GreetingResponse welcome) {
+    String reason =
+        isCurrent(greeting.getFrom(), greeting.getProcess())
+            ? null // it is only switching connections
+            : network.events().checkReplica(greeting.getReplica(), stream.tlsSession());
+    if (reason == null
+        && !DirectoryGuard.isSameHistory(greeting.getDirectories(), network.directoryIds())) {
+      reason = "the read replica's data is from before a recovery, or from another cluster";
+    }
+    if (reason == null) {
+      reason = registerSender(greeting, stream);
+    }
+    if (reason != null) {
+      return PeerIdentity.rejection(Rejection.REPLICA_REJECTED, reason);
+    }
+    network.updateLinks();
+    return welcome;
+  }
+
+  /** Returns the read replicas that have a stream to this member. Thread-safe. */
+  Set<Long> replicaIds() {
+    return sessions.keySet().stream().filter(ReadReplicas::isReplica).collect(Collectors.toSet());
   }
 
   /**
@@ -134,6 +168,9 @@ final class PeerSessions {
     List<PeerReceiver> rest = old.streams.stream().filter(each -> each != stream).toList();
     if (rest.isEmpty()) {
       sessions.remove(memberId);
+      if (ReadReplicas.isReplica(memberId)) {
+        network.raftLoop().execute(network::updateLinks);
+      }
     } else {
       sessions.put(
           memberId, new Session(old.processNonce, old.hasRegisteredUrls, old.sinceNs, rest));
@@ -160,7 +197,7 @@ final class PeerSessions {
     return session == null ? null : session.newest().lastPing();
   }
 
-  /** Returns whether a process is the member's current sender. */
+  /** Returns whether a process is the member's current sender. Thread-safe. */
   boolean isCurrent(long memberId, long processNonce) {
     Session session = sessions.get(memberId);
     return session != null && session.processNonce == processNonce;

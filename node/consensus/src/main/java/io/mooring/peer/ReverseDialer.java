@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Opens a second connection to a peer that this member can reach but that doesn't connect back,
- * because this member has moved or a firewall allows only one direction. After one greeting the two
- * swap roles, and the connection carries an ordinary stream:
+ * because this member has moved or is a read replica, or a firewall allows only one direction.
+ * After one greeting the two swap roles, and the connection carries an ordinary stream:
  *
  * <pre>
  *   this member                        the peer
@@ -55,7 +55,8 @@ final class ReverseDialer {
       return;
     }
     List<URI> ownUrls = network.ownUrls();
-    if (!MemberUrl.isSecure(target.url()) && ownUrls.stream().allMatch(MemberUrl::isSecure)) {
+    boolean requiresTls = !ownUrls.isEmpty() && ownUrls.stream().allMatch(MemberUrl::isSecure);
+    if (requiresTls && !MemberUrl.isSecure(target.url())) {
       failureReason = "this member requires TLS, but " + target.url() + " does not use it";
     } else if (!connecting && (receiver == null || receiver.seemsDead())) {
       connect();

@@ -9,7 +9,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.net.vertx.NettyChannel;
 import io.mooring.raft.core.Message;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.grpc.server.GrpcServerRequest;
+import io.vertx.grpc.common.GrpcReadStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +26,8 @@ final class SnapshotReceiver {
 
   private final PeerNetwork network;
   private final Loop loop;
-  private final GrpcServerRequest<TransferFrame, TransferResponse> request;
+  private final TransferCall<TransferFrame, TransferResponse> call;
+  private final GrpcReadStream<TransferFrame> request;
   private final SnapshotSink sink;
 
   /** Expires if the sender disappears. A live sender keeps sending chunks or pings. */
@@ -47,10 +48,12 @@ final class SnapshotReceiver {
 
   SnapshotReceiver(
       PeerNetwork network,
-      GrpcServerRequest<TransferFrame, TransferResponse> request,
+      TransferCall<TransferFrame, TransferResponse> call,
+      GrpcReadStream<TransferFrame> request,
       SnapshotSink sink) {
     this.network = network;
     this.loop = network.peerLoop();
+    this.call = call;
     this.request = request;
     this.sink = sink;
     this.liveness =
@@ -64,7 +67,7 @@ final class SnapshotReceiver {
     request.errorHandler(error -> onInterrupted(error.toString()));
     request.invalidMessageHandler(invalid -> reject(Rejection.MALFORMED, "unreadable frame"));
     request.endHandler(end -> onSenderFinished());
-    NettyChannel.onBytesRead(request.connection(), liveness::reset);
+    NettyChannel.onBytesRead(call.connection(), liveness::reset);
     loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
     request.fetch(1);
   }
@@ -75,10 +78,10 @@ final class SnapshotReceiver {
     }
     if (liveness.tick()) {
       onInterrupted("the sender is unresponsive");
-      request.connection().close();
+      call.connection().close();
     } else {
       // On a slow link, the sender's own pings are queued behind its chunks, so it gets no pongs.
-      request.connection().ping(Buffer.buffer(new byte[SnapshotSender.PING_BYTES]));
+      call.connection().ping(Buffer.buffer(new byte[SnapshotSender.PING_BYTES]));
       loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
     }
   }
@@ -171,7 +174,7 @@ final class SnapshotReceiver {
     if (!last) {
       TransferResponse acknowledgement =
           TransferResponse.newBuilder().setLoadedChunks(loadedChunks).build();
-      PeerGrpc.respond(() -> request.response().write(acknowledgement));
+      PeerGrpc.respond(() -> call.out().write(acknowledgement));
     }
     request.fetch(1);
     if (last) {
@@ -233,6 +236,6 @@ final class SnapshotReceiver {
   }
 
   private void respond(TransferResponse response) {
-    PeerGrpc.respond(() -> request.response().end(response));
+    PeerGrpc.respond(() -> call.out().end(response));
   }
 }

@@ -1,17 +1,19 @@
 package io.mooring.peer;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.TransferEnd;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
 import io.mooring.api.internalpb.TransferResponse;
+import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.dial.ConnectFailure;
 import io.mooring.net.vertx.NettyChannel;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.grpc.client.GrpcClientRequest;
+import io.vertx.grpc.server.GrpcServerRequest;
 import java.net.URI;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -28,6 +30,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends Raft snapshots to other members: at most one per member and {@link
  * #MAX_CONCURRENT_TRANSFERS} concurrently, with the rest queued. Confined to the peer event loop.
+ *
+ * <p>Members go first. Transfers to read replicas start over once no member needs a snapshot, so
+ * that they take none of its bandwidth (R39).
  *
  * <p>When a transfer ends, Raft requests a new snapshot on the next heartbeat. A failure is
  * therefore reported to Raft only after a delay, which doubles each time. Otherwise a member with a
@@ -63,7 +68,11 @@ final class SnapshotSender {
 
   /** A snapshot requested by Raft or for a repair. There is at most one per member. */
   private record Request(
-      long memberId, long term, List<URI> urls, SnapshotSource source, Runnable onFinished) {}
+      long memberId, long term, List<URI> urls, SnapshotSource source, Runnable onFinished) {
+    boolean isForReplica() {
+      return ReadReplicas.isReplica(memberId);
+    }
+  }
 
   SnapshotSender(PeerNetwork network) {
     this.network = network;
@@ -74,7 +83,7 @@ final class SnapshotSender {
 
   /** Starts or queues a transfer; see {@link PeerNetwork#sendSnapshot}. */
   void send(long memberId, long term, SnapshotSource source, Runnable onFinished) {
-    List<URI> urls = network.callUrls(memberId);
+    List<URI> urls = ReadReplicas.isReplica(memberId) ? List.of() : network.callUrls(memberId);
     if (closed || urls == null) {
       onFinished.run();
       return;
@@ -136,12 +145,43 @@ final class SnapshotSender {
   }
 
   private void startQueuedTransfers() {
-    while (!closed && running.size() < MAX_CONCURRENT_TRANSFERS && !waiting.isEmpty()) {
-      Request request = waiting.remove();
-      Transfer transfer = new Transfer(request);
-      running.put(request.memberId, transfer);
-      transfer.start();
+    boolean memberNeedsOne =
+        waiting.stream().anyMatch(request -> !request.isForReplica())
+            || running.values().stream().anyMatch(transfer -> !transfer.request.isForReplica());
+    for (Transfer transfer : List.copyOf(running.values())) {
+      if (memberNeedsOne && transfer.request.isForReplica()) {
+        cancel(transfer.request.memberId, "a member needs one first");
+        waiting.addFirst(transfer.request);
+      }
     }
+    for (Request request : List.copyOf(waiting)) {
+      if (!closed
+          && running.size() < MAX_CONCURRENT_TRANSFERS
+          && !(memberNeedsOne && request.isForReplica())
+          && waiting.remove(request)) {
+        Transfer transfer = new Transfer(request);
+        running.put(request.memberId, transfer);
+        transfer.start();
+      }
+    }
+  }
+
+  /** Passes a read replica's call to the transfer that is waiting for it, or closes it. */
+  void onFetch(GrpcServerRequest<TransferResponse, TransferFrame> call) {
+    call.exceptionHandler(cause -> call.connection().close());
+    call.handler(
+        first -> {
+          PeerGreeting greeting = first.getGreeting();
+          Transfer transfer = running.get(greeting.getFrom());
+          Transfer.Connection waitingForCall = transfer == null ? null : transfer.connection;
+          if (waitingForCall != null
+              && waitingForCall.stream == null
+              && network.isAcceptedReplica(greeting)) {
+            waitingForCall.onConnected(TransferCall.accepted(call));
+          } else {
+            call.connection().close();
+          }
+        });
   }
 
   private void onTransferEnded(Request request, boolean installed) {
@@ -318,47 +358,49 @@ final class SnapshotSender {
       private final LivenessTimer liveness =
           new LivenessTimer(config.streamTimeoutNs(), config.pingIntervalNs());
 
-      private @Nullable GrpcClientRequest<TransferFrame, TransferResponse> stream;
+      private @Nullable TransferCall<TransferResponse, TransferFrame> stream;
       private boolean headerSent;
       private boolean endSent;
       private boolean delivered;
 
       void open() {
+        if (request.isForReplica()) {
+          network.announceSnapshot(request.memberId);
+          loop.timer(config.streamTimeoutNs(), this::onFetchOverdue);
+          return;
+        }
         // The member may have moved since the last connection.
         List<URI> urls =
             Objects.requireNonNullElse(network.callUrls(request.memberId), request.urls);
-        connect(urls, 0)
+        client
+            .request(urls, PeerGrpc.clientMethod(PeerGrpc.TRANSFER))
             .onFailure(
                 cause ->
                     onConnectionFailed(
                         "it cannot be reached at " + urls + ": " + ConnectFailure.reason(cause)))
-            .onSuccess(this::onConnected);
+            .onSuccess(call -> onConnected(TransferCall.dialed(call)));
       }
 
-      /** Connects to the first URL that accepts the connection. */
-      private Future<GrpcClientRequest<TransferFrame, TransferResponse>> connect(
-          List<URI> urls, int urlIndex) {
-        Future<GrpcClientRequest<TransferFrame, TransferResponse>> connecting =
-            client.request(urls.get(urlIndex), PeerGrpc.clientMethod(PeerGrpc.TRANSFER));
-        return urlIndex + 1 < urls.size()
-            ? connecting.recover(cause -> connect(urls, urlIndex + 1))
-            : connecting;
+      private void onFetchOverdue() {
+        if (stream == null) {
+          onConnectionFailed("it did not connect to fetch the snapshot");
+        }
       }
 
-      private void onConnected(GrpcClientRequest<TransferFrame, TransferResponse> call) {
+      private void onConnected(TransferCall<TransferResponse, TransferFrame> call) {
         if (isClosed()) {
-          call.cancel();
+          call.out().cancel();
           return;
         }
         stream = call;
         NettyChannel.onBytesRead(call.connection(), liveness::reset);
-        call.setWriteQueueMaxSize(STREAM_QUEUE_BYTES);
-        call.exceptionHandler(cause -> onConnectionFailed(cause.getMessage()));
+        call.out().setWriteQueueMaxSize(STREAM_QUEUE_BYTES);
+        call.out().exceptionHandler(cause -> onConnectionFailed(cause.getMessage()));
         openSnapshot().onSuccess(opened -> sendHeader(call, opened));
       }
 
       private void sendHeader(
-          GrpcClientRequest<TransferFrame, TransferResponse> call, SnapshotSource.Outgoing opened) {
+          TransferCall<TransferResponse, TransferFrame> call, SnapshotSource.Outgoing opened) {
         if (isClosed()) {
           return;
         }
@@ -368,7 +410,7 @@ final class SnapshotSender {
             opened.metadata().last(),
             memberName,
             firstChunk);
-        call.response()
+        call.in()
             .onFailure(cause -> onConnectionFailed(cause.getMessage()))
             .onSuccess(
                 response -> {
@@ -391,7 +433,7 @@ final class SnapshotSender {
         headerSent = true;
         // A write can invoke this handler before its own frame is sent. Use a separate task, or the
         // next chunk would overtake that frame.
-        call.drainHandler(ready -> loop.execute(this::sendChunks));
+        call.out().drainHandler(ready -> loop.execute(this::sendChunks));
         sendChunks();
       }
 
@@ -399,8 +441,12 @@ final class SnapshotSender {
        * Sends the window's chunks until the connection is full, or reads another if none is left.
        */
       void sendChunks() {
-        GrpcClientRequest<TransferFrame, TransferResponse> call = stream;
-        while (call != null && headerSent && !endSent && !isClosed() && !call.writeQueueFull()) {
+        TransferCall<TransferResponse, TransferFrame> call = stream;
+        while (call != null
+            && headerSent
+            && !endSent
+            && !isClosed()
+            && !call.out().writeQueueFull()) {
           byte[] chunk = window.poll();
           if (chunk != null) {
             sentBytes += chunk.length;
@@ -420,8 +466,10 @@ final class SnapshotSender {
       }
 
       private Future<Void> write(
-          GrpcClientRequest<TransferFrame, TransferResponse> call, TransferFrame.Builder frame) {
-        return call.write(frame.build()).onFailure(cause -> onConnectionFailed(cause.getMessage()));
+          TransferCall<TransferResponse, TransferFrame> call, TransferFrame.Builder frame) {
+        return call.out()
+            .write(frame.build())
+            .onFailure(cause -> onConnectionFailed(cause.getMessage()));
       }
 
       private void onResponse(TransferResponse answer) {
@@ -448,7 +496,7 @@ final class SnapshotSender {
         if (stream == null) {
           return window.isResumable(); // the connect timeout limits the first attempt
         }
-        return endSent ? !delivered : stream.writeQueueFull() || window.isFull();
+        return endSent ? !delivered : stream.out().writeQueueFull() || window.isFull();
       }
 
       /** Pings detect a receiver that has disappeared, as they do on a {@link PeerLink}. */

@@ -135,7 +135,8 @@ public final class PeerCluster implements AutoCloseable {
               "test",
               process,
               List.of(advertised == null ? url() : advertised),
-              tls);
+              tls,
+              null);
       DirectoryGuard directories =
           new DirectoryGuard(id, DirectoryIds.newBuilder().setOwn(process).build(), this);
       network = new PeerNetwork(loop, peerLoop, self, directories, config, this, METHODS, resolver);

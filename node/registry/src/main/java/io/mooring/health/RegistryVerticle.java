@@ -6,6 +6,7 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.base.HealthWarnings;
 import io.mooring.base.OpenFiles;
+import io.mooring.base.ReadReplicas;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.Probe;
@@ -108,6 +109,9 @@ public final class RegistryVerticle extends VerticleBase {
             prober,
             new MemberSurvey(
                 loop, components.cluster, components.settings, settingsMismatchWarning));
+    if (ReadReplicas.isReplica(components.cluster.memberId())) {
+      tasks.reconciler.leaveToMembers();
+    }
     tasks.reconciler.start();
     tasks.orphans.start();
     tasks.checker.open();

@@ -42,11 +42,28 @@ final class ClusterSettings {
     this.initialCluster = settings.get("initial-cluster");
   }
 
+  /** Returns the URLs with the effective peer URLs. A read replica has none. */
+  Urls withPeerUrls(Urls urls) {
+    return isReadReplica()
+        ? new Urls(
+            urls.listenClient(),
+            urls.listenHttp(),
+            urls.advertiseClient(),
+            List.of(),
+            List.of(),
+            urls.listenMetrics())
+        : withAdvertisedPeers(urls);
+  }
+
+  private boolean isReadReplica() {
+    return settings.get("read-replica").isTrue();
+  }
+
   /**
    * Replaces the default advertised peer URL (localhost) if the member listens on a wildcard
    * address and has peers. etcd advertises the {@link DefaultHost} in that case.
    */
-  Urls withAdvertisedPeers(Urls urls) {
+  private Urls withAdvertisedPeers(Urls urls) {
     URI listen = urls.listenPeer().get(0);
     String advertiseUrlsText = settings.get("initial-advertise-peer-urls").text();
     if (!DefaultHost.isWildcard(listen)
@@ -71,7 +88,24 @@ final class ClusterSettings {
         urls.listenMetrics());
   }
 
+  private Cluster readForReplica(Urls urls) {
+    Setting replica = settings.get("read-replica");
+    if (usesDiscovery() || !hasStaticMembers()) {
+      throw replica.invalid(
+          "requires the members' peer URLs in initial-cluster, and cannot be combined with"
+              + " discovery");
+    }
+    if (settings.get("force-new-cluster").isTrue()) {
+      throw replica.invalid("cannot be combined with force-new-cluster");
+    }
+    String token = settings.get("initial-cluster-token").value();
+    return new Cluster(readMembers(urls), token, State.READ_REPLICA, null, null);
+  }
+
   Cluster read(Urls urls) {
+    if (isReadReplica()) {
+      return readForReplica(urls);
+    }
     Setting state = settings.get("initial-cluster-state");
     // An empty value indicates a broken template, and defaulting to "new" would be unsafe.
     if (state.value().isBlank()) {

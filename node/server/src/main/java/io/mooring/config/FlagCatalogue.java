@@ -218,7 +218,14 @@ public final class FlagCatalogue {
         Kind.SECRET,
         "etcd-cluster",
         "Token from which the cluster and member IDs are derived. With initial-cluster-state join"
-            + " or auto it also admits new members, so keep it secret.");
+            + " or auto it also admits new members. It always admits read replicas, so keep it"
+            + " secret.");
+    addFlag(
+        "read-replica",
+        Kind.SWITCH,
+        "false",
+        "Serve clients from a copy of the data, without becoming a member. Requires the members'"
+            + " initial-cluster and initial-cluster-token, and uses no peer URLs of its own.");
     addFlag(
         "strict-reconfig-check",
         Kind.SWITCH,

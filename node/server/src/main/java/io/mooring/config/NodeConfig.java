@@ -74,7 +74,7 @@ public record NodeConfig(
     String name = readName(settings.get("name"));
     Path dataDir = readDataDir(settings.get("data-dir"), name);
     ClusterSettings cluster = new ClusterSettings(settings, name, dataDir);
-    Urls urls = cluster.withAdvertisedPeers(UrlSettings.read(settings));
+    Urls urls = cluster.withPeerUrls(UrlSettings.read(settings));
     checkFeatureGates(settings.get("feature-gates"));
     List<DialectSettings> dialects = DialectSettings.read(settings);
     return new NodeConfig(
@@ -153,8 +153,8 @@ public record NodeConfig(
    *     listenHttp} is empty
    * @param listenHttp URLs for HTTP clients; may be empty
    * @param advertiseClient one or more client URLs that the cluster publishes
-   * @param listenPeer one or more URLs for traffic from other members
-   * @param advertisePeer one or more URLs that other members connect to
+   * @param listenPeer URLs for traffic from other members; empty only for a read replica
+   * @param advertisePeer URLs that other members connect to; empty only for a read replica
    * @param listenMetrics URLs that serve only metrics and health endpoints; may be empty
    */
   public record Urls(
@@ -186,7 +186,15 @@ public record NodeConfig(
       NEW,
       EXISTING,
       AUTO,
-      JOIN
+      JOIN,
+
+      /** Set by {@code read-replica}, which overrides the value. */
+      READ_REPLICA
+    }
+
+    /** Returns whether this process is a read replica rather than a member. */
+    public boolean isReadReplica() {
+      return state == State.READ_REPLICA;
     }
 
     /** Returns whether this member joins after being added with {@code member add}. */

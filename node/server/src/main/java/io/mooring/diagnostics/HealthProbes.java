@@ -1,6 +1,7 @@
 package io.mooring.diagnostics;
 
 import com.google.protobuf.ByteString;
+import io.mooring.admission.Admission;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.RangeRequest;
@@ -40,6 +41,7 @@ public final class HealthProbes {
   private final ServiceStats stats;
   private final BooleanSupplier listening;
   private final BooleanSupplier diverged;
+  private final BooleanSupplier replicaFull;
 
   /**
    * Creates the probes for one event loop.
@@ -47,6 +49,7 @@ public final class HealthProbes {
    * @param listening whether the client URLs accept connections; must not block
    * @param diverged whether there is a state hash mismatch with another voting member that no
    *     majority has resolved
+   * @param replicaFull see {@link Admission.Shared#isReplicaFull}
    */
   public HealthProbes(
       Loop loop,
@@ -55,7 +58,8 @@ public final class HealthProbes {
       RangeReader reader,
       ServiceStats stats,
       BooleanSupplier listening,
-      BooleanSupplier diverged) {
+      BooleanSupplier diverged,
+      BooleanSupplier replicaFull) {
     this.loop = loop;
     this.memberId = memberId;
     this.consensus = consensus;
@@ -63,6 +67,7 @@ public final class HealthProbes {
     this.stats = stats;
     this.listening = listening;
     this.diverged = diverged;
+    this.replicaFull = replicaFull;
   }
 
   /** The individual checks of {@code /livez} and {@code /readyz}. */
@@ -114,6 +119,11 @@ public final class HealthProbes {
     return listening.getAsBoolean();
   }
 
+  /** Returns whether this is a read replica that is out of space, and therefore not ready. */
+  public boolean replicaFull() {
+    return replicaFull.getAsBoolean();
+  }
+
   /**
    * Counts a check's result, for {@code /readyz} if {@code readiness} is true and otherwise for
    * {@code /livez}.
@@ -147,6 +157,9 @@ public final class HealthProbes {
     }
     if (!serializable && consensus.status().leaderId() == 0) {
       return Future.succeededFuture("RAFT NO LEADER");
+    }
+    if (!serializable && replicaFull()) {
+      return Future.succeededFuture(Admission.REPLICA_FULL.text());
     }
     if (!serializable && diverged.getAsBoolean() && !excludedAlarms.contains("CORRUPT")) {
       return Future.succeededFuture("STATE DISPUTED");

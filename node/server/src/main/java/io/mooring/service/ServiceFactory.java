@@ -301,7 +301,14 @@ public final class ServiceFactory {
    */
   public HealthProbes createProbes(Loop loop, BooleanSupplier listening, BooleanSupplier diverged) {
     return new HealthProbes(
-        loop, member.memberId(), consensus, newRangeReader(loop), stats, listening, diverged);
+        loop,
+        member.memberId(),
+        consensus,
+        newRangeReader(loop),
+        stats,
+        listening,
+        diverged,
+        cluster.admission()::isReplicaFull);
   }
 
   private RangeReader newRangeReader(Loop loop) {

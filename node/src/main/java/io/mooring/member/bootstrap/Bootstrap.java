@@ -1,9 +1,11 @@
 package io.mooring.member.bootstrap;
 
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
 import io.mooring.base.MemberUrl;
+import io.mooring.base.ReadReplicas;
 import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.NodeConfig.Cluster;
@@ -15,6 +17,7 @@ import io.mooring.membership.JoiningMember;
 import io.mooring.raft.core.Configuration;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -112,6 +115,13 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         new Identity(membership.clusterId(), membership.memberId()),
         membership.members(),
         membership.bootstrapping() ? newBootstrapEntry(membership.members()) : null);
+  }
+
+  /** Returns the bootstrap for a read replica with an empty data directory. */
+  public static Bootstrap ofReplica(NodeConfig config, ClusterDescription leader) {
+    validateDescription(config, new RunningCluster(leader.getClusterId(), leader.getMembersList()));
+    Identity identity = new Identity(leader.getClusterId(), ReadReplicas.newId(new SecureRandom()));
+    return new Bootstrap(identity, leader.getMembersList(), null);
   }
 
   private static void checkNotForced(NodeConfig config) {

@@ -10,15 +10,18 @@ import io.mooring.log.SegmentLog;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DirectoryFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.KnownClusterFile;
 import io.mooring.membership.ForceDecision;
 import io.mooring.membership.ForceDecision.PreviousStart;
+import io.mooring.peer.DirectoryGuard;
 import io.mooring.raft.CommandEntry;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.LogPreview;
 import io.mooring.raft.core.Entry;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -90,6 +93,9 @@ public final class ForcedCluster {
   static void force(
       DataDirectory directory, SegmentLog log, List<Member> members, List<String> peerUrls)
       throws IOException {
+    directory.format().checkRole(false, directory.root());
+    DirectoryFile ids = directory.directoryFile();
+    directory.store(ids.withIds(DirectoryGuard.withRecovery(ids.ids(), new SecureRandom())));
     Identity identity = directory.format().identity();
     long memberId = identity.memberId();
     KnownClusterFile file = KnownClusterFile.FORMER_PEERS;

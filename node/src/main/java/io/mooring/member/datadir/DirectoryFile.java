@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * @param joining whether the member joined automatically and has never requested promotion. No
- *     quorum has depended on such a member, so it may start over if the leader removes it
+ *     quorum has depended on such a member, so it may start over if the leader removes it. For a
+ *     read replica, whether it has never caught up
  * @param location the name and peer URLs at the previous startup or restore; null if not recorded
  * @param rejectedAsCopy whether a peer rejected that startup in favor of the original
  */
@@ -89,7 +90,7 @@ public record DirectoryFile(
    *
    * @throws io.mooring.base.StartupException if it is corrupt
    */
-  static @Nullable DirectoryFile read(Path root) throws IOException {
+  public static @Nullable DirectoryFile read(Path root) throws IOException {
     if (!Files.exists(DataFile.DIRECTORIES.in(root))) {
       return null;
     }

@@ -1,5 +1,6 @@
 package io.mooring.member.datadir;
 
+import io.mooring.base.ReadReplicas;
 import io.mooring.base.StartupException;
 import io.mooring.base.Version;
 import java.io.IOException;
@@ -46,17 +47,46 @@ public record FormatFile(
    */
   private static final int MARKED_FORMAT = 2;
 
+  /** The same layout for a read replica. Releases that would run it as a member reject this. */
+  private static final int REPLICA_FORMAT = 3;
+
   private static final int MAX_BYTES = 4096;
 
   /** Returns the format for a new directory. */
   public static FormatFile of(String engine, int engineFormat, Identity identity) {
-    return new FormatFile(FORMAT, engine, engineFormat, identity, Version.MOORING, null);
+    return new FormatFile(
+        unmarked(identity), engine, engineFormat, identity, Version.MOORING, null);
+  }
+
+  private static int unmarked(Identity owner) {
+    return ReadReplicas.isReplica(owner.memberId()) ? REPLICA_FORMAT : FORMAT;
+  }
+
+  /**
+   * Rejects a member's directory for a read replica, which might discard it, and the reverse.
+   *
+   * @throws StartupException with the remedy
+   */
+  public void checkRole(boolean asReplica, Path root) {
+    boolean isReplica = ReadReplicas.isReplica(identity.memberId());
+    if (asReplica && !isReplica) {
+      throw DataDirectory.error(
+          root,
+          "belongs to member %x; remove read-replica, or give the replica its own data directory"
+              .formatted(identity.memberId()));
+    }
+    if (isReplica && !asReplica) {
+      throw DataDirectory.error(
+          root,
+          "belongs to a read replica, which cannot become a member; set read-replica, or use an"
+              + " empty data directory");
+    }
   }
 
   /** Returns a copy with a different corruption marker, or with none. */
   FormatFile withCorruptionMarker(@Nullable CorruptionMarker changed) {
     return new FormatFile(
-        changed == null ? FORMAT : MARKED_FORMAT,
+        changed == null ? unmarked(identity) : MARKED_FORMAT,
         engine,
         engineFormat,
         identity,
@@ -66,7 +96,7 @@ public record FormatFile(
 
   /** Whether the layout is newer than this release supports. */
   boolean isNewer() {
-    return format > FORMAT && corruptionMarker == null;
+    return format > unmarked(identity) && corruptionMarker == null;
   }
 
   /** Reads a file, or returns null if it is missing, corrupt or belongs to another program. */

@@ -10,9 +10,14 @@ import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.internalpb.PasswordsRequest;
 import io.mooring.api.internalpb.PasswordsResponse;
 import io.mooring.api.internalpb.PeerFrame;
+import io.mooring.api.internalpb.ReplicaCredentials;
+import io.mooring.api.internalpb.ReplicaStatus;
+import io.mooring.api.internalpb.ReplicaVerdict;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
+import io.mooring.base.MemoryUse;
+import io.mooring.base.ReadReplicas;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Loop;
@@ -21,9 +26,11 @@ import io.mooring.machine.View;
 import io.mooring.machine.cluster.MemberNames;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.member.listeners.InternalListeners;
+import io.mooring.membership.ReplicaAdmission;
 import io.mooring.net.http.VersionPage;
 import io.mooring.net.tls.TlsSupport;
 import io.mooring.peer.DirectoryGuard;
+import io.mooring.peer.JoiningMemberNetwork;
 import io.mooring.peer.PeerAddresses;
 import io.mooring.peer.PeerConfig;
 import io.mooring.peer.PeerEndpoint;
@@ -32,6 +39,7 @@ import io.mooring.peer.PeerIdentity;
 import io.mooring.peer.PeerNetwork;
 import io.mooring.peer.SnapshotSink;
 import io.mooring.peer.SnapshotSource;
+import io.mooring.raft.Availability;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
@@ -51,6 +59,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +92,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   public record MemberContext(
       NodeConfig config,
       MemberInfo info,
+      long heapBytes,
       TlsSupport tls,
       List<Member> bootstrapMembers,
       Supplier<View> appliedView,
@@ -113,6 +123,9 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
    */
   private boolean served;
 
+  /** Whether this is a read replica that has opened its client ports. */
+  private volatile boolean hasServed;
+
   private volatile @Nullable InternalListeners listeners;
   private volatile LongSupplier passwordsVersion = () -> 0;
 
@@ -122,18 +135,29 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     this.peerLoop = peerLoop;
     NodeConfig config = self.config();
     MemberInfo info = self.info();
-    this.leaderRequests = new LeaderRequestHandler(peerLoop, info, self.appliedView());
+    this.leaderRequests =
+        new LeaderRequestHandler(peerLoop, info, self.appliedView(), this::replicaVerdict);
     this.version = new VersionPage(info);
     this.network =
         new PeerNetwork(
             raftLoop,
             peerLoop,
-            identity(config, info.clusterId(), info.memberId(), self.tls()),
+            identity(config, info.clusterId(), info.memberId(), self.tls(), replicaCredentials()),
             self.directories(),
             peerConfig(config),
             this,
             PeerMethods.ALL);
     leaderRequests.register(network);
+  }
+
+  private boolean isReplica() {
+    return self.config().cluster().isReadReplica();
+  }
+
+  private @Nullable ReplicaCredentials replicaCredentials() {
+    return isReplica()
+        ? ReplicaAdmission.credentials(self.config().cluster().token(), self.heapBytes())
+        : null;
   }
 
   @Override
@@ -182,6 +206,11 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     }
   }
 
+  /** Connects to members that the member table may not list yet. Thread-safe. */
+  public void connectTo(List<Member> members) {
+    urls(members).forEach(network::addGuest);
+  }
+
   @Override
   public Future<Void> close() {
     InternalListeners bound = listeners;
@@ -228,13 +257,86 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   public void addToPing(PeerFrame.Builder ping) {
     ping.setCapacity(self.capacity().ownCapacity())
         .setPasswordsVersion(passwordsVersion.getAsLong());
+    if (isReplica()) {
+      hasServed |= !ping.getClientPortsClosed();
+      ping.addReplicas(ownStatus(!ping.getClientPortsClosed()));
+    }
+    self.capacity().recordReplicaCount(otherServingReplicas());
+  }
+
+  private ReplicaStatus ownStatus(boolean serving) {
+    ReplicaStatus.State idle =
+        hasServed ? ReplicaStatus.State.STOPPED : ReplicaStatus.State.STARTING;
+    return ReplicaStatus.newBuilder()
+        .setId(self.info().memberId())
+        .setName(self.config().name())
+        .addAllClientUrls(
+            self.config().urls().advertiseClient().stream().map(URI::toString).toList())
+        .setVersion(Version.MOORING)
+        .setState(serving ? ReplicaStatus.State.SERVING : idle)
+        .setAppliedIndex(self.appliedView().get().appliedIndex())
+        .setStaleNs(Availability.leaderlessForReadsNs(raft()))
+        .build();
+  }
+
+  private int otherServingReplicas() {
+    return (int)
+        replicas().stream()
+            .filter(it -> it.getState() == ReplicaStatus.State.SERVING)
+            .filter(it -> it.getId() != self.info().memberId())
+            .count();
+  }
+
+  @Override
+  public Set<Long> connectedReplicas() {
+    return network.connectedReplicas();
+  }
+
+  @Override
+  public List<ReplicaStatus> replicas() {
+    if (!isReplica()) {
+      return network.replicas();
+    }
+    PeerFrame ping = network.lastPing(raft().status().leaderId());
+    return ping == null || ping.getReplicasCount() == 0
+        ? List.of(ownStatus(hasServed))
+        : ping.getReplicasList();
   }
 
   // From other members to Raft.
 
   @Override
   public void onCapacityReported(long memberId, MemberCapacity capacity) {
-    self.capacity().recordReport(memberId, capacity);
+    if (!ReadReplicas.isReplica(memberId)) {
+      self.capacity().recordReport(memberId, capacity);
+    }
+  }
+
+  /** Thread-safe. */
+  @Override
+  public @Nullable String checkReplica(ReplicaCredentials replica, @Nullable SSLSession tls) {
+    return new ReplicaAdmission(
+            self.config().cluster().token(),
+            self.appliedView().get().auth().enabled(),
+            MemoryUse.REVISION.heapBytesFor(self.capacity().maxRevisionHeapBytes()),
+            network.acceptedReplicaCount())
+        .check(replica, JoiningMemberNetwork.hasCertificate(tls));
+  }
+
+  /** Runs on the peer event loop. */
+  private ReplicaVerdict replicaVerdict(ReplicaCredentials replica, @Nullable SSLSession tls) {
+    String rejection = checkReplica(replica, tls);
+    ReplicaVerdict.Builder verdict = ReplicaVerdict.newBuilder();
+    return (rejection == null
+            ? verdict.setDirectories(network.directoryIds())
+            : verdict.setRejection(rejection))
+        .build();
+  }
+
+  @Override
+  public ReplicaStatus onReplicaReported(ReplicaStatus status) {
+    long lagEntries = self.appliedView().get().appliedIndex() - status.getAppliedIndex();
+    return status.toBuilder().setLagEntries(Math.max(0, lagEntries)).build();
   }
 
   @Override
@@ -275,7 +377,11 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
 
   @Override
   public String name(long memberId) {
-    return self.names().of(memberId);
+    return network.replicas().stream()
+        .filter(replica -> replica.getId() == memberId)
+        .map(replica -> "%s (read replica %x)".formatted(replica.getName(), memberId))
+        .findAny()
+        .orElseGet(() -> self.names().of(memberId));
   }
 
   /** Returns the handler for peers' requests, some of which only the leader serves. */
@@ -305,8 +411,10 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
 
   /** Sends a peer query for {@code PeerQueries}. Thread-safe. */
   public Future<String> query(Loop caller, long memberId, String query, long timeoutNs) {
+    long via =
+        isReplica() && ReadReplicas.isReplica(memberId) ? raft().status().leaderId() : memberId;
     return network
-        .call(caller, memberId, PeerMethods.INQUIRE, StringValue.of(query), timeoutNs)
+        .call(caller, via, PeerMethods.INQUIRE, StringValue.of(query), timeoutNs)
         .map(StringValue::getValue);
   }
 
@@ -344,10 +452,15 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return Check.present(raft, "the network is not connected to the Raft driver");
   }
 
-  static PeerIdentity identity(NodeConfig config, long clusterId, long memberId, TlsSupport tls) {
+  static PeerIdentity identity(
+      NodeConfig config,
+      long clusterId,
+      long memberId,
+      TlsSupport tls,
+      @Nullable ReplicaCredentials replica) {
     long process = new SecureRandom().nextLong() | 1;
     return new PeerIdentity(
-        clusterId, memberId, Version.MOORING, process, config.urls().advertisePeer(), tls);
+        clusterId, memberId, Version.MOORING, process, config.urls().advertisePeer(), tls, replica);
   }
 
   static PeerConfig peerConfig(NodeConfig config) {

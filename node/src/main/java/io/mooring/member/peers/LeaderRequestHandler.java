@@ -7,10 +7,13 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.ForwardedRequest;
 import io.mooring.api.internalpb.ForwardedResponse;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.JoinResponse;
+import io.mooring.api.internalpb.ReplicaCredentials;
+import io.mooring.api.internalpb.ReplicaVerdict;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemberUrl;
 import io.mooring.eventloop.Loop;
@@ -31,6 +34,7 @@ import io.vertx.core.Future;
 import java.net.URI;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +50,7 @@ public final class LeaderRequestHandler {
   private final Loop loop;
   private final MemberInfo member;
   private final Supplier<View> view;
+  private final BiFunction<ReplicaCredentials, @Nullable SSLSession, ReplicaVerdict> replicaCheck;
 
   /** Null until this member is serving. */
   private volatile @Nullable Services services;
@@ -53,7 +58,12 @@ public final class LeaderRequestHandler {
   private record Services(
       Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService joinService) {}
 
-  LeaderRequestHandler(Loop loop, MemberInfo member, Supplier<View> view) {
+  LeaderRequestHandler(
+      Loop loop,
+      MemberInfo member,
+      Supplier<View> view,
+      BiFunction<ReplicaCredentials, @Nullable SSLSession, ReplicaVerdict> replicaCheck) {
+    this.replicaCheck = replicaCheck;
     this.loop = loop;
     this.member = member;
     this.view = view;
@@ -66,15 +76,20 @@ public final class LeaderRequestHandler {
   }
 
   void register(PeerNetwork peers) {
-    peers.serve(PeerMethod.DESCRIBE, (request, call) -> Future.succeededFuture(describe()));
+    peers.serve(
+        PeerMethod.DESCRIBE, (request, call) -> Future.succeededFuture(describe(request, call)));
     peers.serve(PeerMethod.JOIN, this::join);
     peers.serve(PeerMethods.ASK, this::respond);
     peers.serveOnStream(this::renewOnStream);
   }
 
-  private ClusterDescription describe() {
+  private ClusterDescription describe(DescribeCluster request, PeerMethod.Call call) {
     View current = view.get();
-    return ClusterDescription.newBuilder()
+    ClusterDescription.Builder description = ClusterDescription.newBuilder();
+    if (request.hasReplica()) {
+      description.setReplicaVerdict(replicaCheck.apply(request.getReplica(), call.tls()));
+    }
+    return description
         .setClusterId(member.clusterId())
         .setAppliedIndex(current.appliedIndex())
         .addAllMembers(current.members().list())

@@ -56,7 +56,8 @@ public final class RepairNetwork implements RepairSearch.RepairRpcs {
       List<String> peerUrls) {
     this.loop = loop;
     this.peerUrls = new TreeSet<>(peerUrls);
-    this.self = ClusterNetwork.identity(config, identity.clusterId(), identity.memberId(), tls);
+    this.self =
+        ClusterNetwork.identity(config, identity.clusterId(), identity.memberId(), tls, null);
     this.descriptions = new JoiningMemberNetwork(loop, tls, config.timing().electionTimeoutNs());
     NoOpListener noOpListener = new NoOpListener();
     this.network =

@@ -4,8 +4,10 @@ import static io.mooring.admission.ClusterCapacity.UNLIMITED;
 
 import io.mooring.admission.ClusterCapacity.ClusterLimits;
 import io.mooring.admission.ClusterCapacity.Reservation;
+import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.mooring.api.internalpb.Command;
@@ -14,6 +16,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
+import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.CommandFootprint;
@@ -116,6 +119,10 @@ public final class Admission implements Proposals {
    */
   private static final int LARGE_WRITE_PERCENT = 40;
 
+  /** Clients retry this on another endpoint, unlike the error for a full cluster. */
+  public static final WireError REPLICA_FULL =
+      new TransportError(Code.UNAVAILABLE, "mooring: this read replica is out of space");
+
   private final Shared shared;
   private final Consensus consensus;
   private final ClusterCapacity capacity;
@@ -162,6 +169,15 @@ public final class Admission implements Proposals {
       this.noSpaceBypass = new NoSpaceBypass(consensus, capacity, quota);
       this.tables = new TableLimits(memberId);
     }
+
+    /** Whether this is a read replica that is out of space while the members are not. */
+    public boolean isReplicaFull() {
+      View view = consensus.view();
+      return ReadReplicas.isReplica(memberId)
+          && !view.alarms().noSpace()
+          && (diskFull.getAsBoolean()
+              || (quota.bytes() != 0 && quota.usedBytes(view) >= quota.bytes()));
+    }
   }
 
   /**
@@ -194,7 +210,11 @@ public final class Admission implements Proposals {
       shared.noSpaceBypass.refillUnlessFull();
       return null;
     }
-    if (!raisingAlarm
+    if (ReadReplicas.isReplica(shared.memberId)) { // it raises no alarm (R39)
+      if (shared.isReplicaFull()) {
+        return REPLICA_FULL;
+      }
+    } else if (!raisingAlarm
         && !consensus.view().alarms().contains(SpaceAlarms.alarmOf(shared.memberId))) {
       raisingAlarm = true; // if the proposal is lost, a later write retries it
       consensus

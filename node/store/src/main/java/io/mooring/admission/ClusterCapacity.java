@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The reports also state the largest store that each member can hold, which limits the history.
  *
+ * <p>Read replicas set no limit for others, so their reports are ignored (R39).
+ *
  * <p>One instance per member. Any thread; never blocks.
  */
 public final class ClusterCapacity {
@@ -73,6 +75,7 @@ public final class ClusterCapacity {
   private final AtomicReference<ClusterLimits> limits;
 
   private volatile long diskLimitBytes = UNLIMITED;
+  private volatile int replicaCount;
 
   private record Report(MemberCapacity capacity, long atMeasurement) {}
 
@@ -410,9 +413,19 @@ public final class ClusterCapacity {
     return new StoreLimit(capacity.getQuotaLimitBytes(), id, kind);
   }
 
-  /** Returns the number of members that admit writes, counting only those that have reported. */
+  /** Records how many read replicas admit writes, not counting this process. */
+  public void recordReplicaCount(int count) {
+    replicaCount = count;
+  }
+
+  /** Returns the number of members and read replicas that admit writes, as far as is known. */
   int memberCount() {
-    return reports.size();
+    return reports.size() + replicaCount;
+  }
+
+  /** Returns the heap that one revision may use on the smallest member. */
+  public long maxRevisionHeapBytes() {
+    return limits().maxRevisionHeapBytes();
   }
 
   ClusterLimits limits() {

@@ -156,6 +156,16 @@ public final class ComparisonDecision {
     return disagree && largest + undecided < quorum ? Verdict.NO_MAJORITY : Verdict.DISPUTED;
   }
 
+  /** Returns whether a quorum of voters has a different hash from a read replica's. */
+  static boolean outvotesReplica(Cluster cluster, long hash, Map<Long, CompareResponse> hashes) {
+    long dissenting =
+        cluster.voters.stream()
+            .map(hashes::get)
+            .filter(vote -> vote != null && vote.getHash() != hash)
+            .count();
+    return dissenting >= quorum(cluster);
+  }
+
   private static int quorum(Cluster cluster) {
     return cluster.voters.size() / 2 + 1;
   }

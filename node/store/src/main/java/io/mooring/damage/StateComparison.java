@@ -6,6 +6,7 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.CompareResponse;
+import io.mooring.base.ReadReplicas;
 import io.mooring.damage.ComparisonDecision.Cluster;
 import io.mooring.damage.ComparisonDecision.Conclusion;
 import io.mooring.damage.ComparisonDecision.Verdict;
@@ -183,6 +184,9 @@ public final class StateComparison extends Periodic {
       return CompareResponse.getDefaultInstance();
     }
     long requesterId = request.getGreeting().getFrom();
+    if (ReadReplicas.isReplica(requesterId)) {
+      return vote(localCheckpoint);
+    }
     boolean dissents = request.getHash() != localCheckpoint.hash();
     if (dissents) {
       boolean isNewDissent =
@@ -250,7 +254,27 @@ public final class StateComparison extends Periodic {
             });
   }
 
+  /** A read replica is never evidence against the voters, so it neither dissents nor alarms. */
+  private void concludeAsReplica(Checkpoint localCheckpoint, Map<Long, CompareResponse> hashes) {
+    if (ComparisonDecision.outvotesReplica(cluster(), localCheckpoint.hash(), hashes)) {
+      stopAsOutvoted(localCheckpoint, hashes);
+    } else if (hashes.values().stream().anyMatch(it -> it.getHash() == localCheckpoint.hash())) {
+      confirmedIndex = localCheckpoint.index();
+    }
+  }
+
+  private void stopAsOutvoted(Checkpoint localCheckpoint, Map<Long, CompareResponse> hashes) {
+    String finding =
+        "state diverged: a quorum of members has a different state hash "
+            + describe(localCheckpoint, hashes);
+    fatal.fatal("comparison", new Corruption(Corruption.Kind.OUTVOTED, finding).exception());
+  }
+
   private void conclude(Checkpoint localCheckpoint, Map<Long, CompareResponse> hashes) {
+    if (ReadReplicas.isReplica(memberId)) {
+      concludeAsReplica(localCheckpoint, hashes);
+      return;
+    }
     hashes.forEach(
         (id, response) -> {
           if (response.getHash() == localCheckpoint.hash()) {
@@ -279,12 +303,7 @@ public final class StateComparison extends Periodic {
         confirmedIndex = localCheckpoint.index();
         store.confirm(localCheckpoint.index());
       }
-      case OUTVOTED -> {
-        String finding =
-            "state diverged: a quorum of members has a different state hash "
-                + describe(localCheckpoint, hashes);
-        fatal.fatal("comparison", new Corruption(Corruption.Kind.OUTVOTED, finding).exception());
-      }
+      case OUTVOTED -> stopAsOutvoted(localCheckpoint, hashes);
       case NO_MAJORITY -> raiseAlarm(describe(localCheckpoint, hashes));
       case UNOPPOSED, DISPUTED -> {}
     }

@@ -1,6 +1,7 @@
 package io.mooring.outage;
 
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.eventloop.Clock;
 import io.mooring.outage.DeferralPolicy.Outage;
 import io.mooring.raft.Consensus;
@@ -18,7 +19,8 @@ import java.util.function.Supplier;
  * member keeps its own record, so a new leader knows what happened before its election.
  *
  * <p>An outage is a period in which there is no leader, this process is paused, or another member
- * is disconnected or has its client ports closed. {@link DeferralPolicy} determines when the
+ * is disconnected or has its client ports closed. A read replica counts while {@link
+ * MemberLinks#replicas} lists it as stopped or lost. {@link DeferralPolicy} determines when the
  * affected clients are expected back.
  *
  * <p>Updated by one loop, and readable from any thread.
@@ -122,6 +124,12 @@ public final class OutageHistory {
 
     Set<Long> failing = unavailableMembers();
     disconnectedMembers = (int) failing.stream().filter(id -> links.connectedNs(id) < 0).count();
+    for (ReplicaStatus replica : links.replicas()) {
+      if (replica.getState() == ReplicaStatus.State.STOPPED
+          || replica.getState() == ReplicaStatus.State.LOST) {
+        failing.add(replica.getId());
+      }
+    }
     if (leaderId == 0) {
       failing.add(CLUSTER);
     }

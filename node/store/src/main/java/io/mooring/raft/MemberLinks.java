@@ -1,5 +1,6 @@
 package io.mooring.raft;
 
+import io.mooring.api.internalpb.ReplicaStatus;
 import java.util.List;
 
 /**
@@ -23,6 +24,14 @@ public interface MemberLinks {
   /** Whether another member is connected and has its client ports open. */
   default boolean servesClients(long memberId) {
     return connectedNs(memberId) >= 0;
+  }
+
+  /**
+   * The read replicas that are connected, or that served clients until recently. A replica reports
+   * the leader's list, which includes itself.
+   */
+  default List<ReplicaStatus> replicas() {
+    return List.of();
   }
 
   /** The highest index that a member, which may be this one, is known to have on disk. */

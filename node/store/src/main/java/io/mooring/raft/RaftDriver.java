@@ -70,7 +70,10 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    */
   private static final long NO_DEADLINE_NS = TimeUnit.DAYS.toNanos(365);
 
-  /** More than all other members together keep in flight to this one. */
+  /**
+   * Peers may keep more than this in flight, but the event loop that reads their messages also
+   * drains the inbox, so it holds only what was read in one iteration.
+   */
   private static final long MAX_MESSAGE_INBOX_BYTES = 128L << 20;
 
   private static final int MAX_MESSAGE_INBOX_BATCHES = 16_384;
@@ -720,6 +723,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private void tick() {
     Raft core = core();
+    core.reportReplicas(transport.connectedReplicas());
     core.tick();
     proposals.retry();
     diskWatchdog.tick(core);

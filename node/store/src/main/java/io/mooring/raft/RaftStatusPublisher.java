@@ -1,5 +1,6 @@
 package io.mooring.raft;
 
+import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.log.SegmentLog;
 import io.mooring.raft.core.HardState;
 import io.mooring.raft.core.Raft;
@@ -76,6 +77,11 @@ final class RaftStatusPublisher implements MemberLinks {
   @Override
   public boolean servesClients(long other) {
     return transport.servesClients(other);
+  }
+
+  @Override
+  public List<ReplicaStatus> replicas() {
+    return transport.replicas();
   }
 
   @Override

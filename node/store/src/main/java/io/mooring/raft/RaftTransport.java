@@ -1,7 +1,9 @@
 package io.mooring.raft;
 
+import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.raft.core.Message;
 import java.util.List;
+import java.util.Set;
 
 /** Sends Raft messages to other members. */
 public interface RaftTransport {
@@ -19,6 +21,16 @@ public interface RaftTransport {
    */
   default long connectedNs(long memberId) {
     return Long.MAX_VALUE;
+  }
+
+  /** The read replicas that this member can exchange messages with. Any thread. */
+  default Set<Long> connectedReplicas() {
+    return Set.of();
+  }
+
+  /** See {@link MemberLinks#replicas}. */
+  default List<ReplicaStatus> replicas() {
+    return List.of();
   }
 
   /** See {@link MemberLinks#servesClients}. */

@@ -14,6 +14,7 @@ import io.mooring.background.HistoryBudget;
 import io.mooring.background.HistoryStats;
 import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalDetector;
+import io.mooring.base.ReadReplicas;
 import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
@@ -126,7 +127,9 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
             replica.snapshots()::isReplacingState);
     RemovalDetector removal =
         new RemovalDetector(loop, raft, memberId, config.electionTimeoutNs(), onRemoved);
-    whileServing.add(new Task(alarms::start, alarms::stop));
+    if (!ReadReplicas.isReplica(memberId)) { // its lack of space must not block the cluster (R39)
+      whileServing.add(new Task(alarms::start, alarms::stop));
+    }
     whileServing.add(new Task(removal::start, removal::stop));
     whileServing.add(new Task(replica.comparison()::start, replica.comparison()::stop));
   }

@@ -41,6 +41,7 @@ public final class Reconciler {
   private final ReconcileQueue queue;
   private final List<Promise<Void>> awaitingIdle = new ArrayList<>();
   private int active;
+  private boolean discards;
 
   /** Whether a warning has been logged since the last success. */
   private boolean warned;
@@ -49,6 +50,14 @@ public final class Reconciler {
     this.loop = loop;
     this.registrar = registrar;
     this.queue = queue;
+  }
+
+  /**
+   * Makes a read replica discard its queue, because each replica would only add a redundant write
+   * to the leader's load. Call it before {@link #start}.
+   */
+  public void leaveToMembers() {
+    discards = true;
   }
 
   /** Starts processing the queue. */
@@ -70,6 +79,9 @@ public final class Reconciler {
       InstanceName instance = queue.poll();
       if (instance == null) {
         break;
+      }
+      if (discards) {
+        continue;
       }
       active++;
       registrar

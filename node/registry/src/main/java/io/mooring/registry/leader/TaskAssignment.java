@@ -1,5 +1,6 @@
 package io.mooring.registry.leader;
 
+import io.mooring.base.ReadReplicas;
 import io.mooring.raft.RaftStatus;
 import java.util.Map;
 import java.util.Set;
@@ -63,7 +64,10 @@ public final class TaskAssignment {
   private boolean substitutesForLeader(String job, long leaderId) {
     Map<Long, Set<String>> others = offeredByOthers;
     Set<String> leaderOffers = others.get(leaderId);
-    if (leaderOffers == null || leaderOffers.contains(job) || !offered.contains(job)) {
+    if (leaderOffers == null
+        || leaderOffers.contains(job)
+        || !offered.contains(job)
+        || ReadReplicas.isReplica(memberId)) {
       return false;
     }
     return others.entrySet().stream()

@@ -157,6 +157,10 @@ public final class StatusPages {
       failed = true;
       lines.append("[-]client_listeners failed: ").append(HealthProbes.NOT_LISTENING).append('\n');
     }
+    if (readiness && probes.replicaFull()) {
+      failed = true;
+      lines.append("[-]space failed: this read replica is out of space\n");
+    }
     if (failed) {
       respond(context, 503, TEXT, lines + "\n"); // Go appends a newline to every error.
     } else {

@@ -5,6 +5,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.Check;
+import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Access.Privilege;
@@ -23,9 +24,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * but needs data from the others. The query carries the user, and the responding member's access
  * control checks it.
  *
- * <p>A query is {@code {topic, user, authRevision, arguments}}, and its response is either {@code
- * {answer}} or {@code {code, message}}. Members of different releases exchange these, so topics and
- * fields may only be added. Thread-safe.
+ * <p>A query is {@code {to, topic, user, authRevision, arguments}}, and its response is either
+ * {@code {answer}} or {@code {code, message}}. Members of different releases exchange these, so
+ * topics and fields may only be added. Read replicas are not connected to each other, so a member
+ * relays the queries between them. Thread-safe.
  */
 public final class PeerQueries {
 
@@ -91,6 +93,7 @@ public final class PeerQueries {
                     context,
                     member,
                     new JsonObject()
+                        .put("to", member)
                         .put("topic", topic)
                         .put("user", caller.user())
                         .put("authRevision", caller.authRevision())
@@ -131,6 +134,11 @@ public final class PeerQueries {
         .map(JsonObject::new)
         .compose(
             request -> {
+              long to = request.getLong("to", memberId);
+              if (ReadReplicas.isReplica(to) && !ReadReplicas.isReplica(memberId)) {
+                return send(
+                    new CallContext(loop, deadlineNs, Credentials.NONE, false), to, request);
+              }
               Caller caller =
                   new Caller(request.getString("user", ""), request.getLong("authRevision", 0L));
               return handleLocally(

@@ -1,0 +1,53 @@
+package io.mooring.membership;
+
+import io.mooring.api.internalpb.ReplicaCredentials;
+import io.mooring.base.Limits;
+import java.security.MessageDigest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a member accepts a read replica. A replica receives all data, including password
+ * hashes, so it is authorized like a joining member. Pure functions.
+ *
+ * @param token this member's initial-cluster-token
+ * @param smallestHeapBytes the heap of the smallest member, which limits the size of a revision
+ * @param replicaCount how many other replicas are connected to this member
+ */
+public record ReplicaAdmission(
+    String token, boolean authEnabled, long smallestHeapBytes, int replicaCount) {
+  /** A shorter token is more likely a cluster's name than a secret. */
+  private static final int MIN_SECRET_LENGTH = 32;
+
+  /** Collectors report heaps that differ by a few percent for the same {@code -Xmx}. */
+  private static final double HEAP_TOLERANCE = 0.95;
+
+  /** Returns what a replica presents to the members. */
+  public static ReplicaCredentials credentials(String token, long heapBytes) {
+    return ReplicaCredentials.newBuilder()
+        .setTokenDigest(JoiningMember.tokenDigest(token))
+        .setHeapBytes(heapBytes)
+        .build();
+  }
+
+  /** Returns why the replica is rejected, for its operator, or null if it is accepted. */
+  public @Nullable String check(ReplicaCredentials replica, boolean hasPeerCertificate) {
+    if (!MessageDigest.isEqual(
+        replica.getTokenDigest().toByteArray(), JoiningMember.tokenDigest(token).toByteArray())) {
+      return "the members have a different initial-cluster-token";
+    }
+    if (authEnabled && !hasPeerCertificate && token.length() < MIN_SECRET_LENGTH) {
+      return ("authentication is enabled, so a read replica needs a peer certificate"
+              + " (peer-client-cert-auth), or an initial-cluster-token of at least %s characters")
+          .formatted(MIN_SECRET_LENGTH);
+    }
+    if (replica.getHeapBytes() < HEAP_TOLERANCE * smallestHeapBytes) {
+      return ("its heap of %s MiB is too small to apply the largest delete that the members accept;"
+              + " give it at least %s MiB, like the smallest member")
+          .formatted(replica.getHeapBytes() >> 20, (smallestHeapBytes + (1 << 19)) >> 20);
+    }
+    if (replicaCount >= Limits.READ_REPLICAS) {
+      return "the cluster has reached its limit of " + Limits.READ_REPLICAS + " read replicas";
+    }
+    return null;
+  }
+}
