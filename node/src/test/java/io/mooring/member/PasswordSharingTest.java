@@ -28,6 +28,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -77,6 +78,20 @@ class PasswordSharingTest {
     assertAllLogInWithoutAHash();
     assertThat(hashes()).isZero();
     assertNoDigestOnDisk();
+  }
+
+  /** Replicas are not connected to each other, so a member passes their passwords on. */
+  @Test
+  void readReplicasShareTheirPasswords() throws Exception {
+    found(false);
+    ControlledMember first = cluster.startReplica("r1", "a");
+    ControlledMember second = cluster.startReplica("r2", "a");
+
+    USERS.forEach(user -> logIn(first, user));
+    awaitKnown(USERS.size());
+    USERS.forEach(user -> logIn(second, user));
+
+    assertThat(hashes()).isEqualTo(USERS.size());
   }
 
   private void found(boolean signed) throws Exception {

@@ -167,6 +167,22 @@ public final class TestCluster implements AutoCloseable {
     return call(through, "Cluster/MemberAdd", add, MemberAddResponse.getDefaultInstance());
   }
 
+  /** Starts a read replica whose settings list these members, and returns when it serves. */
+  public ControlledMember startReplica(String name, String... members) {
+    Life life = launchReplica(name, members);
+    life.serving().orTimeout(45, TimeUnit.SECONDS).join();
+    return life.member();
+  }
+
+  /** Like {@link #startReplica}, but does not wait. */
+  public Life launchReplica(String name, String... members) {
+    return launch(name, Map.of("read-replica", "true", "initial-cluster", initialCluster(members)));
+  }
+
+  public ControlledMember member(String name) {
+    return running.get(name);
+  }
+
   /** Starts a member, and returns when it serves. */
   public void start(String name, String... more) {
     serve(name, CommandLineParser.parse(more).flags()).join();

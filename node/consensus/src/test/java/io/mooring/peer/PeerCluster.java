@@ -6,6 +6,7 @@ import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.ForwardedRequest;
 import io.mooring.api.internalpb.ForwardedResponse;
+import io.mooring.api.internalpb.ReplicaCredentials;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.net.dial.TestHosts;
@@ -33,6 +34,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.net.ssl.SSLSession;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
@@ -233,6 +235,11 @@ public final class PeerCluster implements AutoCloseable {
     @Override
     public void onSeemsDown(long memberId) {
       down.add(memberId);
+    }
+
+    @Override
+    public @Nullable String checkReplica(ReplicaCredentials replica, @Nullable SSLSession session) {
+      return null;
     }
 
     @Override

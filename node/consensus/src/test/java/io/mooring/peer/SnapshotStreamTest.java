@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.CapturedLog;
 import io.mooring.base.Check;
+import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.http.Http2Bytes;
 import io.mooring.peer.PeerCluster.Peer;
@@ -25,6 +26,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -83,6 +85,28 @@ class SnapshotStreamTest {
       assertThat(sink.begun).hasValue(1);
       assertThat(meter(one, 2).snapshotsSent.failed.sum()).isZero();
     }
+  }
+
+  @Test
+  @Covers("R39")
+  void aReadReplicaYieldsToAMemberAndThenStartsOver() {
+    Peer replica = cluster.member(ReadReplicas.newId(new Random(1)));
+    StuckSink replicaSink = new StuckSink(0);
+    replica.network.setSnapshotSink(replicaSink);
+    replica.stopListening();
+    StuckSink memberSink = receive(0);
+    connect(one, two.url());
+    replica.network.update(new PeerAddresses(Map.of(1L, List.of(one.url())), Set.of()));
+    await().until(() -> one.network.connectedForNs(replica.id) >= 0);
+    one.network.sendSnapshot(replica.id, 3, new Endless(), () -> {});
+    await().until(() -> replicaSink.chunks.get() > 0);
+
+    one.network.sendSnapshot(2, 3, new Endless(), () -> {});
+
+    await().until(() -> memberSink.chunks.get() > 0 && replicaSink.abandoned.get() == 1);
+    assertThat(replicaSink.begun).hasValue(1);
+    one.network.update(new PeerAddresses(Map.of(), Set.of(2L)));
+    await().until(() -> replicaSink.begun.get() == 2);
   }
 
   @Test
