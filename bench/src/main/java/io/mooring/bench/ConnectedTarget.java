@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.client.GrpcConnector;
+import io.mooring.bench.client.GrpcConnector.Credentials;
 import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Mix;
@@ -55,6 +56,7 @@ final class ConnectedTarget implements AutoCloseable {
   private final WorkloadContext context;
   private PeriodicCompactor compactor;
   private List<Endpoint> recipients;
+  private final List<Endpoint> replicas = new ArrayList<>();
   private ClientPool clientPool;
 
   boolean filled;
@@ -124,6 +126,47 @@ final class ConnectedTarget implements AutoCloseable {
     LocalServers variant = servers().variant(suffix);
     variant.start(flagsByMember);
     return new ConnectedTarget(variant, connector, context);
+  }
+
+  /**
+   * Starts read replicas, or gRPC proxies for etcd, and moves the clients to them once they are
+   * ready. They run until {@link #startEmpty}.
+   */
+  void startReplicas(int count) throws IOException {
+    boolean isProxy = !Targets.isEngine(name());
+    for (int i = 0; i < count; i++) {
+      Endpoint replica = servers().startReplica(isProxy);
+      Waits.until(
+          () -> {
+            checkAlive();
+            // A proxy has no /readyz. The login also gives the clients tokens that a replica knows.
+            return (isProxy || passesReadyz(replica)) && isReady(replica);
+          },
+          IDLE_POLL_MS,
+          WRITE_TIMEOUT_SECONDS,
+          "a replica of " + name() + " is still not ready");
+      replicas.add(replica);
+    }
+    followLeader();
+  }
+
+  private boolean passesReadyz(Endpoint server) {
+    ProductionSettings production = production();
+    try {
+      context
+          .application()
+          .readPage(server, "/readyz", production == null ? Credentials.NONE : production.user());
+      return true;
+    } catch (IOException notYet) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns the servers that clients connect to: the replicas, or the members if there are none.
+   */
+  List<Endpoint> clientEndpoints() {
+    return replicas.isEmpty() ? target.endpoints() : List.copyOf(replicas);
   }
 
   /**
@@ -275,7 +318,9 @@ final class ConnectedTarget implements AutoCloseable {
 
   /** Returns the members that the clients should currently send requests to. */
   List<Endpoint> recipients() throws IOException {
-    return context.cluster().recipients().select(target.endpoints(), admin);
+    return replicas.isEmpty()
+        ? context.cluster().recipients().select(target.endpoints(), admin)
+        : clientEndpoints();
   }
 
   /**
@@ -294,6 +339,7 @@ final class ConnectedTarget implements AutoCloseable {
   /** Restarts the members with empty data directories, and waits until they are ready. */
   void startEmpty() throws IOException {
     servers().startEmpty();
+    replicas.clear();
     filled = false;
     compactor = newCompactor();
     awaitReady(WRITE_TIMEOUT_SECONDS, /* isEmpty= */ true);

@@ -5,15 +5,19 @@ import static io.mooring.bench.RegistryScenario.TIMEOUT_SECONDS;
 import static io.mooring.bench.support.Waits.await;
 import static io.mooring.bench.support.Waits.during;
 
+import io.mooring.bench.Sampler.Period;
 import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.TransientClients;
 import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.MetricTable;
+import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.ProductionSettings;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,17 +36,47 @@ import picocli.CommandLine.Option;
             + " and watch five services. By default, measures peak throughput for connecting,"
             + " registering, replacing instances, listing services and client startup. With"
             + " --normal-load, measures CPU time and latency at a fixed request rate instead. Each"
-            + " round starts new members. Add --production for TLS and authentication.")
+            + " round starts new members. With --loads, compares several loads on the same members."
+            + " Add --production for TLS and authentication.")
 final class FleetBench extends RegistryPreset {
   private static final int DEFAULT_SECONDS = 5;
   static final int CONCURRENT_CONNECTS = 32;
   private static final int MAX_WARM_UP_PASSES = 3;
 
+  /** Figures that explain the main ones. */
+  static final List<Figure> DETAILS =
+      List.of(
+          Figure.cpu("JIT compiler CPU", "all members", Period::compilerCpu),
+          Figure.cpu("load generator CPU", "the benchmark itself", Period::generatorCpu),
+          new Figure("wakeups", "threads of all members", Unit.PER_SECOND, Period::wakeUps),
+          new Figure("responses", "to all requests", Unit.PER_SECOND, Period::responses));
+
   @Option(
       names = "--seconds",
       description = "Duration of each phase [5s], or of the warm period with --normal-load [1m]")
-  private double seconds;
+  double seconds;
 
+  @Option(
+      names = "--rate",
+      description =
+          "Requests per second, with --normal-load [500] or --loads [depends on the load]")
+  int rate;
+
+  @Option(
+      names = "--warm-up",
+      description =
+          "Time under load before measuring, with --normal-load or --loads. --normal-load reports"
+              + " its first minute separately [3m]")
+  int warmUpSeconds = 180;
+
+  @Option(
+      names = "--replicas",
+      description =
+          "Number of read replicas, which then serve all clients. For etcd, the number of gRPC"
+              + " proxies [0]")
+  int replicas;
+
+  private final FleetLoads loads = new FleetLoads(this);
   private final NormalLoad normalLoad = new NormalLoad(this);
   private final Job replacements = job("Instances replaced", "including event delivery");
   private final Job lists = job("Lists of a service", "linearizable");
@@ -59,7 +93,7 @@ final class FleetBench extends RegistryPreset {
 
   FleetBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS, 10_000);
-    uses(normalLoad, members, roundRunner);
+    uses(normalLoad, loads, members, roundRunner);
     defaultMembers = 3;
     loadsKeys = true;
   }
@@ -73,7 +107,7 @@ final class FleetBench extends RegistryPreset {
   @Override
   RegistryShape shape() {
     RegistryShape shape = RegistryShape.fleet(instances);
-    return normalLoad.isEnabled() ? shape.unrenewed() : shape;
+    return normalLoad.isEnabled() || loads.isEnabled() ? shape.unrenewed() : shape;
   }
 
   @Override
@@ -82,10 +116,34 @@ final class FleetBench extends RegistryPreset {
       seconds = normalLoad.isEnabled() ? NormalLoad.DEFAULT_SECONDS : DEFAULT_SECONDS;
     }
     if (normalLoad.isEnabled()) {
+      if (loads.isEnabled()) {
+        throw new IllegalArgumentException(
+            "--loads cannot be used with --normal-load; add normal to --loads instead");
+      }
       normalLoad.validateOptions();
     } else {
-      unusedOptions.addAll(NormalLoad.OPTIONS);
+      unusedOptions.add("--restart-member");
+      if (!loads.isEnabled()) {
+        unusedOptions.addAll(List.of("--rate", "--warm-up"));
+      }
     }
+  }
+
+  @Override
+  void measure(List<ConnectedTarget> targets) throws IOException {
+    if (loads.isEnabled()) {
+      Rounds.runOnce(targets, target -> loads.measureTarget(target, targets));
+    } else {
+      super.measure(targets);
+    }
+  }
+
+  @Override
+  void restore(ConnectedTarget connectedTarget) throws IOException {
+    if (replicas > 0) {
+      connectedTarget.startEmpty();
+    }
+    super.restore(connectedTarget);
   }
 
   @Override
@@ -98,11 +156,17 @@ final class FleetBench extends RegistryPreset {
     }
   }
 
-  /** Starts new members and returns a scenario whose clients have not connected yet. */
+  /** Starts new members, and then {@link #prepare}s them. */
   RegistryScenario start(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
       throws IOException {
     allTargets.forEach(one -> one.servers().killAndForget());
     connectedTarget.startEmpty();
+    return prepare(connectedTarget);
+  }
+
+  /** Starts any replicas, and returns a scenario whose clients have not connected yet. */
+  RegistryScenario prepare(ConnectedTarget connectedTarget) throws IOException {
+    connectedTarget.startReplicas(replicas);
     ConnectedTarget.awaitIdle(List.of(connectedTarget));
     ProductionSettings production = connectedTarget.servers().production();
     GrpcConnector connector =
@@ -112,16 +176,41 @@ final class FleetBench extends RegistryPreset {
     return new RegistryScenario(this, connectedTarget, connector, shape());
   }
 
+  TransientClients transientClients(RegistryScenario scenario) {
+    return new TransientClients(
+        scenario.connector, scenario.cluster.clientEndpoints(), shape(), CONCURRENT_CONNECTS);
+  }
+
+  /**
+   * Adds the CPU use of the voters, the leader and the replicas. JIT compilation is left out,
+   * because in a short period it would hide the differences between them.
+   */
+  void addCpuByRole(MetricTable table, String name, String target, int leader, Period period) {
+    int voters = members.count();
+    List<Figure> figures = new ArrayList<>();
+    figures.add(
+        Figure.cpu("voters' CPU", "all voters, without JIT", it -> it.cpuWithoutJit(0, voters)));
+    figures.add(
+        Figure.cpu("leader's CPU", "without JIT", it -> it.cpuWithoutJit(leader, leader + 1)));
+    if (replicas > 0) {
+      figures.add(
+          Figure.cpu(
+              "replicas' CPU",
+              "all replicas, without JIT",
+              it -> it.cpuWithoutJit(voters, voters + replicas)));
+    }
+    figures.forEach(it -> it.addTo(table, name + ": " + it.title(), target, period));
+  }
+
+  void addDetails(String name, String target, Period period) {
+    DETAILS.forEach(it -> it.addTo(details, name + ": " + it.title(), target, period).unranked());
+  }
+
   private void saturate(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
       throws IOException {
     RegistryShape shape = shape();
     try (RegistryScenario scenario = start(connectedTarget, allTargets);
-        TransientClients transientClients =
-            new TransientClients(
-                scenario.connector,
-                connectedTarget.target.endpoints(),
-                shape,
-                CONCURRENT_CONNECTS)) {
+        TransientClients transientClients = transientClients(scenario)) {
       RegistryClients registry = scenario.clients;
       measure(
           coldConnections,
@@ -196,7 +285,16 @@ final class FleetBench extends RegistryPreset {
 
   @Override
   String describe() {
+    String topology =
+        " The clients use %s read replicas, or gRPC proxies for etcd. Figures for all members include them.";
+    return describeLoad() + (replicas == 0 ? "" : topology.formatted(replicas));
+  }
+
+  private String describeLoad() {
     RegistryShape shape = shape();
+    if (loads.isEnabled()) {
+      return loads.describe();
+    }
     if (normalLoad.isEnabled()) {
       return normalLoad.describe(shape, (int) Math.ceil(seconds));
     }

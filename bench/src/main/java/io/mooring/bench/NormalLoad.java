@@ -24,34 +24,15 @@ import picocli.CommandLine.Option;
 /** The mode of {@link FleetBench} that measures CPU time and latency far below saturation. */
 final class NormalLoad {
 
-  /** The options that only this mode uses. */
-  static final List<String> OPTIONS = List.of("--rate", "--warm-up", "--restart-member");
-
   static final int DEFAULT_SECONDS = 60;
 
+  private static final int DEFAULT_RATE = 500;
   private static final int FIRST_SECONDS = 60;
   private static final int GENERATOR_WARM_UP_SECONDS = 30;
   private static final int GENERATOR_WARM_UP_RATE_FACTOR = 10;
   private static final int GENERATOR_WARM_UP_IN_FLIGHT = 200;
 
-  private static final List<Figure> DETAILS =
-      List.of(
-          Figure.cpu("JIT compiler CPU", "all members", Period::compilerCpu),
-          Figure.cpu("load generator CPU", "the benchmark itself", Period::generatorCpu),
-          new Figure("wakeups", "threads of all members", Unit.PER_SECOND, Period::wakeUps),
-          new Figure("responses", "to all requests", Unit.PER_SECOND, Period::responses));
-
   private boolean enabled;
-
-  @Option(names = "--rate", description = "Requests per second, with --normal-load [500]")
-  private int rate = 500;
-
-  @Option(
-      names = "--warm-up",
-      description =
-          "Time under load before the warm period, with --normal-load. Its first minute is"
-              + " reported separately [3m]")
-  private int warmUpSeconds = 180;
 
   @Option(
       names = "--restart-member",
@@ -87,6 +68,10 @@ final class NormalLoad {
   void validateOptions() {
     if (restartsMember) {
       fleet.members.requireCluster("--restart-member");
+      if (fleet.replicas > 0) {
+        throw new IllegalArgumentException(
+            "--restart-member cannot be used with --replicas, because no client uses a member");
+      }
     }
   }
 
@@ -98,27 +83,25 @@ final class NormalLoad {
     }
     String target = connectedTarget.name();
     int stepSeconds = stepSeconds(seconds);
-    int warmUpSteps = warmUpSeconds / stepSeconds;
+    int warmUpSteps = fleet.warmUpSeconds / stepSeconds;
     int steps = warmUpSteps + seconds / stepSeconds;
     fleet.stepSeconds = stepSeconds;
     try (RegistryScenario scenario = fleet.start(connectedTarget, allTargets)) {
       populate(scenario);
       Sampler sampler = new Sampler(scenario, fleet.progress);
-      scenario.traffic.start(rate, Integer.MAX_VALUE);
+      scenario.traffic.start(rate(), Integer.MAX_VALUE);
       Period run = sampler.run(steps, stepSeconds, Sampler.Faults.NONE, fleet.resourceMeter);
       Map<String, Period> periods = new LinkedHashMap<>();
       periods.put("Warm", run.slice(warmUpSteps, steps));
       periods.put("First minute", run.slice(0, firstSeconds() / stepSeconds));
+      int leader = connectedTarget.leader();
       if (restartsMember) {
-        restartFollower(scenario, seconds);
+        restartFollower(scenario, leader, seconds);
         periods.put("Restart", sampler.next(seconds));
       }
-      int unanswered = await(scenario.traffic.stop(LOSS_TIMEOUT_SECONDS));
-      if (unanswered > 0) {
-        fleet.warnings.add(Text.format("%s: %,d requests got no response.", target, unanswered));
-      }
+      scenario.stopTraffic(target);
       scenario.verify(target);
-      report(target, run, periods);
+      report(target, leader, run, periods);
     }
   }
 
@@ -128,8 +111,8 @@ final class NormalLoad {
     try (RegistryScenario scenario = fleet.start(connectedTarget, allTargets)) {
       populate(scenario);
       fleet.progress.showStatus("warming up the load generator");
-      scenario.traffic.start(GENERATOR_WARM_UP_RATE_FACTOR * rate, GENERATOR_WARM_UP_IN_FLIGHT);
-      Waits.pause(1_000L * Math.min(GENERATOR_WARM_UP_SECONDS, warmUpSeconds));
+      scenario.traffic.start(GENERATOR_WARM_UP_RATE_FACTOR * rate(), GENERATOR_WARM_UP_IN_FLIGHT);
+      Waits.pause(1_000L * Math.min(GENERATOR_WARM_UP_SECONDS, fleet.warmUpSeconds));
       await(scenario.traffic.stop(LOSS_TIMEOUT_SECONDS));
     }
     generatorWarmedUp = true;
@@ -140,27 +123,27 @@ final class NormalLoad {
     scenario.populate();
   }
 
-  private void restartFollower(RegistryScenario scenario, int seconds) throws IOException {
+  private void restartFollower(RegistryScenario scenario, int leader, int seconds)
+      throws IOException {
     int members = fleet.members.count();
-    int follower = (scenario.cluster.leader() + 1) % members;
+    int follower = (leader + 1) % members;
     new MaintenanceOperations(scenario.cluster).restart(follower);
     // The restarted member no longer recognizes the old token.
     scenario.connector.logIn(scenario.cluster.target.endpoints().get(follower));
     scenario.traffic.moveClientsBack(follower, members, seconds / 2.0);
   }
 
-  private void report(String target, Period run, Map<String, Period> periods) {
+  private void report(String target, int leader, Period run, Map<String, Period> periods) {
     periods.forEach(
         (name, period) -> {
           for (Figure figure : mainFigures()) {
             figure.addTo(fleet.metrics, name + ": " + figure.title(), target, period);
           }
-          for (Figure figure : DETAILS) {
-            figure.addTo(fleet.details, name + ": " + figure.title(), target, period).unranked();
-          }
+          fleet.addCpuByRole(fleet.details, name, target, leader, period);
+          fleet.addDetails(name, target, period);
         });
     mainFigures().forEach(figure -> fleet.addTimeline(target, figure, run));
-    DETAILS.forEach(figure -> fleet.addTimeline(target, figure, run));
+    FleetBench.DETAILS.forEach(figure -> fleet.addTimeline(target, figure, run));
   }
 
   private List<Figure> mainFigures() {
@@ -172,7 +155,8 @@ final class NormalLoad {
     all.addAll(latency("renew", "on an open keepalive stream", Request.RENEW));
     String delay = "from sending a put until a watcher receives it";
     all.addAll(percentiles("watch delay", delay, Period::watchDelay));
-    ToDoubleFunction<Period> memory = period -> period.memory() / fleet.members.count();
+    ToDoubleFunction<Period> memory =
+        period -> period.memory() / (fleet.members.count() + fleet.replicas);
     all.add(new Figure("anonymous RSS", "mean per member, at the end", Unit.BYTES, memory));
     return all;
   }
@@ -188,14 +172,18 @@ final class NormalLoad {
         Figure.time(name + ", p99", explanation, period -> at.applyAsDouble(period, 99)));
   }
 
+  private int rate() {
+    return fleet.rate > 0 ? fleet.rate : DEFAULT_RATE;
+  }
+
   private int firstSeconds() {
-    return Math.min(FIRST_SECONDS, warmUpSeconds);
+    return Math.min(FIRST_SECONDS, fleet.warmUpSeconds);
   }
 
   /** Returns the longest step that divides every period evenly. */
   private int stepSeconds(int seconds) {
     return IntStream.of(15, 10, 5)
-        .filter(step -> warmUpSeconds % step == 0 && seconds % step == 0)
+        .filter(step -> fleet.warmUpSeconds % step == 0 && seconds % step == 0)
         .findFirst()
         .orElse(1);
   }
@@ -212,14 +200,14 @@ final class NormalLoad {
         shape.services(),
         shape.instances(),
         shape.valueBytes(),
-        rate,
+        rate(),
         Request.RENEW.percent,
         Request.LIST.percent,
         Request.GET.percent,
         Request.REPLACE.percent,
         firstSeconds(),
-        warmUpSeconds,
-        warmUpSeconds + seconds,
+        fleet.warmUpSeconds,
+        fleet.warmUpSeconds + seconds,
         restartsMember
             ? Text.format(
                 " \"Restart\" is the next %d s, in which a follower restarts and its clients"

@@ -142,7 +142,8 @@ final class Plan {
       return;
     }
     try {
-      observed = ObservedMix.of(application.readMetrics(server, credentials), Instant.now());
+      observed =
+          ObservedMix.of(application.readPage(server, "/metrics", credentials), Instant.now());
       workloadNames.add(observed.mix());
     } catch (IOException e) {
       String cause = "--like: %s: %s".formatted(server, e.getMessage());

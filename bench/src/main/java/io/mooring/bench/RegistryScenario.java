@@ -50,7 +50,7 @@ final class RegistryScenario implements AutoCloseable {
     this.cluster = cluster;
     this.connector = connector;
     this.shape = shape;
-    clients = new RegistryClients(connector, cluster.target.endpoints(), shape);
+    clients = new RegistryClients(connector, cluster.clientEndpoints(), shape);
     traffic = new OpenLoopTraffic(clients);
   }
 
@@ -142,6 +142,14 @@ final class RegistryScenario implements AutoCloseable {
     return replaced * 1e6 / microsSince(startNs);
   }
 
+  /** Stops the open-loop traffic, and warns about requests that get no response. */
+  void stopTraffic(String target) throws IOException {
+    int unanswered = await(traffic.stop(LOSS_TIMEOUT_SECONDS));
+    if (unanswered > 0) {
+      workload.warnings.add(Text.format("%s: %,d requests got no response.", target, unanswered));
+    }
+  }
+
   /**
    * Waits until the watchers have received all changes, and warns about anything lost or rejected.
    */
@@ -158,7 +166,7 @@ final class RegistryScenario implements AutoCloseable {
   ToDoubleFunction<String> scrapeMetrics(int member) throws IOException {
     Endpoint endpoint = cluster.target.endpoints().get(member);
     ProductionSettings production = Objects.requireNonNull(cluster.servers().production());
-    String page = workload.context.application().readMetrics(endpoint, production.user());
+    String page = workload.context.application().readPage(endpoint, "/metrics", production.user());
     return name -> {
       Matcher line = Pattern.compile("(?m)^" + name + " (\\S+)$").matcher(page);
       return line.find() ? Double.parseDouble(line.group(1)) : Double.NaN;

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 
 /** Divides a running {@link RegistryScenario} into consecutive steps, and measures each of them. */
@@ -58,7 +59,14 @@ final class Sampler {
     }
 
     double compilerCpu() {
-      return rate(step -> step.members.compilerMs()) / 10;
+      return rate(step -> step.members.compilerMs().stream().mapToDouble(ms -> ms).sum()) / 10;
+    }
+
+    /** Returns the CPU use of the processes from {@code from} up to {@code to}, exclusive. */
+    double cpuWithoutJit(int from, int to) {
+      return IntStream.range(from, to)
+          .mapToDouble(i -> memberCpu(i) - rate(step -> step.members.compilerMs().get(i)) / 10)
+          .sum();
     }
 
     double generatorCpu() {

@@ -98,7 +98,8 @@ class PlanTest {
     }
 
     @Override
-    public String readMetrics(Endpoint server, Credentials credentials) throws IOException {
+    public String readPage(Endpoint server, String path, Credentials credentials)
+        throws IOException {
       if (!server.host().equals("busy")) {
         throw new IOException("Connection refused");
       }
@@ -245,6 +246,37 @@ class PlanTest {
         .singleElement()
         .asString()
         .contains("Git checkout");
+  }
+
+  @Test
+  void eachFleetLoadHasItsOwnRateUnlessOneIsGiven() {
+    assertThat(sections(parse("fleet --loads lists,startups,puts")).get(0).description())
+        .contains("lists, at 4,000 per second", "startups, at 200 per second", "full speed.");
+    assertThat(sections(parse("fleet --loads lists,puts --rate 70")).get(0).description())
+        .contains("lists, at 70 per second", "full speed.");
+  }
+
+  @Test
+  void eachReplicaCountIsOneStep() {
+    assertThat(parse("fleet --loads normal --replicas 0,16").steps)
+        .extracting(step -> ((FleetBench) step.workloads().get(0)).replicas)
+        .containsExactly(0, 16);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          --replicas 17                               | --replicas: must be an integer from 0 to 16
+          --loads list                                | --loads: must be normal, lists,
+          --loads lists --normal-load                 | --loads cannot be used with --normal-load
+          --normal-load --restart-member --replicas 1 | cannot be used with --replicas
+          """)
+  void invalidFleetOptionsAreRejected(String options, String message) {
+    assertThatThrownBy(() -> parse("fleet " + options))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining(message);
   }
 
   @Test
@@ -474,6 +506,8 @@ class PlanTest {
           put watch --watchers 5              | ''
           registry --members 3 --to leader    | --to
           fleet --rate 5 --restart-member     | --rate, --restart-member
+          fleet --loads lists --rate 5        | ''
+          put --replicas 2                    | --replicas
           put --peer-delay 0.002s             | --peer-delay
           quiet --keys 100 --warm-up 1        | --keys, --warm-up
           overload --retry-refused            | ''

@@ -83,7 +83,7 @@ final class BenchHost implements io.mooring.bench.options.HostApplication {
   }
 
   @Override
-  public String readMetrics(Endpoint server, Credentials credentials) throws IOException {
+  public String readPage(Endpoint server, String path, Credentials credentials) throws IOException {
     Map<String, String> options = new HashMap<>(Map.of("endpoints", server.toString()));
     if (server.tls()) {
       putFile(options, "cacert", credentials.trusted());
@@ -93,11 +93,11 @@ final class BenchHost implements io.mooring.bench.options.HostApplication {
     }
     try (RemoteCluster cluster = new RemoteCluster(options, METRICS_TIMEOUT)) {
       HttpURLConnection request =
-          MemberHttp.open(cluster, server + "/metrics", (int) METRICS_TIMEOUT.toMillis());
+          MemberHttp.open(cluster, server + path, (int) METRICS_TIMEOUT.toMillis());
       if (request.getResponseCode() != HttpURLConnection.HTTP_OK) {
         throw new IOException(
-            "/metrics returned HTTP %s; use a client URL or one from --listen-metrics-urls"
-                .formatted(request.getResponseCode()));
+            "%s returned HTTP %s; use a client URL or one from --listen-metrics-urls"
+                .formatted(path, request.getResponseCode()));
       }
       return MemberHttp.readText(request);
     } catch (UnknownHostException e) {

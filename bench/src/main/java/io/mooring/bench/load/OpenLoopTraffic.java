@@ -51,10 +51,11 @@ public final class OpenLoopTraffic {
   private final List<KeepAliveStream> streams = new ArrayList<>();
   private final SplittableRandom random = new SplittableRandom(1);
   private final ByteBuf encoded = Unpooled.buffer();
-  private final CompletableFuture<Void> drained = new CompletableFuture<>();
+  private CompletableFuture<Void> drained = new CompletableFuture<>();
   private Map<Request, Histogram> latencies = newHistograms();
   private int inFlight;
   private boolean stopped;
+  private int startCount;
 
   /** The registry's instances must have registered before {@link #start} is called. */
   public OpenLoopTraffic(RegistryClients registry) {
@@ -66,30 +67,40 @@ public final class OpenLoopTraffic {
     }
   }
 
+  /** Starts sending every kind of request, each with its share. */
+  public void start(int perSecond, int maxInFlight) {
+    start(null, perSecond, maxInFlight);
+  }
+
   /**
-   * Opens each client's keepalive stream and starts sending.
+   * Starts sending, or resumes after {@link #stop}. The first call opens each client's keepalive
+   * stream.
    *
+   * @param only the kind of request to send; null for all kinds
    * @param maxInFlight arrivals are skipped while this many requests await a response
    */
-  public void start(int perSecond, int maxInFlight) {
+  public void start(@Nullable Request only, int perSecond, int maxInFlight) {
     loop.execute(
         () -> {
-          streams.forEach(KeepAliveStream::open);
+          int run = ++startCount;
+          if (run == 1) {
+            streams.forEach(KeepAliveStream::open);
+          }
+          stopped = false;
           var unused =
               Pacer.poisson(perSecond, random)
                   .forEach(
                       loop,
-                      () -> stopped || registry.isClosed(),
+                      () -> stopped || run != startCount || registry.isClosed(),
                       dueNs -> {
                         if (inFlight < maxInFlight) {
-                          send(dueNs);
+                          send(only == null ? nextRequest() : only, dueNs);
                         }
                       });
         });
   }
 
-  private void send(long dueNs) {
-    Request request = nextRequest();
+  private void send(Request request, long dueNs) {
     int instance = registry.firstIdleFrom(random.nextInt(shape.instances()));
     inFlight++;
     if (instance < 0) {
@@ -97,7 +108,7 @@ public final class OpenLoopTraffic {
       Runnable again =
           () -> {
             inFlight--;
-            send(dueNs);
+            send(request, dueNs);
           };
       registry.client(0).retry(again);
       return;
@@ -153,13 +164,15 @@ public final class OpenLoopTraffic {
 
   /** Stops sending, waits for the responses, and returns how many did not arrive in time. */
   public CompletableFuture<Integer> stop(int timeoutSeconds) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
     loop.execute(
         () -> {
           stopped = true;
+          drained = done;
           long waitSeconds = inFlight == 0 ? 0 : timeoutSeconds;
-          var unused = loop.schedule(() -> drained.complete(null), waitSeconds, SECONDS);
+          var unused = loop.schedule(() -> done.complete(null), waitSeconds, SECONDS);
         });
-    return drained.thenApplyAsync(end -> inFlight, loop);
+    return done.thenApplyAsync(end -> inFlight, loop);
   }
 
   private static Map<Request, Histogram> newHistograms() {

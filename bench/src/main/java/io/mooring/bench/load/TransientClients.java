@@ -4,12 +4,12 @@ import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.support.Waits;
 import io.netty.channel.EventLoop;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
@@ -21,6 +21,11 @@ import java.util.stream.IntStream;
 public final class TransientClients implements AutoCloseable {
   /** Number of services that each client watches. */
   public static final int SERVICES_PER_CLIENT = 5;
+
+  /** What a client does once it has connected. */
+  private interface Job {
+    CompletableFuture<Void> run(ClientChannel channel, List<String> prefixes);
+  }
 
   private final GrpcConnector connector;
   private final EventLoop loop;
@@ -51,43 +56,81 @@ public final class TransientClients implements AutoCloseable {
 
   /** Like {@link #runConnections}, but each client first authenticates and lists its services. */
   public CompletableFuture<Integer> runStartups(IntPredicate shouldContinue) {
-    return run(
-        shouldContinue,
-        (channel, prefixes) ->
-            connector
-                .logIn(
-                    Objects.requireNonNull(
-                        channel.nextConnection(), "the member closed a connection"))
-                .thenCompose(in -> Waits.all(prefixes.stream().map(channel::list).toList()))
-                .thenCompose(listed -> watch(channel, prefixes)));
+    return run(shouldContinue, this::startUp);
   }
 
-  private CompletableFuture<Integer> run(
-      IntPredicate shouldContinue,
-      BiFunction<ClientChannel, List<String>, CompletableFuture<Void>> job) {
-    ConcurrentSteps lanes =
-        new ConcurrentSteps(
-            number -> !closed && shouldContinue.test(number),
+  /**
+   * Like {@link #runStartups(IntPredicate)}, but at a fixed rate. Arrivals are skipped while the
+   * concurrency limit is reached.
+   */
+  public CompletableFuture<Integer> runStartups(int perSecond, double seconds) {
+    List<CompletableFuture<Void>> started = new ArrayList<>();
+    return Pacer.even(perSecond, System.nanoTime(), (long) (seconds * 1e9))
+        .forEach(
+            loop,
+            () -> closed,
+            dueNs -> {
+              if (running.size() < concurrency) {
+                started.add(runOne(started.size(), this::startUp));
+              }
+            })
+        .thenCompose(sent -> Waits.all(started))
+        .thenApply(done -> started.size());
+  }
+
+  /**
+   * Connects clients that each watch {@code services} services until {@link #close}. The future
+   * completes when the servers have accepted all watches.
+   */
+  public CompletableFuture<Void> keepWatching(int clients, int services) {
+    return new ConcurrentSteps(
+            number -> !closed && number < clients,
             number -> {
-              ClientChannel channel = new ClientChannel(connector, loop, members, number);
-              running.add(channel);
+              ClientChannel channel = newChannel(number);
               return channel
                   .connect()
-                  .thenCompose(open -> job.apply(channel, prefixes(number)))
-                  .whenCompleteAsync(
-                      (done, failure) -> {
-                        running.remove(channel);
-                        channel.close();
-                      },
-                      loop);
-            });
+                  .thenCompose(open -> watch(channel, prefixes(number, services)));
+            })
+        .start(concurrency, loop);
+  }
+
+  private CompletableFuture<Integer> run(IntPredicate shouldContinue, Job job) {
+    ConcurrentSteps lanes =
+        new ConcurrentSteps(
+            number -> !closed && shouldContinue.test(number), number -> runOne(number, job));
     return lanes.start(concurrency, loop).thenApply(end -> lanes.startedCount());
   }
 
-  private List<String> prefixes(int client) {
-    return IntStream.range(client * SERVICES_PER_CLIENT, (client + 1) * SERVICES_PER_CLIENT)
+  private CompletableFuture<Void> runOne(int number, Job job) {
+    ClientChannel channel = newChannel(number);
+    return channel
+        .connect()
+        .thenCompose(open -> job.run(channel, prefixes(number, SERVICES_PER_CLIENT)))
+        .whenCompleteAsync(
+            (done, failure) -> {
+              running.remove(channel);
+              channel.close();
+            },
+            loop);
+  }
+
+  private ClientChannel newChannel(int number) {
+    ClientChannel channel = new ClientChannel(connector, loop, members, number);
+    running.add(channel);
+    return channel;
+  }
+
+  private List<String> prefixes(int client, int count) {
+    return IntStream.range(client * count, (client + 1) * count)
         .mapToObj(service -> shape.prefix(service % shape.services()))
         .toList();
+  }
+
+  private CompletableFuture<Void> startUp(ClientChannel channel, List<String> prefixes) {
+    return connector
+        .logIn(Objects.requireNonNull(channel.nextConnection(), "the member closed a connection"))
+        .thenCompose(in -> Waits.all(prefixes.stream().map(channel::list).toList()))
+        .thenCompose(listed -> watch(channel, prefixes));
   }
 
   private CompletableFuture<Void> watch(ClientChannel channel, List<String> prefixes) {

@@ -69,6 +69,7 @@ final class Converters {
       case "--instances" -> intType(1, 10_000_000);
       case "--rate" -> intType(0, 10_000_000);
       case "--members" -> intType(1, 7);
+      case "--replicas" -> intType(0, 16);
       case "--rounds" -> intType(1, 100);
       case "--threads" -> intType(1, 64);
       case "--seconds", "--warm-up", "--idle" ->

@@ -56,6 +56,10 @@ public interface HostApplication {
    */
   Path makeCertificates(Path directory);
 
-  /** Returns the {@code /metrics} output of a running server. */
-  String readMetrics(Endpoint server, Credentials credentials) throws IOException;
+  /**
+   * Returns an HTTP page of a running server, such as {@code /metrics}.
+   *
+   * @throws IOException unless the server responds with status 200
+   */
+  String readPage(Endpoint server, String path, Credentials credentials) throws IOException;
 }

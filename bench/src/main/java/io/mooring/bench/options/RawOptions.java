@@ -32,7 +32,8 @@ public final class RawOptions {
           "--watchers",
           "--instances",
           "--clients",
-          "--members");
+          "--members",
+          "--replicas");
 
   private final Map<String, List<String>> valuesByOption;
   private final HostApplication application;

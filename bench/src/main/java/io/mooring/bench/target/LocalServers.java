@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster or a single member, with one child process per member. Mooring and etcd accept the same
- * flags, and both fsync every write before responding.
+ * flags, and both fsync every write before responding. A running cluster can be given read
+ * replicas.
  */
 public final class LocalServers implements Target {
 
@@ -40,13 +42,18 @@ public final class LocalServers implements Target {
   private final String name;
   private final List<String> baseCommand;
   private final Path directory;
+  private final String token = UUID.randomUUID().toString();
+
+  /** The voters, followed by any replicas. */
   private final List<Member> members = new ArrayList<>();
+
   private final Map<Integer, Process> processes = new ConcurrentSkipListMap<>(); // by member index
   private final List<LocalServers> variants = new ArrayList<>();
   private @Nullable ProductionSettings production;
   private @Nullable DelayProxy proxy;
   private long peerDelayNs;
   private List<List<String>> flags = List.of();
+  private String initialCluster = "";
   private int portRetries;
   private boolean closed;
 
@@ -115,13 +122,49 @@ public final class LocalServers implements Target {
       cluster.append(i == 0 ? "" : ",").append(memberName(i)).append('=');
       cluster.append(url(advertised[i]));
     }
+    initialCluster = cluster.toString();
     for (int i = 0; i < count; i++) {
-      members.add(
-          newMember(
-              memberName(i), ports[2 * i], ports[2 * i + 1], advertised[i], cluster.toString()));
-      members.get(i).command.addAll(flagsByMember.get(i));
+      members.add(newMember(memberName(i), ports[2 * i]));
+      addFlags(
+          i,
+          List.of(
+              "--listen-peer-urls",
+              url(ports[2 * i + 1]),
+              "--initial-advertise-peer-urls",
+              url(advertised[i])));
+      addFlags(i, flagsByMember.get(i));
     }
     startAll();
+  }
+
+  /**
+   * Starts a read replica, which runs until the cluster is restarted empty.
+   *
+   * @param isProxy whether to start etcd's closest equivalent, a gRPC proxy
+   * @return its client address
+   */
+  public synchronized Endpoint startReplica(boolean isProxy) throws IOException {
+    int index = members.size();
+    Member replica = newMember(memberName(index), freePorts(1)[0]);
+    if (isProxy) {
+      replica = new Member(proxyCommand(replica), replica.client, replica.data, replica.log);
+    } else {
+      replica.command.add("--read-replica");
+    }
+    members.add(replica);
+    startMember(index);
+    return replica.client;
+  }
+
+  private List<String> proxyCommand(Member replica) {
+    List<String> command = new ArrayList<>(List.of(baseCommand.get(0), "grpc-proxy", "start"));
+    command.add(
+        "--endpoints=" + String.join(",", endpoints().stream().map(Endpoint::toString).toList()));
+    command.add("--listen-addr=" + replica.client.host() + ":" + replica.client.port());
+    command.add("--advertise-client-url="); // disables its health check, which can't verify our CA
+    command.add("--data-dir=" + replica.data);
+    command.addAll(production == null ? List.of() : production.proxyFlags());
+    return command;
   }
 
   /**
@@ -199,8 +242,8 @@ public final class LocalServers implements Target {
     }
   }
 
-  private Member newMember(
-      String member, int clientPort, int peerPort, int advertisedPort, String cluster) {
+  /** Returns a member with the flags that voters and replicas share. */
+  private Member newMember(String member, int clientPort) {
     Path data = directory.resolve(member);
     List<String> command = new ArrayList<>(baseCommand);
     command.addAll(
@@ -213,12 +256,10 @@ public final class LocalServers implements Target {
             url(clientPort),
             "--advertise-client-urls",
             url(clientPort),
-            "--listen-peer-urls",
-            url(peerPort),
-            "--initial-advertise-peer-urls",
-            url(advertisedPort),
             "--initial-cluster",
-            cluster));
+            initialCluster,
+            "--initial-cluster-token",
+            token));
     command.addAll(production == null ? List.of() : production.flags());
     return new Member(
         command, Endpoint.parse(url(clientPort)), data, directory.resolve(member + ".log"));
@@ -283,6 +324,8 @@ public final class LocalServers implements Target {
   private void wipe() {
     killAll();
     members.forEach(member -> deleteAll(member.data));
+    processes.keySet().removeIf(index -> index >= flags.size());
+    members.subList(flags.size(), members.size()).clear();
   }
 
   /** Starts all members, none of which may be running. */
@@ -348,7 +391,7 @@ public final class LocalServers implements Target {
 
   @Override
   public List<Endpoint> endpoints() {
-    return members.stream().map(member -> member.client).toList();
+    return members.stream().limit(flags.size()).map(member -> member.client).toList();
   }
 
   @Override

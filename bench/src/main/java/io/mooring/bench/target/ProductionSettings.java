@@ -36,10 +36,23 @@ public record ProductionSettings(Path certificates) {
   /** Returns a member's flags for client and peer TLS and for the token lifetime. */
   public List<String> flags() {
     List<String> flags = new ArrayList<>(peerFlags());
-    flags.add("--cert-file=" + certificates.resolve("server.crt"));
-    flags.add("--key-file=" + certificates.resolve("server.key"));
+    flags.addAll(serverFlags());
     flags.add("--auth-token-ttl=86400"); // tokens must outlast the other targets' turns
     return flags;
+  }
+
+  /** Returns the TLS flags of etcd's gRPC proxy, which is also a client of the members. */
+  List<String> proxyFlags() {
+    List<String> flags = new ArrayList<>(serverFlags());
+    // The proxy accepts --cacert only together with a client certificate that has no common name.
+    flags.add("--insecure-skip-tls-verify");
+    return flags;
+  }
+
+  private List<String> serverFlags() {
+    return List.of(
+        "--cert-file=" + certificates.resolve("server.crt"),
+        "--key-file=" + certificates.resolve("server.key"));
   }
 
   /** Returns the flags for mutual TLS between members. */

@@ -12,7 +12,10 @@ public interface Target extends AutoCloseable {
   /** Returns the members' client addresses. */
   List<Endpoint> endpoints();
 
-  /** Returns the PIDs of the running members; empty for an external server. */
+  /**
+   * Returns the PIDs of the running members, followed by any replicas; empty for an external
+   * server.
+   */
   List<Long> processes();
 
   default ProcessUsage usage() {

@@ -20,12 +20,16 @@ public final class UsageMeter {
    * The resource use between two readings.
    *
    * @param cpuMs the CPU time of each process
-   * @param compilerMs the part of the total CPU time that JIT compilers used
+   * @param compilerMs the part of each process's CPU time that JIT compilers used
    * @param wakeUps the number of voluntary context switches
    * @param anonymousKib the anonymous RSS at the second reading
    */
   public record Reading(
-      double seconds, List<Double> cpuMs, double compilerMs, double wakeUps, double anonymousKib) {
+      double seconds,
+      List<Double> cpuMs,
+      List<Double> compilerMs,
+      double wakeUps,
+      double anonymousKib) {
 
     public double totalCpuMs() {
       return cpuMs.stream().mapToDouble(ms -> ms).sum();
@@ -41,17 +45,19 @@ public final class UsageMeter {
   public Reading read(List<Long> pids) {
     Map<Long, Double> cpuNowMs = new HashMap<>();
     ThreadTimes threadsNow = ThreadTimes.of(pids);
+    ThreadTimes used = threadsNow.since(threads);
     List<Double> usedMs = new ArrayList<>();
+    List<Double> compilerMs = new ArrayList<>();
     double anonymousKib = ProcessUsage.ZERO_OR_NAN;
     for (long pid : pids) {
       ProcessUsage usage = ProcessUsage.of(List.of(pid));
       cpuNowMs.put(pid, usage.cpuMs());
       usedMs.add(Math.max(0, usage.cpuMs() - cpuMs.getOrDefault(pid, 0.0)));
+      compilerMs.add(
+          ProcessUsage.ZERO_OR_NAN + used.sum(it -> it.pid() == pid ? it.compilerMs() : 0));
       anonymousKib += usage.anonymousKib();
     }
-    double compilerMs =
-        ProcessUsage.ZERO_OR_NAN + threadsNow.since(threads).sum(ThreadUsage::compilerMs);
-    double wakeUps = ProcessUsage.ZERO_OR_NAN + threadsNow.since(threads).sum(ThreadUsage::wakeUps);
+    double wakeUps = ProcessUsage.ZERO_OR_NAN + used.sum(ThreadUsage::wakeUps);
     long nowNs = System.nanoTime();
     Reading reading =
         new Reading((nowNs - readNs) / 1e9, usedMs, compilerMs, wakeUps, anonymousKib);
