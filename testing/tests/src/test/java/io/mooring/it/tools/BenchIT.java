@@ -180,6 +180,31 @@ class BenchIT {
     assertThat(data).isEmptyDirectory();
   }
 
+  @Test
+  void comparesTheLoadsOfAFleetOnAReadReplica() {
+    try (ServerProcess bench =
+        bench(
+            "fleet",
+            "--loads=startups,watchers,neighbor,quotas",
+            "--replicas=1",
+            "--production",
+            "--instances=40",
+            "--warm-up=1",
+            "--seconds=0.5",
+            "--rounds=1")) {
+      assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("Startups: completed +[1-9]")
+          .containsPattern("Startups: replicas' CPU +[1-9]")
+          .containsPattern("Watchers: p99 +[1-9]")
+          .containsPattern("Neighbor: rejected puts +[0-9]")
+          .containsPattern("Quotas: completed +[1-9]")
+          .doesNotContain("missed", "no response", "failed");
+    }
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
+  }
+
   private static void run(String... words) {
     try (ServerProcess command = ServerProcess.bare(Map.of(), List.of(words))) {
       assertThat(command.awaitEnd()).as(command.output()).isZero();
