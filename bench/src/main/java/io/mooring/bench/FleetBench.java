@@ -286,7 +286,8 @@ final class FleetBench extends RegistryPreset {
   @Override
   String describe() {
     String topology =
-        " The clients use %s read replicas, or gRPC proxies for etcd. Figures for all members include them.";
+        " The clients use %s read replicas, or gRPC proxies for etcd. Figures for all members"
+            + " include them.";
     return describeLoad() + (replicas == 0 ? "" : topology.formatted(replicas));
   }
 

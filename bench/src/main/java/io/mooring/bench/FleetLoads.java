@@ -33,8 +33,8 @@ final class FleetLoads {
   private static final int NEIGHBOR_WRITES_PER_SECOND = 500;
   private static final int UNREACHED_WRITES_PER_SECOND = 1_000_000;
 
-  /** Time for the neighbor to use up the burst that a new quota allows. */
-  private static final int BURST_SECONDS = 2;
+  /** A new quota allows a burst of ten seconds' writes. The neighbor first uses up nearly all. */
+  private static final double BURST_SECONDS = 9.8;
 
   enum Load {
     NORMAL(500, null, "requests of the normal load"),
@@ -136,7 +136,12 @@ final class FleetLoads {
       }
       ConnectedTarget.awaitIdle(List.of(target));
       if (load == Load.NEIGHBOR) {
-        var unused = put(target, Math.min(BURST_SECONDS, fleet.seconds));
+        var unused =
+            put(
+                target,
+                2 * fleet.seconds,
+                (elapsed, accepted) ->
+                    accepted >= NEIGHBOR_WRITES_PER_SECOND * (BURST_SECONDS + elapsed));
       }
       result = sample(load, scenario, clients);
     }
@@ -155,7 +160,7 @@ final class FleetLoads {
     ConnectedTarget target = scenario.cluster;
     Sampler sampler = new Sampler(scenario, fleet.progress);
     if (load.rate == 0) {
-      Recorder puts = put(target, fleet.seconds);
+      Recorder puts = put(target, fleet.seconds, PhaseListener.NONE);
       fleet.warnings.addAll(target.failureWarnings(puts));
       return new Result(sampler.next(0), (double) puts.succeededCalls(), null);
     }
@@ -166,7 +171,7 @@ final class FleetLoads {
     scenario.traffic.start(load.request, rate(load), MAX_IN_FLIGHT);
     @Nullable Recorder neighbor = null;
     if (load == Load.NEIGHBOR) {
-      neighbor = put(target, fleet.seconds);
+      neighbor = put(target, fleet.seconds, PhaseListener.NONE);
     } else {
       Waits.pause((long) (fleet.seconds * 1e3));
     }
@@ -175,10 +180,9 @@ final class FleetLoads {
     return new Result(period, period.responses() * period.seconds(), neighbor);
   }
 
-  private static Recorder put(ConnectedTarget target, double seconds) throws IOException {
-    return target
-        .clientPool()
-        .run(Mix.parse("put", target.keySpace), 0, seconds, PhaseListener.NONE);
+  private static Recorder put(ConnectedTarget target, double seconds, PhaseListener listener)
+      throws IOException {
+    return target.clientPool().run(Mix.parse("put", target.keySpace), 0, seconds, listener);
   }
 
   private int rate(Load load) {
@@ -227,8 +231,8 @@ final class FleetLoads {
     StringBuilder text =
         new StringBuilder(
             Text.format(
-                "%,d clients with one connection each register %,d instances and watch %d services each. The"
-                    + " loads take turns of %s s on the same members.",
+                "%,d clients with one connection each register %,d instances and watch %d services"
+                    + " each. The loads take turns of %s s on the same members.",
                 fleet.shape().clients(),
                 fleet.instances,
                 TransientClients.SERVICES_PER_CLIENT,
