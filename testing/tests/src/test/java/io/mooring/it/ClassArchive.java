@@ -11,34 +11,36 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The JVM's archive of the classes that a start loads (class data sharing). It is made once for
- * each jar, in the same way as by the launcher. The process tests start about a hundred JVMs;
- * without the archive they still work, but are slower.
+ * The JVM's archive of the classes that startup loads: an AOT cache from Java 25 on, and a CDS
+ * archive before that. It is created once for each jar, as the launcher does. The process tests
+ * start hundreds of JVMs, and an AOT cache saves almost two thirds of the CPU time of each startup.
  */
 final class ClassArchive {
 
-  private static final long LIMIT_SECONDS = 180;
+  private static final long LIMIT_SECONDS = 300;
 
   /** {@code mvn verify} starts too few processes to win back the time that the archive takes. */
   private static final boolean WANTED = Boolean.getBoolean("class.archive");
 
-  /** Creates the archive when the first process starts. */
-  private static final class Holder {
-    static final List<String> FLAGS = make(ServerProcess.jar());
-  }
+  private static final boolean AOT = Runtime.version().feature() >= 25;
+
+  private static final Map<Path, List<String>> FLAGS = new ConcurrentHashMap<>();
 
   private ClassArchive() {}
 
   /** Returns the JVM flags that use the archive, or none if the archive cannot be made. */
-  static List<String> flags() {
-    return WANTED ? Holder.FLAGS : List.of();
+  static List<String> flags(Path jar) {
+    return WANTED ? FLAGS.computeIfAbsent(jar, ClassArchive::make) : List.of();
   }
 
   private static List<String> make(Path jar) {
-    Path archive = jar.resolveSibling("it-" + Runtime.version().feature() + ".jsa");
+    String name = "it-%s-%s.archive".formatted(jar.getFileName(), Runtime.version().feature());
+    Path archive = ServerProcess.jar().resolveSibling(name);
     try (FileChannel turn = FileChannel.open(Path.of(archive + ".lock"), CREATE, WRITE)) {
       turn.lock(); // one JVM rehearses, and the other finds its archive
       boolean fresh =
@@ -47,7 +49,15 @@ final class ClassArchive {
       if (!fresh) {
         rehearse(jar, archive);
       }
-      return List.of("-XX:SharedArchiveFile=" + archive, "-Xlog:cds=off", "-Xlog:cds+dynamic=off");
+      // Replaying the training would compile methods that most tests never call.
+      return AOT
+          ? List.of(
+              "-XX:AOTCache=" + archive,
+              "-XX:+UnlockDiagnosticVMOptions",
+              "-XX:-AOTReplayTraining",
+              "-Xlog:aot*=off",
+              "-Xlog:cds*=off")
+          : List.of("-XX:SharedArchiveFile=" + archive, "-Xlog:cds*=off");
     } catch (IOException | InterruptedException e) {
       System.err.println("no class archive, so starts are slower: " + e);
       return List.of();
@@ -62,11 +72,11 @@ final class ClassArchive {
 
   private static void rehearse(Path jar, Path archive, Path stage)
       throws IOException, InterruptedException {
-    Path made = stage.resolve("classes.jsa");
+    Path made = stage.resolve("classes");
     List<String> command = new ArrayList<>(ServerProcess.jvm());
     command.addAll(
         List.of(
-            "-XX:ArchiveClassesAtExit=" + made,
+            (AOT ? "-XX:AOTCacheOutput=" : "-XX:ArchiveClassesAtExit=") + made,
             "-jar",
             jar.toString(),
             "rehearse",

@@ -65,8 +65,10 @@ public enum Release {
    */
   public List<String> command(Path temporary) {
     Path jar = jar();
-    // The class archive belongs to this build's jar.
     List<String> command = new ArrayList<>(ServerProcess.jvm());
+    if (this == NEWEST) { // the others start too rarely to make up for creating an archive
+      command.addAll(ClassArchive.flags(jar));
+    }
     command.addAll(List.of("-Djava.io.tmpdir=" + temporary, "-jar", jar.toString()));
     return command;
   }

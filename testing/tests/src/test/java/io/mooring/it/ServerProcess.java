@@ -106,7 +106,7 @@ public final class ServerProcess implements AutoCloseable {
   /** Returns the command that runs the jar: the JVM, its flags and the jar. */
   public static List<String> javaCommand() {
     List<String> command = new ArrayList<>(jvm());
-    command.addAll(ClassArchive.flags());
+    command.addAll(ClassArchive.flags(jar()));
     command.addAll(List.of("-jar", jar().toString()));
     return command;
   }

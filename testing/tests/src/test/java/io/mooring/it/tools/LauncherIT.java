@@ -83,8 +83,10 @@ class LauncherIT {
   void aPlainMemberLoadsNeitherPicocliNorJwt() throws Exception {
     Path classes = temp.resolve("classes");
     int port = Tools.freePort();
-    List<String> command = new ArrayList<>(ServerProcess.javaCommand());
-    command.add(1, "-Xlog:class+load:file=" + classes);
+    // Without the class archive, because an AOT cache loads all of its classes in advance.
+    List<String> command = new ArrayList<>(ServerProcess.jvm());
+    command.addAll(
+        List.of("-Xlog:class+load:file=" + classes, "-jar", ServerProcess.jar().toString()));
     command.addAll(
         List.of(
             "--data-dir=" + temp.resolve("data"),
