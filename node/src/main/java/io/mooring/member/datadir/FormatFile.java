@@ -72,8 +72,8 @@ public record FormatFile(
     if (asReplica && !isReplica) {
       throw DataDirectory.error(
           root,
-          "belongs to member %x; remove read-replica, or give the replica its own data directory"
-              .formatted(identity.memberId()));
+          "belongs to member %s; remove read-replica, or give the replica its own data directory"
+              .formatted(Long.toHexString(identity.memberId())));
     }
     if (isReplica && !asReplica) {
       throw DataDirectory.error(

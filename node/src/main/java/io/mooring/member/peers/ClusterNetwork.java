@@ -379,7 +379,9 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   public String name(long memberId) {
     return network.replicas().stream()
         .filter(replica -> replica.getId() == memberId)
-        .map(replica -> "%s (read replica %x)".formatted(replica.getName(), memberId))
+        .map(
+            replica ->
+                "%s (read replica %s)".formatted(replica.getName(), Long.toHexString(memberId)))
         .findAny()
         .orElseGet(() -> self.names().of(memberId));
   }
