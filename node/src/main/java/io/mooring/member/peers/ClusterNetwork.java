@@ -317,7 +317,8 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   public @Nullable String checkReplica(ReplicaCredentials replica, @Nullable SSLSession tls) {
     return new ReplicaAdmission(
             self.config().cluster().token(),
-            self.appliedView().get().auth().enabled(),
+            self.appliedView().get().auth().enabled()
+                || self.config().tls().clients().trust().authorities() != null,
             MemoryUse.REVISION.heapBytesFor(self.capacity().maxRevisionHeapBytes()),
             network.acceptedReplicaCount())
         .check(replica, JoiningMemberNetwork.hasCertificate(tls));

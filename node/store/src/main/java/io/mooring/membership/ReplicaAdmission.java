@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
  * hashes, so it is authorized like a joining member. Pure functions.
  *
  * @param token this member's initial-cluster-token
+ * @param clientsAuthenticate whether authentication is enabled, or clients need a certificate
  * @param smallestHeapBytes the heap of the smallest member, which limits the size of a revision
  * @param replicaCount how many other replicas are connected to this member
  */
 public record ReplicaAdmission(
-    String token, boolean authEnabled, long smallestHeapBytes, int replicaCount) {
+    String token, boolean clientsAuthenticate, long smallestHeapBytes, int replicaCount) {
   /** A shorter token is more likely a cluster's name than a secret. */
   private static final int MIN_SECRET_LENGTH = 32;
 
@@ -35,14 +36,14 @@ public record ReplicaAdmission(
         replica.getTokenDigest().toByteArray(), JoiningMember.tokenDigest(token).toByteArray())) {
       return "the members have a different initial-cluster-token";
     }
-    if (authEnabled && !hasPeerCertificate && token.length() < MIN_SECRET_LENGTH) {
-      return ("authentication is enabled, so a read replica needs a peer certificate"
+    if (clientsAuthenticate && !hasPeerCertificate && token.length() < MIN_SECRET_LENGTH) {
+      return ("clients must authenticate, so a read replica needs a peer certificate"
               + " (peer-client-cert-auth), or an initial-cluster-token of at least %s characters")
           .formatted(MIN_SECRET_LENGTH);
     }
     if (replica.getHeapBytes() < HEAP_TOLERANCE * smallestHeapBytes) {
-      return ("its heap of %s MiB is too small to apply the largest delete that the members accept;"
-              + " give it at least %s MiB, like the smallest member")
+      return ("its usable heap of %s MiB is too small to apply the largest delete that the members accept;"
+              + " it needs at least %s MiB, so give it the same -Xmx as the smallest member")
           .formatted(replica.getHeapBytes() >> 20, (smallestHeapBytes + (1 << 19)) >> 20);
     }
     if (replicaCount >= Limits.READ_REPLICAS) {
