@@ -20,7 +20,8 @@ import picocli.CommandLine;
       AuthCommand.Disable.class,
       AuthCommand.Status.class,
       WhoCanCommand.class,
-      NamespaceRoleCommand.class
+      NamespaceRoleCommand.class,
+      ServiceRoleCommand.class
     })
 public final class AuthCommand {
 

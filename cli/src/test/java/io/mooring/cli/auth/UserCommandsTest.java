@@ -79,6 +79,46 @@ class UserCommandsTest {
   }
 
   @Test
+  void aServiceRoleCoversItsOwnKeysAndItsCalleesAndIsReplacedByTheNextRun() {
+    run("user add pay:pw");
+    assertThat(run("auth service pay --calls orders,test/stock --calls pay --grant pay"))
+        .contains(
+            "role service:pay has:",
+            "readwrite on prefix /services/pay/\n",
+            "readwrite on prefix /locks/pay/\n",
+            "read on prefix /services/orders/\n",
+            "read on prefix /namespaces/test/services/stock/\n",
+            "read on prefix /config/application/\n",
+            "read on prefix /config/pay,\n");
+    run("role grant-permission service:pay readwrite /config/pay/ --prefix");
+    run("role grant-permission service:pay read x --from-key");
+
+    assertThat(run("auth service pay --calls orders"))
+        .contains("read on prefix /services/orders/\n", "read on prefix /config/pay/\n")
+        .doesNotContain("stock", "all keys");
+    assertThat(run("user get pay")).contains("service:pay");
+
+    assertThat(run("auth service pay -n test --calls orders,default/stock").lines().skip(1))
+        .contains("  read on prefix /namespaces/test/services/orders/")
+        .filteredOn(line -> !line.contains(" /namespaces/test/"))
+        .hasSize(3)
+        .allMatch(line -> line.startsWith("  read on") && line.endsWith("/stock/"));
+    assertThat(run("role list").lines()).containsExactly("service:pay", "service:test/pay");
+  }
+
+  @Test
+  void anInvalidServiceRoleChangesNothing() {
+    for (String arguments :
+        List.of("a/b", "pay,eu", "pay --calls a,,b", "pay --calls a/b/c", "pay --calls *")) {
+      assertRefused("auth service " + arguments, "must be a service name");
+    }
+    assertRefused("auth service pay --calls Test/a", "namespace", "lowercase");
+    assertRefused("auth service pay -n Test", "namespace", "lowercase");
+    assertRefused("auth service pay --grant nobody", "user nobody does not exist");
+    assertThat(run("role list")).doesNotContain("service:");
+  }
+
+  @Test
   void permissionsAreShownAsTheyWereGrantedAndMistakesNameWhatExists() {
     run("user add it's:pw");
     run("user add cert:only --no-password");
