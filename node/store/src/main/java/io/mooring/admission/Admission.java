@@ -167,7 +167,7 @@ public final class Admission implements Proposals {
       this.diskFull = diskFull;
       this.transactionMemory = transactionMemory;
       this.noSpaceBypass = new NoSpaceBypass(consensus, capacity, quota);
-      this.tables = new TableLimits(memberId);
+      this.tables = new TableLimits(memberId, capacity);
     }
 
     /** Whether this is a read replica that is out of space while the members are not. */

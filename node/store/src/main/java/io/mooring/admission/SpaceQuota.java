@@ -33,7 +33,7 @@ public record SpaceQuota(long maxLiveBytes, long maxHeapBytes, @Nullable ClientS
    * Added to both terms of {@code store size / heap usage}, because that ratio is otherwise
    * meaningless for a nearly empty store.
    */
-  private static final double SMOOTHING_BYTES = 1 << 20;
+  static final double SMOOTHING_BYTES = 1 << 20;
 
   public SpaceQuota(long maxLiveBytes, long maxHeapBytes) {
     this(maxLiveBytes, maxHeapBytes, null);

@@ -1,5 +1,7 @@
 package io.mooring.admission;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import io.mooring.admission.ClusterCapacity.ClusterLimits;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
@@ -12,7 +14,11 @@ import io.mooring.base.LogThrottle;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.auth.Authorizer;
+import io.mooring.machine.auth.Caller;
 import io.mooring.machine.cluster.MemberTable;
+import io.mooring.machine.lease.LeaseTable;
+import io.mooring.read.StoreStats;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +35,14 @@ import org.slf4j.LoggerFactory;
  * #borrowedBytes borrow} the memory that is reserved for one revision, as clients do, so the
  * largest delete gets smaller. With both leases and users at their limits, more than 1/8 of that
  * memory is left.
+ *
+ * <p>Each limit on leases has a reserve, so that a user who leaks leases is stopped first (G9). The
+ * user who holds the most gets none of it, and a user who holds a quarter as many may grant until
+ * three quarters of it are used. Without authentication, all clients are one user.
+ *
+ * <p>Lease owners are not stored, so a member forgets them when it restarts or installs a Raft
+ * snapshot. Such leases count toward the limit but not against any user. A leak therefore resumes,
+ * but takes only 1/9 of the remaining reserve before it is the largest holder again.
  *
  * <p>The check uses this member's view, so commands in flight can exceed a limit. They are bounded
  * by the memory for calls and for the Raft log. One instance per member; any thread.
@@ -52,11 +66,26 @@ public final class TableLimits {
   private static final int AUTH_UNITS = 6;
   private static final int FREE_UNITS = 3;
 
-  /** Leases may not borrow the last 1/8 of the memory for a revision, which deletes need. */
+  /**
+   * Leases may not borrow the last 1/8 of the memory for a revision, which deletes need. One of
+   * these units is the reserve for users who hold few leases.
+   */
   private static final int DELETE_UNITS = 4;
 
   /** The minimum for each limit, even if the revision limit is tiny. */
   private static final long MIN_LIMIT_BYTES = 1 << 20;
+
+  /** Users who hold few leases may exceed the lease limit by 1/32. */
+  private static final int LEASE_RESERVE_DIVISOR = 32;
+
+  /** The reserve in a heap-resident store that is full of leases is 1/8 of that store. */
+  private static final int STORE_RESERVE_DIVISOR = 8;
+
+  /**
+   * The largest holder is assumed to have at least 1/256 of all leases. Otherwise, while the owners
+   * are unknown, every user would be the largest holder after a single grant.
+   */
+  private static final int ASSUMED_LARGEST_DIVISOR = 256;
 
   /** A grant with a {@link NoSpaceBypass.Claim} may exceed the lease limit by 1/16. */
   private static final int CLAIM_DIVISOR = 16;
@@ -69,9 +98,11 @@ public final class TableLimits {
 
   private final LogThrottle warningThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
   private final long memberId;
+  private final ClusterCapacity capacity;
 
-  TableLimits(long memberId) {
+  TableLimits(long memberId, ClusterCapacity capacity) {
     this.memberId = memberId;
+    this.capacity = capacity;
   }
 
   /**
@@ -95,7 +126,7 @@ public final class TableLimits {
       Command command, NoSpaceBypass.Claim claim, View view, ClusterLimits limits, Loop loop) {
     String details =
         switch (command.getBodyCase()) {
-          case LEASE_GRANT -> checkLeases(view.leases().size(), claim, limits);
+          case LEASE_GRANT -> checkLeases(command.getUser(), claim, view, limits);
           case AUTH -> checkAuth(command.getAuth(), view.auth(), limits);
           case ALARM -> checkAlarms(command, view);
           case ADD_MEMBER ->
@@ -117,26 +148,104 @@ public final class TableLimits {
   }
 
   private @Nullable String checkLeases(
-      long count, NoSpaceBypass.Claim claim, ClusterLimits limits) {
+      String user, NoSpaceBypass.Claim claim, View view, ClusterLimits limits) {
+    LeaseTable leases = view.leases();
+    long count = leases.size();
     long maxRevisionHeapBytes = limits.diskEngineMaxRevisionBytes();
     long limit = unitsToBytes(maxRevisionHeapBytes, LEASE_UNITS) / LEASE_BYTES;
-    if (count >= (claim == NoSpaceBypass.Claim.NONE ? limit : limit + limit / CLAIM_DIVISOR)) {
+    boolean claims = claim != NoSpaceBypass.Claim.NONE;
+    boolean overLimit =
+        claims
+            ? count >= limit + limit / CLAIM_DIVISOR
+            : isExhaustedFor(user, leases, limit - count, (double) limit / LEASE_RESERVE_DIVISOR);
+    if (overLimit) {
       return "leases: the limit is "
           + limit
+          + describeHolding(user, leases)
           + "; revoke unused leases, attach several keys to one lease, or raise -Xmx on all members"
           + new AdmissionErrors(memberId, limits).limitedBySuffix(limits.diskEngineMemberId());
     }
+    if (claims) {
+      return null;
+    }
     boolean borrows = count * LEASE_BYTES >= unitsToBytes(maxRevisionHeapBytes, FREE_UNITS);
-    boolean heapLow =
-        limits.maxDeleteHeapBytes() < unitsToBytes(limits.maxRevisionHeapBytes(), DELETE_UNITS);
-    if (borrows && heapLow && claim == NoSpaceBypass.Claim.NONE) {
+    long deleteBytes = unitsToBytes(limits.maxRevisionHeapBytes(), DELETE_UNITS);
+    long spareBytes = limits.maxDeleteHeapBytes() - deleteBytes;
+    if (borrows && isExhaustedFor(user, leases, spareBytes, (double) deleteBytes / DELETE_UNITS)) {
       return "leases: clients and "
           + count
-          + " leases are using it; revoke unused leases, close unused watchers and connections, or"
+          + " leases are using it"
+          + describeHolding(user, leases)
+          + "; revoke unused leases, close unused watchers and connections, or"
           + " raise -Xmx on all members"
           + new AdmissionErrors(memberId, limits).limitedBySuffix(limits.deleteMemberId());
     }
+    if (crowdsHeapResidentStore(user, view, limits)) {
+      return "leases: the rest of the memory engine's heap is reserved for other users"
+          + describeHolding(user, leases)
+          + "; revoke unused leases, or raise -Xmx on all members";
+    }
     return null;
+  }
+
+  /**
+   * Returns whether a user must stop granting leases.
+   *
+   * @param spare how much of a resource is left before its reserve; negative within the reserve
+   */
+  private static boolean isExhaustedFor(
+      String user, LeaseTable leases, double spare, double reserve) {
+    if (spare > 0) {
+      return false;
+    }
+    if (user.isEmpty()) {
+      return true;
+    }
+    long largest = Math.max(leases.largestCount(), leases.size() / ASSUMED_LARGEST_DIVISOR + 1);
+    return -spare >= reserve * (1 - (double) leases.countOf(user) / largest);
+  }
+
+  /**
+   * A heap-resident engine has no separate limit for leases, and a full store stops all users. Its
+   * reserve therefore lies within the store, and exists only if there is another user to keep it
+   * for.
+   */
+  private boolean crowdsHeapResidentStore(String user, View view, ClusterLimits limits) {
+    long leaseBytes = view.leases().size() * LEASE_BYTES;
+    long heapBytes = limits.maxRevisionHeapBytes();
+    if (user.isEmpty() || leaseBytes < unitsToBytes(heapBytes, FREE_UNITS)) {
+      return false;
+    }
+    double reserve = Math.min(1, (double) leaseBytes / heapBytes) / STORE_RESERVE_DIVISOR;
+    AuthTable auth = view.auth();
+    return isExhaustedFor(user, view.leases(), freeStoreFraction(view) - reserve, reserve)
+        && auth.userNames().stream()
+            .anyMatch(
+                other ->
+                    !other.equals(user) && !Authorizer.isRoot(auth, Caller.neverOutdated(other)));
+  }
+
+  /** Returns the free fraction of the fullest heap-resident store, or 1 if there is none. */
+  private double freeStoreFraction(View view) {
+    long storeBytes = StoreStats.logicalBytes(view);
+    StoreLimit reported = capacity.storeLimit(0);
+    long freeBytes =
+        reported.kind() == StoreLimit.Kind.HEAP ? reported.bytes() - storeBytes : Long.MAX_VALUE;
+    if (view.engine().base().heapResident()) {
+      freeBytes = Math.min(freeBytes, capacity.ownHeadroomBytes()); // more recent than a report
+    }
+    // This reverses the conversion from heap to keys and values in SpaceQuota.limitBytes.
+    return Math.max(0, freeBytes)
+        / (SpaceQuota.SMOOTHING_BYTES + storeBytes + Math.max(0, freeBytes));
+  }
+
+  private static String describeHolding(String user, LeaseTable leases) {
+    return user.isEmpty()
+        ? ""
+        : ", and user \""
+            + TextFormat.escapeBytes(ByteString.copyFromUtf8(user))
+            + "\" holds at least "
+            + leases.countOf(user);
   }
 
   private @Nullable String checkAuth(AuthCommand command, AuthTable auth, ClusterLimits limits) {

@@ -55,10 +55,11 @@ final class LeaseStore {
    * Grants a lease with the ID and TTL that the proposer chose.
    *
    * @param index the command's log index
+   * @param user the lease's owner; empty without authentication
    * @return the reason for rejecting the grant, or null on success
    */
   @Nullable WireError grant(
-      WriteBatch batch, long index, LeaseGrantRequest request, Effects effects) {
+      WriteBatch batch, long index, LeaseGrantRequest request, String user, Effects effects) {
     Check.that(request.getID() != 0, "a lease was proposed without an id");
     Check.that(request.getTTL() > 0, "a lease was proposed without a TTL (L7)", request.getTTL());
     if (request.getTTL() > Limits.LEASE_TTL_SECONDS) {
@@ -67,7 +68,9 @@ final class LeaseStore {
     if (exists(request.getID())) {
       return EtcdError.LEASE_EXISTS;
     }
-    store(batch, new Lease(request.getID(), request.getTTL(), 0, index));
+    Lease lease = new Lease(request.getID(), request.getTTL(), 0, index);
+    leases.add(lease, user);
+    store(batch, null, lease);
     effects.onLeaseGranted(request.getID(), request.getTTL());
     return null;
   }
@@ -105,14 +108,13 @@ final class LeaseStore {
       // only shorten the remaining TTL.
       if (remaining == 0 || remaining < lease.effectiveSeconds()) {
         Lease changed = lease.withRemaining(remaining);
-        store(batch, changed);
+        store(batch, leases.put(changed), changed);
         effects.onLeaseCheckpointed(lease.id(), changed.effectiveSeconds());
       }
     }
   }
 
-  private void store(WriteBatch batch, Lease lease) {
-    Lease replaced = leases.put(lease);
+  private void store(WriteBatch batch, @Nullable Lease replaced, Lease lease) {
     byte[] oldValue = replaced == null ? null : LeaseRows.value(replaced);
     hash.tablePut(batch, Table.LEASE, LeaseRows.key(lease.id()), oldValue, LeaseRows.value(lease));
     table = null;

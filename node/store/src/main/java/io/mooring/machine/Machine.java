@@ -232,7 +232,7 @@ public final class Machine {
       case DELETE_RANGE -> deleteRange(batch, command.getDeleteRange(), effects, budget);
       case TXN -> txn(batch, command.getTxn(), effects, budget);
       case COMPACTION -> compact(command.getCompaction());
-      case LEASE_GRANT -> grant(batch, index, command.getLeaseGrant(), effects);
+      case LEASE_GRANT -> grant(batch, index, command, effects);
       case LEASE_REVOKE -> revoke(batch, command.getLeaseRevoke(), effects);
       case EXPIRE_LEASES -> expire(batch, term, command.getExpireLeases(), effects);
       case CHECKPOINT_LEASES -> checkpoint(batch, term, command.getCheckpointLeases(), effects);
@@ -368,8 +368,9 @@ public final class Machine {
     return done(CompactionResponse.getDefaultInstance());
   }
 
-  private Outcome grant(WriteBatch batch, long index, LeaseGrantRequest request, Effects effects) {
-    WireError rejection = leases.grant(batch, index, request, effects);
+  private Outcome grant(WriteBatch batch, long index, Command command, Effects effects) {
+    LeaseGrantRequest request = command.getLeaseGrant();
+    WireError rejection = leases.grant(batch, index, request, command.getUser(), effects);
     if (rejection != null) {
       return Outcome.rejected(revision, rejection);
     }

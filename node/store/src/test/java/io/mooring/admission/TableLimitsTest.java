@@ -18,6 +18,7 @@ import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.internalpb.UpdateMember;
+import io.mooring.api.testing.Covers;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
@@ -90,6 +91,48 @@ class TableLimitsTest extends AdmissionFixture {
                 .cause())
         .as("a lease that takes an instance out of service")
         .isNull();
+  }
+
+  /** Returns grants by one user, with IDs above {@code firstId}. */
+  private static IntFunction<Command> grantsBy(String user, int firstId) {
+    return i -> grant(firstId + i).toBuilder().setUser(user).build();
+  }
+
+  @Test
+  @Covers("G9")
+  void theUserWithTheMostLeasesIsStoppedFirst() {
+    assertThat(fill(30_000, grantsBy("leaky", 0), "user \"leaky\" holds at least 24576"))
+        .as("one user has the whole capacity")
+        .isEqualTo(LEASE_LIMIT);
+    assertThat(fill(1_000, grantsBy("second", 100_000), "user \"second\""))
+        .isBetween(700, LEASE_LIMIT / 32);
+    assertAccepted(grantsBy("third", 200_000).apply(1));
+
+    assertAccepted(revoke(1));
+    assertThat(view().leases().countOf("leaky")).isEqualTo(LEASE_LIMIT - 1);
+    assertThat(send(grantsBy("leaky", 0).apply(1)).failed()).isTrue();
+    assertThat(send(grant(-1)).failed()).as("without authentication").isTrue();
+  }
+
+  @Test
+  @Covers("G9")
+  void aLeakThatResumesAfterRestartsLeavesLeasesToOthers() {
+    fill(30_000, grantsBy("leaky", 0), "leases");
+    for (int restart = 1; restart <= 10; restart++) {
+      machine = Machine.restore(view().engine());
+      assertThat(view().leases().countOf("leaky")).isZero();
+      fill(LEASE_LIMIT / 32 / 8, grantsBy("leaky", restart * 100_000), "user \"leaky\"");
+    }
+    assertAccepted(revoke(1));
+    assertThat(fill(1_000, grantsBy("other", 2_000_000), "leases")).isGreaterThan(20);
+  }
+
+  @Test
+  @Covers("G9")
+  void aUserWithFewLeasesCanGrantWhileClientsHaveBorrowedTheHeap() {
+    capacity.recordReport(OTHER_MEMBER, reportOfHalfTheHeap().setRevisionBytes(MIB - 1).build());
+    assertThat(fill(30_000, grantsBy("leaky", 0), "clients and 4096 leases")).isEqualTo(4096);
+    assertAccepted(grantsBy("other", 100_000).apply(1));
   }
 
   @Test

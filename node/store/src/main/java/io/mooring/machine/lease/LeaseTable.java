@@ -1,5 +1,7 @@
 package io.mooring.machine.lease;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
 import io.mooring.api.storage.VersionReader;
@@ -8,6 +10,7 @@ import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,12 +19,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseTable {
 
-  public static final LeaseTable EMPTY = new LeaseTable(PersistentTree.empty());
+  public static final LeaseTable EMPTY =
+      new LeaseTable(PersistentTree.empty(), PersistentTree.empty());
+
+  /** A user's number of leases, which all share this instance of the name. */
+  private record Holding(String user, long count) {}
 
   private final PersistentTree<Lease> leases;
 
-  private LeaseTable(PersistentTree<Lease> leases) {
+  /** By user name. Covers only the leases whose {@link Lease#owner} is known. */
+  private final PersistentTree<Holding> holdings;
+
+  private LeaseTable(PersistentTree<Lease> leases, PersistentTree<Holding> holdings) {
     this.leases = leases;
+    this.holdings = holdings;
   }
 
   /** Reads all leases from an engine. */
@@ -32,7 +43,7 @@ public final class LeaseTable {
         editor.put(rows.key(), LeaseRows.decode(rows.key(), rows.value()));
       }
     }
-    return new LeaseTable(editor.freeze());
+    return new LeaseTable(editor.freeze(), PersistentTree.empty());
   }
 
   public long size() {
@@ -42,6 +53,21 @@ public final class LeaseTable {
   /** Returns a lease, or null if it does not exist. */
   public @Nullable Lease get(long leaseId) {
     return leases.get(LeaseRows.key(leaseId));
+  }
+
+  /** Returns how many leases are known to belong to a user. */
+  public long countOf(String user) {
+    Holding holding = holdings.get(user.getBytes(UTF_8));
+    return holding == null ? 0 : holding.count;
+  }
+
+  /** Returns the highest {@link #countOf} of any user. Scans all users who own a lease. */
+  public long largestCount() {
+    long largest = 0;
+    for (TreeCursor<Holding> cursor = holdings.cursor(); cursor.next(); ) {
+      largest = Math.max(largest, cursor.value().count);
+    }
+    return largest;
   }
 
   public boolean contains(long leaseId) {
@@ -72,7 +98,7 @@ public final class LeaseTable {
 
   /** Returns an editor for a copy of this table. */
   public Editor edit() {
-    return new Editor(leases.edit());
+    return new Editor(leases.edit(), holdings.edit());
   }
 
   /**
@@ -82,9 +108,11 @@ public final class LeaseTable {
   public static final class Editor {
 
     private final TreeEditor<Lease> leases;
+    private final TreeEditor<Holding> holdings;
 
-    private Editor(TreeEditor<Lease> leases) {
+    private Editor(TreeEditor<Lease> leases, TreeEditor<Holding> holdings) {
       this.leases = leases;
+      this.holdings = holdings;
     }
 
     /** Returns a lease, or null if it does not exist. */
@@ -92,19 +120,40 @@ public final class LeaseTable {
       return leases.get(LeaseRows.key(leaseId));
     }
 
-    /** Adds a lease, and returns the one that it replaces, or null. */
+    /** Adds a new lease for a user, whose name is empty without authentication. */
+    public void add(Lease lease, String user) {
+      put(user.isEmpty() ? lease : lease.withOwner(adjustCount(user, 1)));
+    }
+
+    /** Stores a lease without changing its owner, and returns the one that it replaces, or null. */
     public @Nullable Lease put(Lease lease) {
       return leases.put(LeaseRows.key(lease.id()), lease);
     }
 
     /** Removes a lease, and returns it, or null if it did not exist. */
     public @Nullable Lease remove(long leaseId) {
-      return leases.remove(LeaseRows.key(leaseId));
+      Lease removed = leases.remove(LeaseRows.key(leaseId));
+      if (removed != null && !removed.owner().isEmpty()) {
+        adjustCount(removed.owner(), -1);
+      }
+      return removed;
+    }
+
+    /** Changes a user's count, and returns the shared instance of the name. */
+    private String adjustCount(String user, int change) {
+      byte[] key = user.getBytes(UTF_8);
+      Holding old = Objects.requireNonNullElse(holdings.get(key), new Holding(user, 0));
+      if (old.count + change == 0) {
+        holdings.remove(key);
+      } else {
+        holdings.put(key, new Holding(old.user, old.count + change));
+      }
+      return old.user;
     }
 
     /** Returns the current content as an immutable table. */
     public LeaseTable freeze() {
-      return new LeaseTable(leases.freeze());
+      return new LeaseTable(leases.freeze(), holdings.freeze());
     }
   }
 }
