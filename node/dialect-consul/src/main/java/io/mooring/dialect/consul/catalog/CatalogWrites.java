@@ -268,17 +268,24 @@ public final class CatalogWrites {
     }
 
     /**
-     * Removes the node and its instances. Instances from other APIs go first, because their removal
-     * may be rejected.
+     * Removes the node and its instances. All permissions are checked first, so that a denied
+     * request removes nothing. Instances from other APIs go next, because their removal may be
+     * rejected.
      */
     private Future<?> removeNode() {
-      boolean hasRecord = NodeRecord.find(reading.view(), nodeKey) != null;
-      return removeOtherApiInstances(any -> true)
+      List<InstanceName> record =
+          NodeRecord.find(reading.view(), nodeKey) == null
+              ? List.of()
+              : List.of(NodeRecord.keyOf(nodeKey));
+      Function<InstanceName, Future<?>> requireWrite =
+          name -> instances.requireWrite(call.requester(), name);
+      return findListed(any -> true)
+          .map(listed -> listed.stream().map(NamedInstance::name).toList())
+          .compose(names -> forAccessible(names, requireWrite))
+          .compose(allowed -> forAccessible(record, requireWrite))
+          .compose(allowed -> removeOtherApiInstances(any -> true))
           .compose(done -> removeConsulInstances(index.table().instancesOf(nodeKey)))
-          .compose(
-              done ->
-                  removeConsulInstances(
-                      hasRecord ? List.of(NodeRecord.keyOf(nodeKey)) : List.of()));
+          .compose(done -> removeConsulInstances(record));
     }
 
     private Future<?> removeCheck(String id) {
