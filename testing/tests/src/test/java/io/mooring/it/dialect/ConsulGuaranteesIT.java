@@ -52,6 +52,7 @@ class ConsulGuaranteesIT {
             .user(
                 "team", "p", "/services/pay/", "/mooring/registry/standby/pay/", "/consul/kv/app/")
             .user("guest", "p", "/elsewhere/")
+            .user("tester", "p", "/namespaces/test/")
             .start();
     etcd = MooringClient.builder().urls(cluster.clientUrls()).user("root", "r").build();
     consul = ConsulClient.of(cluster.member(0)).as("root:r");
@@ -418,7 +419,7 @@ class ConsulGuaranteesIT {
 
   @Test
   @Covers("G9")
-  void aNamespaceWithAllItsSessionsBlocksNoOther() {
+  void aUserWithAllSessionsOfANamespaceBlocksNoOtherUserOrNamespace() {
     String first = new JsonObject(consul.put("session/create?ns=test", "")).getString("ID");
     String record =
         etcd.blocking().get("/mooring/consul/sessions/" + first).orElseThrow().value().toString();
@@ -439,6 +440,7 @@ class ConsulGuaranteesIT {
         .extracting(it -> it.getString("ID"))
         .containsExactly(other);
     assertThat(consul.list("session/list?ns=test")).hasSize(10_001);
+    assertThat(consul.as("tester:p").code("PUT session/create?ns=test")).isEqualTo(200);
   }
 
   private static String putOperation(String key, String value) {

@@ -65,11 +65,9 @@ public record ConsulSession(
    */
   public record Owner(String user, String namespace) {}
 
-  /**
-   * Returns a random session ID that starts with the namespace's {@linkplain #idPrefixOf prefix}.
-   */
-  static String newId(String namespace) {
-    String prefix = idPrefixOf(namespace);
+  /** Returns a random session ID that starts with the owner's prefix. */
+  static String newId(Owner owner) {
+    String prefix = idPrefixOf(owner);
     return prefix + UUID.randomUUID().toString().substring(prefix.length());
   }
 
@@ -80,6 +78,12 @@ public record ConsulSession(
   static String idPrefixOf(String namespace) {
     String hash = UUID.nameUUIDFromBytes(namespace.getBytes(UTF_8)).toString();
     return hash.substring(0, hash.indexOf('-'));
+  }
+
+  /** Returns the first two UUID groups of a user's session IDs in a namespace. */
+  static String idPrefixOf(Owner owner) {
+    String hash = UUID.nameUUIDFromBytes(owner.user().getBytes(UTF_8)).toString();
+    return idPrefixOf(owner.namespace()) + "-" + hash.substring(0, 4);
   }
 
   /**

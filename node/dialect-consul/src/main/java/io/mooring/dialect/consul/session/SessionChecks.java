@@ -158,10 +158,9 @@ public final class SessionChecks implements LeaderTask.Job {
    * Creates a session, unless one of its checks is critical, missing or not visible to the caller.
    */
   Future<?> create(ConsulRequest call, ConsulSession session) {
-    Requester root = store.asRoot(call.requester());
     NodeKey nodeKey = new NodeKey(call.namespace(), session.node());
     if (session.checkIds().isEmpty() && nodeKey.equals(NodeKey.of(call))) {
-      return sessions.create(root, session, null);
+      return sessions.create(call.requester(), session, null);
     }
     return index
         .read(call.requester(), Consistency.LINEARIZABLE)
@@ -170,13 +169,13 @@ public final class SessionChecks implements LeaderTask.Job {
               Instance node = NodeRecord.find(reading.view(), nodeKey);
               boolean needsRecord = node != null && !NodeRecord.of(node).hasAgent();
               if (session.checkIds().isEmpty() && !needsRecord) {
-                return sessions.create(root, session, null).mapEmpty();
+                return sessions.create(call.requester(), session, null).mapEmpty();
               }
               Dependencies dependencies =
                   new Dependencies(nodeKey, session.checkIds(), needsRecord);
               requireDependenciesMet(reading, dependencies);
               return sessions
-                  .create(root, session, dependencies.encode())
+                  .create(call.requester(), session, dependencies.encode())
                   .compose(created -> recheckAfterCreate(call, session, dependencies));
             });
   }

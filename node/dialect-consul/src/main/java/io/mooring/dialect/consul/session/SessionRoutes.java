@@ -91,16 +91,13 @@ public final class SessionRoutes {
   private Future<HttpReply> create(ConsulRequest call) {
     Fields body = call.body();
     String namespace = call.namespace().name();
-    String id = ConsulSession.newId(namespace);
     indexedReads.requireLeader(call);
     return requireSessionPermission(call)
         .compose(allowed -> store.user(call.requester()))
-        .map(
-            user ->
-                ConsulSession.parse(
-                    body, id, call.node(), new ConsulSession.Owner(user, namespace)))
-        .compose(session -> checks.create(call, session))
-        .map(HttpReply.json(200, JsonObject.of("ID", id)));
+        .map(user -> new ConsulSession.Owner(user, namespace))
+        .map(owner -> ConsulSession.parse(body, ConsulSession.newId(owner), call.node(), owner))
+        .compose(session -> checks.create(call, session).map(session.id()))
+        .map(id -> HttpReply.json(200, JsonObject.of("ID", id)));
   }
 
   private Future<HttpReply> renew(ConsulRequest call) {

@@ -45,6 +45,9 @@ public final class SessionStore {
   /** Maximum number of locks released per step. */
   static final int LOCKS_PER_STEP = 32;
 
+  /** Holders with few sessions may exceed a session limit by 1/8. */
+  private static final int RESERVE_DIVISOR = 8;
+
   /** Limits a page to 1 MiB of maximum-size sessions. */
   private static final int SESSIONS_PER_PAGE = 256;
 
@@ -66,39 +69,59 @@ public final class SessionStore {
    * @param dependencies the value for {@link ConsulKeys#dependencies}, or null if the session has
    *     none
    */
-  Future<?> create(Requester root, ConsulSession session, @Nullable String dependencies) {
-    return requireCapacity(root, session.owner().namespace())
-        .compose(admitted -> grantLease(root, session.leaseTtlSeconds()))
+  Future<?> create(Requester caller, ConsulSession session, @Nullable String dependencies) {
+    Requester root = store.asRoot(caller);
+    return requireCapacity(root, session.owner())
+        .compose(admitted -> grantLease(caller, session.leaseTtlSeconds()))
         .compose(leaseId -> transactions.commit(root, creationTxn(session, leaseId, dependencies)));
   }
 
   /** Enforces the session limits, which exist because a session without a TTL never expires. */
-  private Future<?> requireCapacity(Requester root, String namespace) {
-    Read clusterCount = Read.prefix(ConsulKeys.SESSIONS).countOnly();
-    Read namespaceCount =
-        Read.prefix(ConsulKeys.session(ConsulSession.idPrefixOf(namespace))).countOnly();
+  private Future<?> requireCapacity(Requester root, ConsulSession.Owner owner) {
+    Read clusterCount = countOf("");
+    Read namespaceCount = countOf(ConsulSession.idPrefixOf(owner.namespace()));
+    Read userCount = countOf(ConsulSession.idPrefixOf(owner));
     return transactions
-        .read(root, Consistency.LOCAL, clusterCount, namespaceCount)
+        .read(root, Consistency.LOCAL, clusterCount, namespaceCount, userCount)
         .map(
             found -> {
-              requireBelow(
-                  ConsulLimits.NAMESPACE_SESSIONS, found.count(namespaceCount), "namespace");
-              requireBelow(ConsulLimits.SESSIONS, found.count(clusterCount), "cluster");
+              long inNamespace = found.count(namespaceCount);
+              requireRoom(
+                  "namespace",
+                  ConsulLimits.NAMESPACE_SESSIONS,
+                  inNamespace,
+                  found.count(userCount));
+              requireRoom("cluster", ConsulLimits.SESSIONS, found.count(clusterCount), inNamespace);
               return found;
             });
   }
 
-  private static void requireBelow(int limit, long count, String scope) {
-    if (count >= limit) {
+  private static Read countOf(String idPrefix) {
+    return Read.prefix(ConsulKeys.session(idPrefix)).countOnly();
+  }
+
+  /**
+   * Checks one limit. Above it lies a reserve, of which a holder may use less the more sessions it
+   * has, so that a leak stops its own user or namespace first (G9).
+   *
+   * @param held the sessions of the caller's user in a namespace, or of its namespace in the
+   *     cluster
+   */
+  private static void requireRoom(String scope, int limit, long count, long held) {
+    double share = Math.min(1, (double) held / ConsulLimits.NAMESPACE_SESSIONS);
+    if (count >= limit + (1 - share) * limit / RESERVE_DIVISOR) {
       throw Exchange.error(
           Code.RESOURCE_EXHAUSTED,
           "session limit reached: this " + scope + " already has " + limit + " sessions");
     }
   }
 
-  /** Grants a lease and returns its ID. Returns 0, meaning no lease, if {@code ttlSeconds} is 0. */
-  private Future<Long> grantLease(Requester root, long ttlSeconds) {
-    return ttlSeconds == 0 ? Future.succeededFuture(0L) : transactions.grant(root, ttlSeconds);
+  /**
+   * Grants a lease, which counts toward the caller's share, and returns its ID. Returns 0, meaning
+   * no lease, if {@code ttlSeconds} is 0.
+   */
+  private Future<Long> grantLease(Requester caller, long ttlSeconds) {
+    return ttlSeconds == 0 ? Future.succeededFuture(0L) : transactions.grant(caller, ttlSeconds);
   }
 
   private static TxnBuilder creationTxn(
