@@ -56,7 +56,7 @@ final class ConfigAutoConfiguration {
             .equals(beans.getBeanDefinition(STARTER_CLIENT_BEAN).getFactoryBeanName())) {
       return new Connection(beans.getBean(STARTER_CLIENT_BEAN, MooringClient.class), true);
     }
-    return new Connection(imported.settings().properties().newClient(), false);
+    return new Connection(imported.settings().properties().newClient(null), false);
   }
 
   @Bean

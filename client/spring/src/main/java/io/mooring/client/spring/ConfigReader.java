@@ -59,7 +59,7 @@ final class ConfigReader implements ConfigImport.Reader {
     optional &= request.optional();
 
     MooringProperties properties = settings.properties();
-    try (MooringClient client = properties.newClient()) {
+    try (MooringClient client = properties.newClient(null)) {
       try {
         ConfigSnapshot read = ConfigSnapshot.read(client.blocking(), layout, paths, snapshot);
         report(read, layout, properties, request.log());

@@ -25,6 +25,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Fallback;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
 
 /**
@@ -45,8 +46,10 @@ public final class MooringAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  MooringClient mooringClient(MooringProperties properties) {
-    return properties.newClient();
+  MooringClient mooringClient(MooringProperties properties, Environment environment) {
+    String name = properties.registration().name();
+    return properties.newClient(
+        name != null ? name : environment.getProperty("spring.application.name"));
   }
 
   @Configuration(proxyBeanMethods = false)

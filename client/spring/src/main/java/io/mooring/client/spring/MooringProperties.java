@@ -3,6 +3,7 @@ package io.mooring.client.spring;
 import io.mooring.client.ClientBuilder;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Tls;
+import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.client.internal.OverrideValue;
 import java.time.Duration;
 import java.util.List;
@@ -118,7 +119,13 @@ record MooringProperties(
    */
   record Config(@Nullable String name, @DefaultValue("true") boolean watch) {}
 
-  MooringClient newClient() {
+  /**
+   * Creates a client.
+   *
+   * @param service if not null, the client keeps its exactly-once markers in this service's own
+   *     directory, which is the only one that the service's role may write
+   */
+  MooringClient newClient(@Nullable String service) {
     ClientBuilder builder =
         MooringClient.builder()
             .endpoints(endpoints)
@@ -127,6 +134,10 @@ record MooringProperties(
             .timeout(timeout)
             .failoverTimeout(failoverTimeout)
             .sessionTtl(sessionTtl);
+    if (service != null) {
+      builder.exactlyOncePrefix(
+          NamespaceKeys.prefix(new NamespaceKeys(namespace).clients(), service));
+    }
     if (username != null && password != null) {
       builder.user(username, password);
     } else if (username != null || password != null) {

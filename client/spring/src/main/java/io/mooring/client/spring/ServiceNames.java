@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 final class ServiceNames implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(ServiceNames.class.getName());
   private static final int RETRY_DELAY_S = 5;
+
+  /** A service's own role may not list all services, so a denial is normal and usually lasts. */
+  private static final int DENIED_RETRY_DELAY_S = 60;
 
   private final MooringClient client;
   private final Runnable onChange;
@@ -181,7 +185,8 @@ final class ServiceNames implements AutoCloseable {
       if (error.reason() != Reason.CLOSED) {
         report(error);
         idsByName.clear(); // The next watch lists all keys again.
-        CompletableFuture.delayedExecutor(RETRY_DELAY_S, TimeUnit.SECONDS)
+        CompletableFuture.delayedExecutor(
+                isDenial(error) ? DENIED_RETRY_DELAY_S : RETRY_DELAY_S, TimeUnit.SECONDS)
             .execute(this::watchAgain);
       }
     }
@@ -194,10 +199,15 @@ final class ServiceNames implements AutoCloseable {
       if (failure != null && !failing) {
         failing = true;
         LOG.log(
-            Level.WARNING,
+            isDenial(failure) ? Level.INFO : Level.WARNING,
             "Cannot list the services under " + prefix + "; retrying: " + failure.getMessage());
       }
     }
+  }
+
+  private static boolean isDenial(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof MooringException error && error.reason() == Reason.PERMISSION_DENIED;
   }
 
   private static boolean isSegment(String text) {

@@ -3,8 +3,10 @@ package io.mooring.client.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException;
+import io.mooring.client.Put;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
@@ -97,6 +99,15 @@ class StarterIT extends StarterFixture {
 
     mooring.put(document, "a: b").join();
     soon().until(stored, it -> it.metadata().equals(Map.of("weight", "100", "code", "kept")));
+  }
+
+  @Test
+  void exactlyOnceMarkersStayInTheDirectoryOfTheServiceRole() {
+    run(shop()).getBean(MooringClient.class).executeOnce(Put.of("/a", "1")).join();
+
+    assertThat(mooring.blocking().execute(Get.prefix("/mooring/clients/")).keyValues())
+        .singleElement()
+        .matches(marker -> marker.key().toString().startsWith("/mooring/clients/shop/"));
   }
 
   @Test
