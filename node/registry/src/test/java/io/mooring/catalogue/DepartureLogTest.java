@@ -3,6 +3,7 @@ package io.mooring.catalogue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.testing.Covers;
 import io.mooring.apply.DeleteCause;
 import io.mooring.config.catalogue.Source;
 import io.vertx.core.json.JsonObject;
@@ -76,6 +77,7 @@ class DepartureLogTest {
   }
 
   @Test
+  @Covers("G9")
   void aLargeDeleteDisplacesNothingInAnotherNamespace() {
     registerAndDelete("pay/old", "");
     unixMs += TimeUnit.HOURS.toMillis(2);

@@ -96,7 +96,7 @@ class LoginPoolTest {
   }
 
   @Test
-  @Covers("X12")
+  @Covers({"X12", "G9"})
   void manyPasswordsOfOneUserDoNotDelayOthers() {
     for (int i = 0; i < 50; i++) {
       run("root", "guess " + i);

@@ -4,12 +4,14 @@ import static com.example.moving.Programs.freePort;
 import static com.example.moving.Programs.get;
 import static com.example.moving.Programs.send;
 import static com.example.moving.Programs.soon;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,10 +30,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One program with three starters, and a registry that serves all of them. */
+/**
+ * One program with three starters, and a registry that serves all of them. Each application has
+ * only its role from {@code mooring auth service}.
+ */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class AllProtocolsIT {
 
+  private static final List<String> APPS = List.of("eureka-app", "consul-app", "mooring-app");
   private static final Programs PROGRAMS = new Programs();
   private static MooringCluster cluster;
   private static ClusterMember agent;
@@ -40,8 +46,12 @@ class AllProtocolsIT {
   private static Process consulApp;
 
   @BeforeAll
-  static void start() throws IOException {
-    cluster = MooringCluster.builder().members(3).eureka().consul().healthChecks().start();
+  static void start(@TempDir Path folder) throws IOException {
+    MooringCluster.Builder builder =
+        MooringCluster.builder().members(3).eureka().consul().healthChecks().user("root", "pw");
+    APPS.forEach(app -> builder.user(app, "pw", "/unused/")); // a test kit user needs a prefix
+    cluster = builder.start();
+    grantServiceRoles(folder);
     agent = cluster.followers().get(0);
     ports = Map.of("eureka-app", freePort(), "consul-app", freePort(), "mooring-app", freePort());
     eurekaApp =
@@ -50,7 +60,7 @@ class AllProtocolsIT {
             ports.get("eureka-app"),
             "eureka.client.service-url.defaultZone="
                 + cluster.members().stream()
-                    .map(member -> member.eurekaUrl().toString())
+                    .map(member -> member.eurekaUrl().toString().replace("://", "://eureka-app:pw@"))
                     .collect(Collectors.joining(",")),
             "eureka.client.registry-fetch-interval-seconds=1",
             "eureka.instance.hostname=127.0.0.1");
@@ -61,6 +71,9 @@ class AllProtocolsIT {
             "spring.config.import=consul:127.0.0.1:" + agent.consulUrl().getPort(),
             "spring.cloud.consul.host=127.0.0.1",
             "spring.cloud.consul.port=" + agent.consulUrl().getPort(),
+            "spring.cloud.consul.config.acl-token=consul-app:pw",
+            "spring.cloud.consul.discovery.acl-token=consul-app:pw",
+            "spring.cloud.consul.health-indicator.include-services-query=false",
             "spring.cloud.consul.config.watch.wait-time=1",
             "spring.cloud.consul.discovery.hostname=127.0.0.1",
             "spring.cloud.consul.discovery.health-check-interval=1s",
@@ -68,9 +81,28 @@ class AllProtocolsIT {
     PROGRAMS.spring(
         "mooring-app",
         ports.get("mooring-app"),
+        "spring.config.import=mooring:",
+        "spring.profiles.active=eu",
+        "mooring.username=mooring-app",
+        "mooring.password=pw",
         "mooring.timeout=1m",
         "mooring.endpoints=" + cluster.endpoints());
     everyoneCallsEveryone();
+  }
+
+  private static void grantServiceRoles(Path folder) throws IOException {
+    Path jar = folder.resolve("mooring.jar");
+    try (InputStream in = MooringCluster.class.getResourceAsStream("/META-INF/mooring/server.jar")) {
+      Files.copy(in, jar);
+    }
+    for (String app : APPS) {
+      String command =
+          "auth service %s --calls %s --grant %s --user root:pw --endpoints %s"
+              .formatted(app, String.join(",", APPS), app, cluster.endpoints());
+      Process process = PROGRAMS.java("auth", jar, List.of(command.split(" ")));
+      String output = PROGRAMS.outputOf("auth", process);
+      assertEquals(0, process.exitValue(), output);
+    }
   }
 
   @AfterAll
@@ -95,7 +127,8 @@ class AllProtocolsIT {
   @Order(1)
   void consulsConfigurationFollowsItsKeys() throws Exception {
     for (String greeting : List.of("hi", "hey")) {
-      send("PUT", agent.consulUrl() + "/v1/kv/config/consul-app/greeting", greeting, "*/*");
+      String key = "/v1/kv/config/consul-app/greeting?token=root:pw";
+      send("PUT", agent.consulUrl() + key, greeting, "*/*");
       soon().until(() -> call("eureka-app", "consul-app"), (greeting + " from consul-app")::equals);
     }
   }
@@ -132,11 +165,14 @@ class AllProtocolsIT {
   }
 
   private static Path write(Path file, Map<String, String> servers) throws IOException {
+    Map<String, String> credentials =
+        Map.of("eureka", "basic_auth: {username: root, password: pw}", "consul", "token: 'root:pw'");
     StringBuilder yaml = new StringBuilder("scrape_configs:\n");
     servers.forEach(
         (job, server) ->
             yaml.append(
-                "- {job_name: %s, %s_sd_configs: [{server: '%s'}]}\n".formatted(job, job, server)));
+                "- {job_name: %s, %s_sd_configs: [{server: '%s', %s}]}\n"
+                    .formatted(job, job, server, credentials.get(job))));
     return Files.writeString(file, yaml);
   }
 
@@ -165,8 +201,8 @@ class AllProtocolsIT {
         .filter(member -> !member.isRunning())
         .forEach(ClusterMember::restart);
     consulApp.destroyForcibly();
-    soon().until(() -> get(health + "consul-app?passing"), "[]"::equals);
+    soon().until(() -> get(health + "consul-app?passing&token=root:pw"), "[]"::equals);
     eurekaApp.destroy();
-    soon().until(() -> get(health + "eureka-app"), "[]"::equals);
+    soon().until(() -> get(health + "eureka-app?token=root:pw"), "[]"::equals);
   }
 }

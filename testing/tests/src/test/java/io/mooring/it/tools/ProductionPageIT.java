@@ -2,6 +2,7 @@ package io.mooring.it.tools;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.mooring.client.MooringClient;
@@ -112,7 +113,9 @@ class ProductionPageIT {
     try (MooringClient shop = application()) {
       var unused = shop.blocking().register(ServiceInstance.builder("shop", "http://h:1").build());
       assertThat(shop.blocking().instances("shop")).hasSize(1);
-      shop.blocking().put(OFFER, "pears");
+      assertThat(shop.blocking().get(OFFER)).isPresent();
+      assertThatThrownBy(() -> shop.blocking().put(OFFER, "pears"))
+          .hasMessageContaining("permission denied");
     }
 
     follow("Schedule backups");
@@ -129,7 +132,7 @@ class ProductionPageIT {
       assertThat(metrics.value("mooring_backup_last_timestamp_seconds")).isPositive();
     }
     assertThat(shell(directory, "cat */var/log/mooring/audit.log"))
-        .containsPattern("\"user\":\"shop\".*" + OFFER);
+        .containsPattern("\"user\":\"shop\".*/services/shop/");
 
     Machine lost = machines.get(2);
     lost.kill();
