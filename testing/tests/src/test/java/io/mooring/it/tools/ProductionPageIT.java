@@ -132,7 +132,7 @@ class ProductionPageIT {
       assertThat(metrics.value("mooring_backup_last_timestamp_seconds")).isPositive();
     }
     assertThat(shell(directory, "cat */var/log/mooring/audit.log"))
-        .containsPattern("\"user\":\"shop\".*/services/shop/");
+        .containsPattern("\"user\":\"shop\".*" + OFFER);
 
     Machine lost = machines.get(2);
     lost.kill();
