@@ -123,12 +123,13 @@ public final class Proposer {
   private Future<Outcome> submit(CallContext context, Command built) {
     WireError rejection =
         admission.checkRequest(
-            built, context.clientIdentity(), limits.maxRequestBytes(), replyMemory);
+            built,
+            context.clientIdentity(),
+            context.isAbandoned(),
+            limits.maxRequestBytes(),
+            replyMemory);
     if (rejection != null) {
       return Future.failedFuture(rejection.exception());
-    }
-    if (context.isAbandoned()) { // The call ended while its token was being verified.
-      return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
     }
     stats.proposalsBegun.increment();
     Command command = DeleteAttribution.withClientAddress(built, context, limits);

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   checkSpace     a full quota or disk, unless the write has a NoSpaceBypass.Claim
  *   checkBacklog   the apply backlog, before the caller is authenticated
- *   checkRequest   max-request-bytes; no memory for a large response
+ *   checkRequest   max-request-bytes; no memory for a large response; a call that has ended
  *   propose        too many leases, users or roles (TableLimits); too little heap or disk for a
  *                  very large request; no memory for a transaction; a burst of puts on a large
  *                  lease (LeaseWindow); the cost of applying it (see below)
@@ -242,10 +242,15 @@ public final class Admission implements Proposals {
    * Checks the limits that apply only to clients. Every client's write passes through here.
    *
    * @param command includes the authenticated user, if any
+   * @param abandoned whether the call has ended, for example while its token was being verified
    * @return the error to respond with, or null if the write may be proposed
    */
   public @Nullable WireError checkRequest(
-      Command command, ClientIdentity client, int maxRequestBytes, MemoryAccount replyMemory) {
+      Command command,
+      ClientIdentity client,
+      boolean abandoned,
+      int maxRequestBytes,
+      MemoryAccount replyMemory) {
     int bytes = command.getSerializedSize() - (command.getPurposeValue() == 0 ? 0 : PURPOSE_BYTES);
     if (bytes + ETCD_HEADER_BYTES > maxRequestBytes) {
       return Objects.requireNonNullElse(checkBacklog(client), EtcdError.REQUEST_TOO_LARGE);
@@ -256,7 +261,7 @@ public final class Admission implements Proposals {
       client.recordRejection(BackPressure.Reason.REPLIES);
       return ReplyBuffer.TOO_MANY_REPLY_BYTES;
     }
-    return null;
+    return abandoned ? EtcdError.REQUEST_CANCELED : null;
   }
 
   /**
@@ -341,9 +346,10 @@ public final class Admission implements Proposals {
         return reserveTransactionMemory();
       }
       ClusterLimits limits = capacity.limits();
+      AdmissionErrors errors = new AdmissionErrors(shared.memberId, limits);
       long maxBytes = limits.maxRevisionHeapBytes() / 100 * LARGE_WRITE_PERCENT;
       if (command.getSerializedSize() > maxBytes) {
-        return Future.failedFuture(new AdmissionErrors(shared.memberId, limits).tooLarge(maxBytes));
+        return Future.failedFuture(errors.tooLarge(maxBytes));
       }
       if (!Machine.needsSpace(command)) {
         return reserveTransactionMemory();
@@ -351,7 +357,7 @@ public final class Admission implements Proposals {
       Reservation reservation =
           capacity.reserve((long) LARGE_PUT_FACTOR * command.getSerializedSize());
       return reservation == null
-          ? Future.failedFuture(insufficientDiskError())
+          ? Future.failedFuture(errors.insufficientDisk(command, 0, capacity.availableDiskBytes()))
           : reserveTransactionMemory()
               .onComplete(done -> reservation.releaseAfterProposal(consensus));
     }
@@ -393,7 +399,7 @@ public final class Admission implements Proposals {
           || ((limits.checksEveryDelete() || isVeryLarge()) && !footprint.deletes().isEmpty())) {
         return checkLinearizableView();
       }
-      return footprint.hasUnboundedWrites() ? checkLocalView() : send();
+      return footprint.hasUnboundedWrites() ? checkLocalView() : send(null);
     }
 
     private Future<Outcome> checkLinearizableView() {
@@ -417,7 +423,7 @@ public final class Admission implements Proposals {
               view.appliedIndex(),
               CostEstimate.maxLogBytesFor(Math.min(maxHeapBytes, maxDiskBytes)));
       if (CostEstimate.worstCaseHeapBytes(state) <= maxHeapBytes) {
-        return sendWithLagLimit(limit);
+        return send(limit);
       }
       if (!isPermitted(view)) {
         return checkLinearizableView();
@@ -425,7 +431,7 @@ public final class Admission implements Proposals {
       return shared
           .readers
           .submit(loop, () -> fitsHeap(view, limits, maxHeapBytes), EtcdError.TOO_MANY_REQUESTS)
-          .compose(fits -> fits ? sendWithLagLimit(limit) : checkLinearizableView());
+          .compose(fits -> fits ? send(limit) : checkLinearizableView());
     }
 
     /** Runs on a reader thread. */
@@ -435,29 +441,26 @@ public final class Admission implements Proposals {
       }
     }
 
-    private Future<Outcome> sendWithLagLimit(LagLimit limit) {
-      if (write != null && write.isAbandoned()) {
-        return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
-      }
-      return consensus
-          .propose(loop, command, deadlineNs, write, limit)
-          .recover(
-              cause ->
-                  cause instanceof StaleViewException
-                      ? checkLinearizableView()
-                      : Future.failedFuture(cause));
-    }
-
     private boolean usesReserve() {
       return claim != NoSpaceBypass.Claim.NONE && Machine.needsSpace(command);
     }
 
-    private Future<Outcome> send() {
+    /** Asks consensus for the write's permit. The limit is null unless the view may be stale. */
+    private Future<Outcome> send(@Nullable LagLimit limit) {
+      if (write != null && write.isAbandoned()) {
+        return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
+      }
+      if (limit != null) {
+        return consensus
+            .propose(loop, command, deadlineNs, write, limit)
+            .recover(
+                cause ->
+                    cause instanceof StaleViewException
+                        ? checkLinearizableView()
+                        : Future.failedFuture(cause));
+      }
       if (write == null) {
         return consensus.propose(loop, command, deadlineNs);
-      }
-      if (write.isAbandoned()) {
-        return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
       }
       return usesReserve()
           ? shared.noSpaceBypass.propose(loop, command, deadlineNs, write, claim)
@@ -476,7 +479,7 @@ public final class Admission implements Proposals {
           !command.hasCompaction() && CostEstimate.worstCaseHeapBytes(state) > safeBytes;
       boolean diskAtRisk = CostEstimate.worstCaseDiskBytes(state) > limits.maxDiskBytes();
       if (!(heapAtRisk || diskAtRisk) || !isPermitted(view)) {
-        return send();
+        return send(null);
       }
       long diskBytes = diskAtRisk ? capacity.availableDiskBytes() : UNLIMITED;
       long nowNs = loop.nowNs();
@@ -527,18 +530,13 @@ public final class Admission implements Proposals {
 
     private Future<Outcome> reserveDiskAndSend(long diskBytes) {
       if (diskBytes == 0) {
-        return send();
+        return send(null);
       }
       Reservation reservation = capacity.reserve(diskBytes);
       if (reservation == null) { // Another command has taken the space in the meantime.
         return checkLimits(consensus.view());
       }
-      return send().onComplete(done -> reservation.releaseAfterProposal(consensus));
-    }
-
-    private EtcdException insufficientDiskError() {
-      return new AdmissionErrors(shared.memberId, capacity.limits())
-          .insufficientDisk(command, 0, capacity.availableDiskBytes());
+      return send(null).onComplete(done -> reservation.releaseAfterProposal(consensus));
     }
   }
 }
