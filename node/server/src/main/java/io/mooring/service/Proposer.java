@@ -107,10 +107,6 @@ public final class Proposer {
     if (!access.isAuthEnabled()) {
       return submit(context, command.build());
     }
-    WireError rejection = admission.checkBacklog(context.clientIdentity());
-    if (rejection != null) {
-      return Future.failedFuture(rejection.exception());
-    }
     return access
         .authenticate(context)
         .compose(

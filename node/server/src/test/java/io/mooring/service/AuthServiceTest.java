@@ -6,10 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.stub.ClientCalls;
+import io.mooring.api.etcdserverpb.AuthEnableRequest;
+import io.mooring.api.etcdserverpb.AuthEnableResponse;
 import io.mooring.api.etcdserverpb.AuthRoleAddRequest;
 import io.mooring.api.etcdserverpb.AuthRoleAddResponse;
 import io.mooring.api.etcdserverpb.AuthUserAddRequest;
 import io.mooring.api.etcdserverpb.AuthUserAddResponse;
+import io.mooring.api.etcdserverpb.AuthUserGrantRoleRequest;
+import io.mooring.api.etcdserverpb.AuthUserGrantRoleResponse;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
+import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
 import io.mooring.api.etcdserverpb.SnapshotRequest;
 import io.mooring.api.etcdserverpb.SnapshotResponse;
 import io.mooring.base.Limits;
@@ -45,6 +51,31 @@ class AuthServiceTest {
                   request))
           .toIterable()
           .isNotEmpty();
+    }
+  }
+
+  /** Consensus has a higher limit on the backlog for commands that free space. */
+  @Test
+  void authenticationAddsNoLimitOnTheBacklog(@TempDir Path directory) throws Exception {
+    try (MemberFixture member = new MemberFixture(directory)) {
+      addUser(member, "root");
+      member.call(
+          "Auth/UserGrantRole",
+          AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build(),
+          AuthUserGrantRoleResponse.getDefaultInstance());
+      member.call(
+          "Auth/AuthEnable",
+          AuthEnableRequest.getDefaultInstance(),
+          AuthEnableResponse.getDefaultInstance());
+      member.consensus.backlogged(true);
+      // This error comes from the state machine, so the revocation has reached consensus.
+      assertThatThrownBy(
+              () ->
+                  member.call(
+                      "Lease/LeaseRevoke",
+                      LeaseRevokeRequest.newBuilder().setID(1).build(),
+                      LeaseRevokeResponse.getDefaultInstance()))
+          .hasMessageContaining("requested lease not found");
     }
   }
 

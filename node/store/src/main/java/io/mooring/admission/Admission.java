@@ -35,7 +35,6 @@ import io.mooring.raft.core.LagLimit;
 import io.mooring.read.ReaderPool;
 import io.mooring.read.ReplyBuffer;
 import io.vertx.core.Future;
-import java.util.Objects;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +45,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   checkSpace     a full quota or disk, unless the write has a NoSpaceBypass.Claim
- *   checkBacklog   the apply backlog, before the caller is authenticated
  *   checkRequest   max-request-bytes; no memory for a large response; a call that has ended
  *   propose        too many leases, users or roles (TableLimits); too little heap or disk for a
  *                  very large request; no memory for a transaction; a burst of puts on a large
@@ -225,20 +223,6 @@ public final class Admission implements Proposals {
   }
 
   /**
-   * Checks the apply backlog ahead of consensus, because etcd reports it before an invalid token or
-   * an oversized request.
-   *
-   * @return the error to respond with, or null if the write may proceed
-   */
-  public @Nullable WireError checkBacklog(ClientIdentity client) {
-    if (!consensus.isBacklogged()) {
-      return null;
-    }
-    client.recordRejection(BackPressure.Reason.APPLY_LAG);
-    return EtcdError.TOO_MANY_REQUESTS;
-  }
-
-  /**
    * Checks the limits that apply only to clients. Every client's write passes through here.
    *
    * @param command includes the authenticated user, if any
@@ -253,7 +237,11 @@ public final class Admission implements Proposals {
       MemoryAccount replyMemory) {
     int bytes = command.getSerializedSize() - (command.getPurposeValue() == 0 ? 0 : PURPOSE_BYTES);
     if (bytes + ETCD_HEADER_BYTES > maxRequestBytes) {
-      return Objects.requireNonNullElse(checkBacklog(client), EtcdError.REQUEST_TOO_LARGE);
+      if (!consensus.isBacklogged()) {
+        return EtcdError.REQUEST_TOO_LARGE;
+      }
+      client.recordRejection(BackPressure.Reason.APPLY_LAG); // etcd reports the backlog first
+      return EtcdError.TOO_MANY_REQUESTS;
     }
     if (mayReturnManyValues(command)
         && replyMemory.exceeds(SCARCE_FRACTION)
