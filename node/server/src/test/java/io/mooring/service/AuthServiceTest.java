@@ -68,14 +68,17 @@ class AuthServiceTest {
           AuthEnableRequest.getDefaultInstance(),
           AuthEnableResponse.getDefaultInstance());
       member.consensus.backlogged(true);
-      // This error comes from the state machine, so the revocation has reached consensus.
+      long index = member.consensus.view().appliedIndex();
       assertThatThrownBy(
               () ->
                   member.call(
                       "Lease/LeaseRevoke",
                       LeaseRevokeRequest.newBuilder().setID(1).build(),
                       LeaseRevokeResponse.getDefaultInstance()))
-          .hasMessageContaining("requested lease not found");
+          .hasMessageContaining("user name is empty");
+      assertThat(member.consensus.view().appliedIndex())
+          .as("the revocation was proposed")
+          .isGreaterThan(index);
     }
   }
 
