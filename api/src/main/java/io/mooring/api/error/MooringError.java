@@ -23,10 +23,15 @@ public enum MooringError {
   /** There is not enough disk space for a write. The details start with the kind of write. */
   NO_DISK_SPACE("mooring: too little disk space for this "),
   /**
-   * Temporary files do not fit in their directory, or a store does not fit in the heap. The details
-   * say which.
+   * Temporary files do not fit in their directory, a store does not fit in the heap, or a write
+   * does not fit in a quota. The details say which.
    */
   TOO_LITTLE_SPACE("mooring: too little space in "),
+  /**
+   * A namespace or prefix has exceeded its write rate. The request may be retried. The details name
+   * the quota.
+   */
+  WRITE_RATE_EXCEEDED("etcdserver: too many requests: "),
   /**
    * A message exceeds the member's size limit. The text comes from grpc-go, so etcd sends it too.
    */

@@ -131,7 +131,7 @@ record AttemptFailure(
       case MESSAGE_TOO_LARGE, DECOMPRESSED_TOO_LARGE ->
           Classification.rejected(Reason.INVALID_REQUEST);
       case NO_DISK_SPACE, TOO_LITTLE_SPACE -> Classification.rejected(Reason.NO_SPACE);
-      case TOO_MANY_LARGE_REQUESTS, TOO_MANY_REPLY_BYTES, TOO_MANY_WATCHERS ->
+      case TOO_MANY_LARGE_REQUESTS, TOO_MANY_REPLY_BYTES, TOO_MANY_WATCHERS, WRITE_RATE_EXCEEDED ->
           Classification.notApplied(Remedy.RETRY);
     };
   }

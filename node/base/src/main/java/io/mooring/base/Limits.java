@@ -127,6 +127,9 @@ public final class Limits {
   /** Maximum active alarms. Beyond this, only members can raise more. */
   public static final int ALARMS = 1024;
 
+  /** Maximum namespace and prefix quotas. */
+  public static final int QUOTAS = 2_000;
+
   /** Maximum heap used by the peer URLs of all members. */
   public static final int PEER_URL_BYTES = 256 << 10;
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Parses booleans and numbers in the syntax of both Go's flags and YAML 1.1. Templates copy values
  * between flags, environment variables and files, so every spelling is valid in all three.
  */
-final class ValueParser {
+public final class ValueParser {
 
   /** Longer text is not parsed as a number, which bounds the parsing time. */
   private static final int MAX_LENGTH = 100;
@@ -56,7 +56,7 @@ final class ValueParser {
    * Parses a size in bytes, with an optional binary unit: {@code 8GiB}, {@code 1.5 Mi}. {@code GB}
    * is not accepted, because it is ambiguous.
    */
-  static @Nullable Long bytes(String text) {
+  public static @Nullable Long bytes(String text) {
     String size = text.strip().toLowerCase(Locale.ROOT);
     int end = size.endsWith("ib") ? size.length() - 2 : size.length() - 1;
     int unit = end > 0 && size.charAt(end) == 'i' ? "kmgt".indexOf(size.charAt(end - 1)) : -1;

@@ -15,6 +15,7 @@ import io.mooring.machine.auth.Access;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.machine.mvcc.RequestValidation;
 import io.mooring.machine.mvcc.TxnShape;
+import io.mooring.quota.QuotaScope;
 import io.mooring.read.RangeReader;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.read.StreamedRange;
@@ -58,7 +59,10 @@ public final class KvService {
   }
 
   /** Serves KV.Put. */
-  public Future<ReplyBuffer> put(CallContext context, PutRequest request) {
+  public Future<ReplyBuffer> put(CallContext call, PutRequest request) {
+    // An operator must be able to limit the team that has filled the store.
+    CallContext context =
+        QuotaScope.isQuotaKey(request.getKey()) ? call.withNoSpaceClaim(Claim.REMOVAL) : call;
     WireError rejection =
         admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.noSpaceClaim());
     if (rejection == null) {

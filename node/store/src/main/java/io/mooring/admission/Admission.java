@@ -27,6 +27,7 @@ import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.TxnShape;
+import io.mooring.quota.Quotas;
 import io.mooring.raft.ClientWrite;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
@@ -46,9 +47,10 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   checkSpace     a full quota or disk, unless the write has a NoSpaceBypass.Claim
  *   checkRequest   max-request-bytes; no memory for a large response; a call that has ended
- *   propose        too many leases, users or roles (TableLimits); too little heap or disk for a
- *                  very large request; no memory for a transaction; a burst of puts on a large
- *                  lease (LeaseWindow); the cost of applying it (see below)
+ *   propose        too many leases, users or roles (TableLimits); a namespace or prefix quota, a
+ *                  fair share, or an invalid change to a quota (QuotaAdmission); too little heap or
+ *                  disk for a very large request; no memory for a transaction; a burst of puts on
+ *                  a large lease (LeaseWindow); the cost of applying it (see below)
  *   consensus      no permit to wait for the log (ProposalInbox): the apply backlog, the deadline,
  *                  or the number or size of the waiting writes
  * </pre>
@@ -143,6 +145,8 @@ public final class Admission implements Proposals {
     private final MemoryAccount transactionMemory;
     private final NoSpaceBypass noSpaceBypass;
     private final TableLimits tables;
+    private final Quotas quotas = new Quotas();
+    private final QuotaAdmission quotaAdmission;
 
     /**
      * Creates a member's shared state.
@@ -166,6 +170,7 @@ public final class Admission implements Proposals {
       this.transactionMemory = transactionMemory;
       this.noSpaceBypass = new NoSpaceBypass(consensus, capacity, quota);
       this.tables = new TableLimits(memberId, capacity);
+      this.quotaAdmission = new QuotaAdmission(quotas, readers);
     }
 
     /** Whether this is a read replica that is out of space while the members are not. */
@@ -175,6 +180,10 @@ public final class Admission implements Proposals {
           && !view.alarms().noSpace()
           && (diskFull.getAsBoolean()
               || (quota.bytes() != 0 && quota.usedBytes(view) >= quota.bytes()));
+    }
+
+    public Quotas quotas() {
+      return quotas;
     }
   }
 
@@ -305,6 +314,16 @@ public final class Admission implements Proposals {
                     : Future.failedFuture(cause));
   }
 
+  /**
+   * Whether the caller is authorized. An unauthorized command is rejected when it is applied, and
+   * admission must not reveal anything about the keys to its caller.
+   */
+  static boolean isPermitted(Command command, View view) {
+    return command.getByMember()
+        || !view.auth().enabled()
+        || Authorizer.check(view.auth(), Caller.of(command), Access.of(command)) == null;
+  }
+
   /** A command going through admission, which is proposed only if it fits. */
   private final class PendingCommand {
     private final Loop loop;
@@ -330,6 +349,13 @@ public final class Admission implements Proposals {
     }
 
     Future<Outcome> begin() {
+      QuotaAdmission quotas = shared.quotaAdmission;
+      return quotas.appliesTo(footprint)
+          ? quotas.admit(loop, command, footprint, claim, consensus.view(), this::checkSize)
+          : checkSize();
+    }
+
+    private Future<Outcome> checkSize() {
       if (!isVeryLarge()) {
         return reserveTransactionMemory();
       }
@@ -413,7 +439,7 @@ public final class Admission implements Proposals {
       if (CostEstimate.worstCaseHeapBytes(state) <= maxHeapBytes) {
         return send(limit);
       }
-      if (!isPermitted(view)) {
+      if (!isPermitted(command, view)) {
         return checkLinearizableView();
       }
       return shared
@@ -466,7 +492,7 @@ public final class Admission implements Proposals {
       boolean heapAtRisk =
           !command.hasCompaction() && CostEstimate.worstCaseHeapBytes(state) > safeBytes;
       boolean diskAtRisk = CostEstimate.worstCaseDiskBytes(state) > limits.maxDiskBytes();
-      if (!(heapAtRisk || diskAtRisk) || !isPermitted(view)) {
+      if (!(heapAtRisk || diskAtRisk) || !isPermitted(command, view)) {
         return send(null);
       }
       long diskBytes = diskAtRisk ? capacity.availableDiskBytes() : UNLIMITED;
@@ -475,15 +501,6 @@ public final class Admission implements Proposals {
           .readers
           .submit(loop, () -> measure(view, limits, diskBytes, nowNs), EtcdError.TOO_MANY_REQUESTS)
           .compose(neededBytes -> reserveDiskAndSend(diskAtRisk ? neededBytes : 0));
-    }
-
-    /**
-     * Whether the caller is authorized. An unauthorized command is rejected when it is applied, and
-     * admission must not reveal anything about the keys to its caller.
-     */
-    private boolean isPermitted(View view) {
-      return command.getByMember()
-          || Authorizer.check(view.auth(), Caller.of(command), Access.of(command)) == null;
     }
 
     /**

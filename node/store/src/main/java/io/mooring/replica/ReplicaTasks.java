@@ -23,6 +23,7 @@ import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.outage.GuardedPrefix;
+import io.mooring.quota.Quotas;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.ReaderPool;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  *                  {@link HistoryAge}          tracks how far back the history goes
  *                  {@link DiskSpaceReclaimer}  reclaims compacted history when disk is low
  *                  {@link SpaceAlarms}         raises and clears the NOSPACE alarm
+ *                  {@link Quotas.Tracker}      measures the usage of quotas and fair shares
  *                  {@link PinExpiry}           cancels reads that pin old revisions too long
  *                  {@link RemovalDetector}     detects that this member has been removed
  *                  {@link StateComparison}     compares state with other members (peer loop)
@@ -56,6 +58,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
   private final LeaseExpiry leases;
   private final AutoCompaction compaction;
   private final HistoryStats history;
+  private final Quotas.Tracker quotas;
   private final List<Task> whileServing = new ArrayList<>();
 
   ReplicaTasks(
@@ -114,6 +117,19 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
     whileServing.add(new Task(compaction::start, compaction::stop));
     whileServing.add(new Task(pins::start, pins::stop));
 
+    quotas =
+        replica
+            .admission()
+            .quotas()
+            .newTracker(
+                loop,
+                readers,
+                apply::view,
+                apply.pins(),
+                () -> capacity.storeLimit(0).bytes(),
+                !retention.bySpace());
+    whileServing.add(new Task(quotas::start, quotas::close));
+
     SpaceQuota quota = config.quota();
     SpaceAlarms alarms =
         new SpaceAlarms(
@@ -156,6 +172,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
   public void serve() {
     // Register before lease expiry loads a view, or it could miss a grant in between.
     replica.apply().addLeaseSink(leases);
+    replica.apply().addEventSink(quotas);
     whileServing.forEach(task -> task.start.run());
   }
 

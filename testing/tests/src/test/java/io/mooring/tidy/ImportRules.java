@@ -88,6 +88,7 @@ final class ImportRules {
       background   damage
       snapshot
       admission   backup   membership   watch
+      quota
       read
       lease
       outage

@@ -2,6 +2,7 @@ package io.mooring.dialect.consul.http;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.MooringError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.catalogue.control.InstanceOwnership;
@@ -206,7 +207,8 @@ public final class ConsulApi implements WebApi {
     if (error == EtcdError.USER_EMPTY || error.code() == Code.PERMISSION_DENIED) {
       return HttpReply.text(403, "Permission denied");
     }
-    if (error == EtcdError.TOO_MANY_REQUESTS) {
+    if (error == EtcdError.TOO_MANY_REQUESTS
+        || MooringError.of(error.text()).orElse(null) == MooringError.WRITE_RATE_EXCEEDED) {
       return HttpReply.text(429, error.text());
     }
     if (error.equals(InstanceOwnership.OWNED_BY_APPLICATION)) {

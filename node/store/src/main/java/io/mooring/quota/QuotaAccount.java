@@ -1,0 +1,291 @@
+package io.mooring.quota;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The limits and usage of one quota, or of a namespace without a quota. Usage has three parts:
+ *
+ * <pre>
+ *   measured    exact, but up to one check old; published by {@link UsageMeter}
+ *   applied     the puts since then, counted by the apply thread as if each created a key
+ *   in flight   the puts that this node has admitted, and that have not completed
+ * </pre>
+ *
+ * <p>Their sum is an upper bound, so most writes are admitted without reading the store.
+ *
+ * <p>The write rate is limited by a token bucket, which is stored as the time at which it will be
+ * full again. A write is admitted while any token is left, and may put the bucket into debt.
+ *
+ * <p>Thread-safe and lock-free.
+ */
+public final class QuotaAccount {
+
+  private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** The bucket holds this much time's worth of writes. */
+  private static final long BURST_NS = 10 * SECOND_NS;
+
+  // Exempt writes have a bucket of their own on each node, so that they cannot be used to evade a
+  // limit. It is large enough to drain a whole fleet.
+  private static final long EXEMPT_WRITES_PER_SECOND = 100;
+  private static final long EXEMPT_BURST_WRITES = 10_000;
+
+  // Exempt writes may exceed a size limit by 1/16 of the usage, and by at least 1 MiB.
+  private static final int RESERVE_DIVISOR = 16;
+  private static final long MIN_RESERVE_BYTES = 1 << 20;
+  private static final long RESERVE_UNUSED = -1;
+
+  /** The running totals of applied changes. */
+  record Applied(long changes, long puts, long putBytes) {}
+
+  /**
+   * The result of a measurement.
+   *
+   * @param historyBytes 0 unless history counts toward the share
+   * @param shareBytes the fair share of the store, or 0 if none applies
+   * @param covers the applied changes that the measurement includes
+   */
+  record Measured(long bytes, long keys, long historyBytes, long shareBytes, Applied covers) {}
+
+  /** A limit that a write can exceed. */
+  public enum Resource {
+    BYTES,
+    KEYS,
+    WRITES,
+    SHARE
+  }
+
+  private final QuotaScope scope;
+  private final QuotaScope namespace;
+  private volatile QuotaLimits limits = QuotaLimits.NONE;
+  private volatile @Nullable Measured measured;
+
+  // Written only by the apply thread.
+  private final AtomicLong changes = new AtomicLong();
+  private final AtomicLong puts = new AtomicLong();
+  private final AtomicLong putBytes = new AtomicLong();
+  private final AtomicLong writes = new AtomicLong();
+  private final AtomicLong refilledAtNs;
+
+  private final AtomicLong bytesInFlight = new AtomicLong();
+  private final AtomicLong keysInFlight = new AtomicLong();
+  private final AtomicLong writesInFlight = new AtomicLong();
+  private final AtomicLong exemptRefilledAtNs;
+  private final AtomicLong rejections = new AtomicLong();
+
+  /** The size of the live keys when an exempt write first exceeded a size limit. */
+  private volatile long reserveBaseBytes = RESERVE_UNUSED;
+
+  // Written only by the periodic check.
+  private long sampledWrites;
+  private volatile double writesPerSecond;
+
+  QuotaAccount(QuotaScope scope, long nowNs) {
+    this.scope = scope;
+    this.namespace = QuotaScope.namespaceOf(scope.prefix().getBytes(UTF_8));
+    this.refilledAtNs = new AtomicLong(nowNs);
+    this.exemptRefilledAtNs = new AtomicLong(nowNs);
+  }
+
+  /** Returns how many writes a put of this size counts as. */
+  public static long writesFor(long keyAndValueBytes) {
+    return (keyAndValueBytes + 1023) >> 10;
+  }
+
+  public QuotaScope scope() {
+    return scope;
+  }
+
+  QuotaScope namespace() {
+    return namespace;
+  }
+
+  void setLimits(QuotaLimits changed, long nowNs) {
+    if (!changed.equals(limits)) {
+      limits = changed;
+      refilledAtNs.set(nowNs);
+      reserveBaseBytes = RESERVE_UNUSED;
+    }
+  }
+
+  // Applied changes.
+
+  void recordChange() {
+    changes.setRelease(changes.getPlain() + 1);
+  }
+
+  /**
+   * Records an applied put.
+   *
+   * @param revisionCost the writes in its revision so far, which bound the bucket's debt. A node
+   *     that catches up applies old writes in a burst, and must not then reject new ones for long
+   */
+  void recordPut(long storedBytes, long cost, long revisionCost, long nowNs) {
+    puts.setRelease(puts.getPlain() + 1);
+    putBytes.setRelease(putBytes.getPlain() + storedBytes);
+    writes.setRelease(writes.getPlain() + cost);
+    recordChange();
+    long rate = limits.writes();
+    if (rate > 0) {
+      long backlogNs = Math.max(0, refilledAtNs.get() - nowNs);
+      long maxBacklogNs =
+          Math.max(backlogNs, BURST_NS + revisionCost * SECOND_NS / rate + SECOND_NS);
+      refilledAtNs.setRelease(nowNs + Math.min(backlogNs + cost * SECOND_NS / rate, maxBacklogNs));
+    }
+  }
+
+  Applied applied() {
+    return new Applied(changes.get(), puts.get(), putBytes.get());
+  }
+
+  // Measurements.
+
+  void publish(Measured result) {
+    measured = result;
+  }
+
+  /** Updates the reported write rate, which is a moving average over about five samples. */
+  void sampleWriteRate(long elapsedNs) {
+    long total = writes.get();
+    double rate = (double) (total - sampledWrites) * SECOND_NS / elapsedNs;
+    sampledWrites = total;
+    writesPerSecond = 0.8 * writesPerSecond + 0.2 * rate;
+  }
+
+  public boolean isMeasured() {
+    return measured != null;
+  }
+
+  /** Returns whether the measurement includes every applied change. */
+  public boolean isUpToDate() {
+    Measured last = measured;
+    return last != null && last.covers.changes == changes.get();
+  }
+
+  /** Returns the current usage of a resource, which is 0 before the first measurement. */
+  public long used(Resource resource) {
+    Measured last = measured;
+    return switch (resource) {
+      case BYTES -> last == null ? 0 : last.bytes;
+      case KEYS -> last == null ? 0 : last.keys;
+      case SHARE -> last == null ? 0 : last.bytes + last.historyBytes;
+      case WRITES -> Math.round(writesPerSecond);
+    };
+  }
+
+  /** Returns the limit on a resource, or 0 if there is none. */
+  public long limit(Resource resource) {
+    Measured last = measured;
+    return switch (resource) {
+      case BYTES -> limits.bytes();
+      case KEYS -> limits.keys();
+      case SHARE -> last == null ? 0 : last.shareBytes;
+      case WRITES -> limits.writes();
+    };
+  }
+
+  /** Returns the used fraction of a limit, or 0 if there is no limit. */
+  public double fraction(Resource resource) {
+    long limit = limit(resource);
+    return limit == 0 ? 0 : (double) used(resource) / limit;
+  }
+
+  public long rejections() {
+    return rejections.get();
+  }
+
+  // Admission.
+
+  /** Returns whether puts of this size fit even if they, and all unmeasured ones, create keys. */
+  public boolean certainlyFits(long bytes, long keys) {
+    Measured last = measured;
+    if (last == null) {
+      return false;
+    }
+    long addedBytes = bytes + putBytes.get() - last.covers.putBytes;
+    long addedKeys = keys + puts.get() - last.covers.puts;
+    return exceededSize(addedBytes, addedKeys, addedBytes) == null;
+  }
+
+  /**
+   * Returns the size limit that this growth would exceed, or null. Nothing exceeds a limit before
+   * the first measurement.
+   */
+  public @Nullable Resource exceededSize(long bytes, long keys, long shareBytes) {
+    if (!isMeasured()) {
+      return null;
+    }
+    if (exceeds(Resource.BYTES, bytes, bytesInFlight)) {
+      return Resource.BYTES;
+    }
+    if (exceeds(Resource.KEYS, keys, keysInFlight)) {
+      return Resource.KEYS;
+    }
+    return exceeds(Resource.SHARE, shareBytes, bytesInFlight) ? Resource.SHARE : null;
+  }
+
+  private boolean exceeds(Resource resource, long growth, AtomicLong inFlight) {
+    long limit = limit(resource);
+    return limit > 0 && growth > 0 && used(resource) + inFlight.get() + growth > limit;
+  }
+
+  public boolean exceedsRate(long nowNs) {
+    long rate = limits.writes();
+    return rate > 0
+        && Math.max(0, refilledAtNs.get() - nowNs) + writesInFlight.get() * SECOND_NS / rate
+            >= BURST_NS;
+  }
+
+  /**
+   * Returns whether an exempt write that exceeds a size limit fits in the reserve.
+   *
+   * @param whole whether it may use the whole reserve instead of half
+   */
+  public boolean fitsReserve(long bytes, boolean whole) {
+    long usedBytes = used(Resource.BYTES);
+    long baseBytes = reserveBaseBytes;
+    if (baseBytes == RESERVE_UNUSED || usedBytes < baseBytes) {
+      baseBytes = usedBytes;
+      reserveBaseBytes = baseBytes;
+    }
+    long reserveBytes = Math.max(MIN_RESERVE_BYTES, baseBytes / RESERVE_DIVISOR);
+    return bytes <= 0
+        || usedBytes + bytesInFlight.get() + bytes - baseBytes <= reserveBytes / (whole ? 1 : 2);
+  }
+
+  /** Makes the whole reserve available again, because growth fits within the limits. */
+  public void refillReserve() {
+    if (reserveBaseBytes != RESERVE_UNUSED) {
+      reserveBaseBytes = RESERVE_UNUSED;
+    }
+  }
+
+  /**
+   * Takes tokens from the bucket for exempt writes, and returns false if it has too few.
+   *
+   * @param whole whether the write may use the whole bucket instead of half
+   */
+  public boolean tryExemptWrite(long cost, boolean whole, long nowNs) {
+    long writeNs = SECOND_NS / Math.max(EXEMPT_WRITES_PER_SECOND, limits.writes());
+    if (exemptRefilledAtNs.get() - nowNs >= EXEMPT_BURST_WRITES * writeNs / (whole ? 1 : 2)) {
+      return false;
+    }
+    exemptRefilledAtNs.updateAndGet(atNs -> nowNs + Math.max(0, atNs - nowNs) + cost * writeNs);
+    return true;
+  }
+
+  /** Adds an admitted write, or removes a completed one if the amounts are negative. */
+  public void addInFlight(long bytes, long keys, long cost) {
+    bytesInFlight.addAndGet(bytes);
+    keysInFlight.addAndGet(keys);
+    writesInFlight.addAndGet(cost);
+  }
+
+  public void recordRejection() {
+    rejections.incrementAndGet();
+  }
+}

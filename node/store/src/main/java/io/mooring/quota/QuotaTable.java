@@ -1,0 +1,262 @@
+package io.mooring.quota;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.VersionCursor;
+import io.mooring.api.util.Buffers;
+import io.mooring.base.Limits;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.machine.mvcc.KeyValueCodec;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps each key to its account: that of the longest prefix with a quota, or else that of its
+ * namespace. A namespace without a quota has an account only while fair shares are measured. The
+ * set of quotas is immutable, and accounts carry over to the next table. Thread-safe.
+ */
+public final class QuotaTable {
+
+  static final QuotaTable EMPTY = new QuotaTable(Map.of(), Map.of(), null, new Object());
+
+  /** Additional namespaces share one account, which bounds the heap usage. */
+  private static final int MAX_NAMESPACES = 4_096;
+
+  private static final QuotaScope OTHER_NAMESPACES = new QuotaScope(true, "(others)");
+  private static final int MAX_REPORTED_INVALID = 10;
+  private static final int MAX_REPORTED_KEY_BYTES = 300;
+
+  /**
+   * Members write these records for the Consul clients of all namespaces, so a full {@code default}
+   * namespace must not block them.
+   */
+  private static final byte[] CONSUL_RECORDS = "/mooring/consul/".getBytes(UTF_8);
+
+  private static final class Prefix {
+    final byte[] bytes;
+    final QuotaAccount account;
+
+    /** The longest other prefix that this one starts with. */
+    @Nullable Prefix parent;
+
+    Prefix(QuotaAccount account) {
+      this.bytes = account.scope().prefix().getBytes(UTF_8);
+      this.account = account;
+    }
+  }
+
+  private final Map<QuotaScope, QuotaAccount> quotas;
+  private final Map<String, String> invalid;
+  private final @Nullable Map<QuotaScope, QuotaAccount> namespaces;
+  private final @Nullable QuotaAccount defaultQuota;
+
+  /** In key order. */
+  private final Prefix[] prefixes;
+
+  /** Tables that assign every key to the same account have the same object here. */
+  final Object layout;
+
+  private QuotaTable(
+      Map<QuotaScope, QuotaAccount> quotas,
+      Map<String, String> invalid,
+      @Nullable Map<QuotaScope, QuotaAccount> namespaces,
+      Object layout) {
+    this.quotas = quotas;
+    this.invalid = invalid;
+    this.namespaces = namespaces;
+    this.layout = layout;
+    defaultQuota = quotas.get(QuotaScope.DEFAULT);
+    prefixes =
+        quotas.values().stream()
+            .filter(account -> !account.scope().equals(QuotaScope.DEFAULT))
+            .map(Prefix::new)
+            .sorted(Comparator.comparing(prefix -> prefix.bytes, Arrays::compareUnsigned))
+            .toArray(Prefix[]::new);
+    for (int i = 1; i < prefixes.length; i++) {
+      prefixes[i].parent = longestMatch(prefixes[i - 1], prefixes[i].bytes);
+    }
+  }
+
+  /** Returns the table for the quotas in a snapshot. Blocks. */
+  QuotaTable reload(Snapshot snapshot, boolean withShares, long nowNs) {
+    Map<QuotaScope, QuotaAccount> loaded = new LinkedHashMap<>();
+    Map<String, String> ignored = new LinkedHashMap<>();
+    for (KeyRange range : QuotaScope.QUOTA_KEYS) {
+      try (VersionCursor cursor = snapshot.range(range.from(), range.to(), Long.MAX_VALUE)) {
+        // The second term bounds the work if the directory is full of unrelated keys.
+        for (int read = 0; cursor.next() && read < 2 * Limits.QUOTAS; read++) {
+          ByteString key = ByteString.copyFrom(cursor.key());
+          try {
+            QuotaScope scope = QuotaScope.ofQuotaKey(key);
+            QuotaLimits limits =
+                QuotaLimits.parse(KeyValueCodec.value(Buffers.toArray(cursor.payload())));
+            requireRoom(loaded.size());
+            QuotaAccount account = quotas.get(scope);
+            account = account == null ? new QuotaAccount(scope, nowNs) : account;
+            account.setLimits(limits, nowNs);
+            loaded.put(scope, account);
+          } catch (IllegalArgumentException e) {
+            if (ignored.size() < MAX_REPORTED_INVALID) {
+              ByteString shown = key.substring(0, Math.min(key.size(), MAX_REPORTED_KEY_BYTES));
+              ignored.put(
+                  shown.toStringUtf8().replaceAll("\\p{Cc}", "?"), String.valueOf(e.getMessage()));
+            }
+          }
+        }
+      }
+    }
+    if (withShares == hasShares() && loaded.keySet().equals(quotas.keySet())) {
+      return new QuotaTable(loaded, ignored, namespaces, layout);
+    }
+    Map<QuotaScope, QuotaAccount> kept = withShares ? new ConcurrentHashMap<>() : null;
+    if (kept != null && namespaces != null) {
+      kept.putAll(namespaces);
+      kept.keySet().removeAll(loaded.keySet());
+    }
+    return new QuotaTable(loaded, ignored, kept, new Object());
+  }
+
+  /** Throws {@link IllegalArgumentException} unless a put would store a valid quota. */
+  public void validate(ByteString key, ByteString value, int earlierPuts) {
+    QuotaScope scope = QuotaScope.ofQuotaKey(key);
+    QuotaLimits.parse(value);
+    if (!quotas.containsKey(scope)) {
+      requireRoom(quotas.size() + earlierPuts);
+    }
+  }
+
+  private static void requireRoom(int count) {
+    if (count >= Limits.QUOTAS) {
+      throw new IllegalArgumentException(
+          "a cluster can have at most " + Limits.QUOTAS + " quotas; delete one first");
+    }
+  }
+
+  /** Returns whether no key has an account. */
+  public boolean isEmpty() {
+    return namespaces == null && quotas.isEmpty();
+  }
+
+  boolean hasShares() {
+    return namespaces != null;
+  }
+
+  /** Returns whether a range contains the key of a quota that is in effect. */
+  public boolean hasQuotaKeyIn(KeyRange range) {
+    return QuotaScope.QUOTA_KEYS.stream().anyMatch(range::overlaps)
+        && quotas.keySet().stream().anyMatch(scope -> range.contains(scope.key().getBytes(UTF_8)));
+  }
+
+  /** Returns the reason for ignoring each of the first few invalid quota keys. */
+  public Map<String, String> invalid() {
+    return invalid;
+  }
+
+  /** Returns a key's account, or null if the key is not limited. */
+  public @Nullable QuotaAccount accountOf(byte[] key) {
+    if (isUnowned(key)) {
+      return null;
+    }
+    Prefix prefix = longestMatch(floor(key), key);
+    if (prefix != null) {
+      return prefix.account;
+    }
+    if (defaultQuota == null && namespaces == null) {
+      return null;
+    }
+    QuotaScope namespace = QuotaScope.namespaceOf(key);
+    if (defaultQuota != null && namespace.equals(QuotaScope.DEFAULT)) {
+      return defaultQuota;
+    }
+    if (namespaces == null) {
+      return null;
+    }
+    QuotaAccount account = namespaces.get(namespace);
+    return account == null ? namespaces.get(OTHER_NAMESPACES) : account;
+  }
+
+  /** Like {@link #accountOf}, but creates a missing namespace account. Only for the meter. */
+  @Nullable QuotaAccount openAccountOf(byte[] key, long nowNs) {
+    QuotaAccount account = accountOf(key);
+    if (account != null || namespaces == null || isUnowned(key)) {
+      return account;
+    }
+    QuotaScope scope =
+        namespaces.size() < MAX_NAMESPACES ? QuotaScope.namespaceOf(key) : OTHER_NAMESPACES;
+    return namespaces.computeIfAbsent(scope, first -> new QuotaAccount(scope, nowNs));
+  }
+
+  /** Removes the account of an empty namespace, unless it has a quota. */
+  void close(QuotaAccount account) {
+    if (namespaces != null) {
+      namespaces.remove(account.scope());
+    }
+  }
+
+  private static boolean isUnowned(byte[] key) {
+    return QuotaScope.isQuotaKey(key) || QuotaScope.startsWith(key, CONSUL_RECORDS);
+  }
+
+  /** Returns the last prefix that does not sort after a key. */
+  private @Nullable Prefix floor(byte[] key) {
+    int low = 0;
+    int high = prefixes.length;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (Arrays.compareUnsigned(prefixes[middle].bytes, key) <= 0) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low == 0 ? null : prefixes[low - 1];
+  }
+
+  /** Every prefix of a key is the key's floor or one of the floor's ancestors. */
+  private static @Nullable Prefix longestMatch(@Nullable Prefix floor, byte[] key) {
+    Prefix prefix = floor;
+    while (prefix != null && !QuotaScope.startsWith(key, prefix.bytes)) {
+      prefix = prefix.parent;
+    }
+    return prefix;
+  }
+
+  /** Returns disjoint ranges, in key order, that contain every key that has an account. */
+  List<KeyRange> ranges() {
+    if (defaultQuota != null || namespaces != null) {
+      return List.of(KeyRange.ofPrefix(ByteString.EMPTY));
+    }
+    return Arrays.stream(prefixes)
+        .filter(prefix -> prefix.parent == null)
+        .map(prefix -> KeyRange.ofPrefix(ByteString.copyFrom(prefix.bytes)))
+        .toList();
+  }
+
+  Collection<QuotaAccount> accounts() {
+    if (namespaces == null) {
+      return quotas.values();
+    }
+    List<QuotaAccount> all = new ArrayList<>(quotas.values());
+    all.addAll(namespaces.values());
+    return all;
+  }
+
+  /** Returns all quotas, and the namespaces that use at least half of their fair share. */
+  public List<QuotaAccount> reported() {
+    return accounts().stream()
+        .filter(
+            account ->
+                quotas.containsKey(account.scope())
+                    || account.fraction(QuotaAccount.Resource.SHARE) >= 0.5)
+        .toList();
+  }
+}

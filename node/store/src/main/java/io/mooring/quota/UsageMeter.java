@@ -1,0 +1,257 @@
+package io.mooring.quota;
+
+import io.mooring.api.storage.ChangeCursor;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.VersionCursor;
+import io.mooring.api.util.Buffers;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.quota.QuotaAccount.Applied;
+import io.mooring.quota.QuotaAccount.Measured;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures the usage of each account. It scans the keys once, and then follows the store's changes.
+ *
+ * <p>The work is done in short steps. Each step first reads the new changes, counting those to keys
+ * that were already scanned, and then continues the scan at the current revision. The meter
+ * therefore pins only the last revision that it has read. It starts over when the set of accounts
+ * or the engine changes, and the accounts keep their previous measurements in the meantime.
+ *
+ * <p>An account's <em>fair share</em> is 7/8 of the space that the other accounts leave. As the
+ * store fills up, the largest account reaches its share first, and each one that does leaves 1/8 of
+ * its space to the smaller ones. Shares apply only if several namespaces contain keys.
+ *
+ * <p>Not thread-safe. Blocks.
+ */
+final class UsageMeter {
+
+  private static final int MAX_STEP_RECORDS = 4_096;
+  private static final long MAX_STEP_BYTES = 8 << 20;
+  private static final long PIN_NS = TimeUnit.SECONDS.toNanos(30);
+  private static final int HEADROOM_DIVISOR = 8;
+  private static final Applied NOTHING_APPLIED = new Applied(0, 0, 0);
+
+  private static final class Tally {
+    long bytes;
+    long keys;
+    long historyBytes;
+
+    /** The changes that were applied before the current step's snapshot was opened. */
+    Applied covers = NOTHING_APPLIED;
+  }
+
+  private final PinRegistry pins;
+  private final boolean countsHistory;
+  private final Map<QuotaAccount, Tally> tallies = new IdentityHashMap<>();
+
+  /** The ranges that remain to be scanned, in key order. */
+  private final ArrayDeque<KeyRange> unscanned = new ArrayDeque<>();
+
+  private QuotaTable table = QuotaTable.EMPTY;
+  private Revision nextChange = new Revision(0, 0);
+  private PinRegistry.@Nullable Pin pin;
+  private long nowNs;
+
+  /** Creates a meter; {@code countsHistory} is whether history counts toward fair shares. */
+  UsageMeter(PinRegistry pins, boolean countsHistory) {
+    this.pins = pins;
+    this.countsHistory = countsHistory;
+  }
+
+  /**
+   * Runs one step.
+   *
+   * @param limitBytes the size at which the store is full
+   * @return whether the accounts are now up to date
+   */
+  @SuppressWarnings("ReferenceEquality") // a layout is only an identity
+  boolean step(QuotaTable current, MvccEngine engine, long limitBytes, long stepNs) {
+    PinRegistry.Pin held = pin;
+    boolean continues =
+        held != null && !held.broken() && held.isOf(engine) && current.layout == table.layout;
+    table = current;
+    nowNs = stepNs;
+    if (held == null || !continues) {
+      held = restart(engine);
+      if (held == null) {
+        return table.isEmpty();
+      }
+    }
+    table.accounts().forEach(account -> tallyOf(account).covers = account.applied());
+    try (Snapshot snapshot = engine.snapshot()) {
+      boolean complete = followChanges(snapshot) && scanKeys(snapshot);
+      PinRegistry.Pin moved = held.above(nextChange.main() - 1, nowNs + PIN_NS);
+      pin = moved;
+      held.close();
+      if (held.broken()) {
+        reset();
+        return false;
+      }
+      if (complete) {
+        publish(snapshot.state().logicalBytes(), limitBytes);
+      }
+      return complete;
+    } catch (RuntimeException e) {
+      reset(); // the tallies may include part of this step
+      throw e;
+    }
+  }
+
+  /** Releases the pin and discards all progress. */
+  void reset() {
+    if (pin != null) {
+      pin.close();
+      pin = null;
+    }
+    tallies.clear();
+    unscanned.clear();
+  }
+
+  private PinRegistry.@Nullable Pin restart(MvccEngine engine) {
+    reset();
+    if (table.isEmpty()) {
+      return null;
+    }
+    long revision =
+        measuresHistory()
+            ? Math.max(1, engine.state().compactRevision())
+            : engine.state().revision();
+    nextChange = new Revision(revision + 1, 0);
+    unscanned.addAll(table.ranges());
+    pin = pins.tryPin(engine, revision, "quota usage", nowNs + PIN_NS);
+    return pin;
+  }
+
+  private boolean measuresHistory() {
+    return countsHistory && table.hasShares();
+  }
+
+  private Tally tallyOf(QuotaAccount account) {
+    return tallies.computeIfAbsent(account, first -> new Tally());
+  }
+
+  /** Reads some changes, and returns whether it has reached the snapshot's revision. */
+  private boolean followChanges(Snapshot snapshot) {
+    long revision = snapshot.state().revision();
+    if (nextChange.main() > revision) {
+      return true;
+    }
+    KeyRange pending = unscanned.peek();
+    long readBytes = 0;
+    try (ChangeCursor change = snapshot.changes(nextChange, revision)) {
+      for (int records = 0; change.next(); records++) {
+        if (records == MAX_STEP_RECORDS || readBytes >= MAX_STEP_BYTES) {
+          nextChange = new Revision(change.modRevision(), change.modSub());
+          return false;
+        }
+        byte[] key = Buffers.toArray(change.key());
+        QuotaAccount account = table.openAccountOf(key, nowNs);
+        if (account == null) {
+          continue;
+        }
+        Tally tally = tallyOf(account);
+        boolean creates = !change.tombstone() && change.version() == 1;
+        long replacedBytes = creates ? 0 : replacedBytes(snapshot, change, key);
+        long addedBytes = change.tombstone() ? 0 : key.length + change.payload().remaining();
+        readBytes += replacedBytes + addedBytes;
+        if (measuresHistory()) {
+          tally.historyBytes += replacedBytes + (change.tombstone() ? key.length : 0);
+        }
+        if (pending == null || Arrays.compareUnsigned(key, pending.from()) < 0) {
+          tally.bytes += addedBytes - replacedBytes;
+          tally.keys += (creates ? 1 : 0) - (change.tombstone() ? 1 : 0);
+        }
+      }
+    }
+    nextChange = new Revision(revision + 1, 0);
+    return true;
+  }
+
+  private static long replacedBytes(Snapshot snapshot, ChangeCursor change, byte[] key) {
+    long knownBytes = change.replacedBytes();
+    if (knownBytes >= 0) {
+      return knownBytes;
+    }
+    byte[] payload = change.previousPayload(snapshot);
+    return payload == null ? 0 : (long) key.length + payload.length;
+  }
+
+  /** Scans some keys, and returns whether the scan is complete. */
+  private boolean scanKeys(Snapshot snapshot) {
+    int records = 0;
+    long readBytes = 0;
+    for (KeyRange range; (range = unscanned.poll()) != null; ) {
+      try (VersionCursor cursor =
+          snapshot.range(range.from(), range.to(), snapshot.state().revision())) {
+        for (VersionCursor.Step step; (step = cursor.step()) != VersionCursor.Step.END; records++) {
+          byte[] key = Buffers.toArray(cursor.key());
+          if (records == MAX_STEP_RECORDS || readBytes >= MAX_STEP_BYTES) {
+            unscanned.addFirst(new KeyRange(key, range.to(), false));
+            return false;
+          }
+          QuotaAccount account =
+              step == VersionCursor.Step.VERSION ? table.openAccountOf(key, nowNs) : null;
+          if (account != null) {
+            long bytes = (long) key.length + cursor.payload().remaining();
+            Tally tally = tallyOf(account);
+            tally.bytes += bytes;
+            tally.keys++;
+            readBytes += bytes;
+          }
+        }
+      }
+    }
+    return true;
+  }
+
+  private void publish(long storeBytes, long limitBytes) {
+    Collection<Tally> all = tallies.values();
+    long liveBytes = all.stream().mapToLong(tally -> tally.bytes).sum();
+    // Attributing a compaction exactly would mean reading the history again, so assume that it
+    // removed the same fraction of every account's history.
+    long historyBytes = all.stream().mapToLong(tally -> tally.historyBytes).sum();
+    if (historyBytes > Math.max(0, storeBytes - liveBytes)) {
+      double kept = (double) Math.max(0, storeBytes - liveBytes) / historyBytes;
+      all.forEach(tally -> tally.historyBytes = (long) (tally.historyBytes * kept));
+    }
+    boolean shared = table.hasShares() && hasSeveralNamespaces();
+    long freeBytes = limitBytes - (countsHistory ? storeBytes : liveBytes);
+    tallies.forEach(
+        (account, tally) -> {
+          long spaceBytes = freeBytes + tally.bytes + tally.historyBytes;
+          long shareBytes = shared ? Math.max(1, spaceBytes - spaceBytes / HEADROOM_DIVISOR) : 0;
+          account.publish(
+              new Measured(tally.bytes, tally.keys, tally.historyBytes, shareBytes, tally.covers));
+        });
+    if (table.hasShares()) {
+      tallies.entrySet().removeIf(each -> closeIfEmpty(each.getKey(), each.getValue()));
+    }
+  }
+
+  private boolean hasSeveralNamespaces() {
+    return tallies.entrySet().stream()
+            .filter(each -> each.getValue().keys > 0 || each.getValue().historyBytes > 0)
+            .map(each -> each.getKey().namespace())
+            .distinct()
+            .limit(2)
+            .count()
+        == 2;
+  }
+
+  private boolean closeIfEmpty(QuotaAccount account, Tally tally) {
+    boolean empty = tally.keys == 0 && tally.historyBytes == 0;
+    if (empty) {
+      table.close(account);
+    }
+    return empty;
+  }
+}
