@@ -139,6 +139,14 @@ groups:
         annotations:
           summary: '{{ $labels.job }}: the storage quota will be exhausted within a day on {{ $labels.instance }}'
           description: 'Enable auto-compaction-by-space, or set a shorter auto-compaction-retention. With neither, every version of every key is kept.'
+      - alert: MooringTeamQuotaNearlyUsed
+        expr: |
+          max by (job, quota, resource) (100 * mooring_quota_usage{job=~".*(mooring|etcd).*"} / mooring_quota_limit) >= 80
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: {{ $labels.quota }} uses {{ $value | humanize }}% of its limit ({{ $labels.resource }})'
+          description: 'Its writes are rejected at 100%. Run mooring quota, then reduce the usage or raise the limit.'
       # The console warns by the same rule. Writes are refused when about 128 MiB are left.
       - alert: MooringDiskNearlyFull
         expr: |

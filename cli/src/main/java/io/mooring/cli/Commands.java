@@ -24,6 +24,7 @@ import io.mooring.cli.command.UsageException;
 import io.mooring.cli.importing.ImportCommand;
 import io.mooring.cli.inspect.DuCommand;
 import io.mooring.cli.inspect.HealthCommand;
+import io.mooring.cli.inspect.QuotaCommand;
 import io.mooring.cli.inspect.StatusCommand;
 import io.mooring.cli.inspect.TopCommand;
 import io.mooring.cli.keys.DelCommand;
@@ -115,6 +116,8 @@ public final class Commands {
                   "Show the busiest clients; the largest prefixes",
                   TopCommand.class,
                   DuCommand.class),
+              new Line(
+                  "Limit the size and write rate of a namespace or prefix", QuotaCommand.class),
               new Line("Bootstrap a new cluster", InitCommand.class),
               new Line(
                   "Manage cluster membership; transfer leadership",

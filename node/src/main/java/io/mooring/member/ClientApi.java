@@ -277,7 +277,12 @@ final class ClientApi {
                     sharedClusterState().heldLeases(),
                     grpc.calls()));
     Diagnostics diagnostics =
-        new Diagnostics(consensus, loopServices.access(), readers, this::sharedClusterState);
+        new Diagnostics(
+            consensus,
+            loopServices.access(),
+            readers,
+            core.replica().admission().quotas(),
+            this::sharedClusterState);
     for (HttpApi api : HttpApi.values()) {
       if (!api.isEnabled(opened.config)) {
         continue;

@@ -17,7 +17,7 @@ import java.util.Map;
 enum HttpApi {
   GATEWAY,
   CATALOGUE,
-  /** The routes for {@code mooring top} and {@code mooring du}. */
+  /** The routes for {@code mooring top}, {@code du} and {@code quota}. */
   DIAGNOSTICS,
   CONSOLE,
   /** Health, version and metrics. These pages reveal no keys, users or clients. */
@@ -43,7 +43,7 @@ enum HttpApi {
       WireError disabled =
           HttpErrors.of(
               Code.NOT_FOUND,
-              "top and du require the JSON gateway; start the member with"
+              "top, du and quota require the JSON gateway; start the member with"
                   + " --enable-grpc-gateway=true");
       errors.put(Diagnostics.PREFIX, JsonErrors.ofUnary(disabled).toString());
     }

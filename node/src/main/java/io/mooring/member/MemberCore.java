@@ -12,6 +12,7 @@ import io.mooring.metrics.LeaseMetrics;
 import io.mooring.metrics.MemoryMetrics;
 import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.metrics.PeerMetrics;
+import io.mooring.metrics.QuotaMetrics;
 import io.mooring.metrics.RaftMetrics;
 import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
@@ -96,6 +97,7 @@ public final class MemberCore implements RaftVerticle.Components {
         storage.engineEvents().writesNs(),
         storage.pins());
     StoreMetrics.registerDisk(metrics, replica.disk());
+    QuotaMetrics.register(metrics, replica.admission().quotas());
     MemoryMetrics.register(metrics, opened.ledger);
     MemoryMetrics.registerShares(metrics, opened.shares);
     ApplyMetrics.register(metrics, apply());

@@ -68,6 +68,7 @@ public class ConsoleAccessTest {
           // it.
           new Row("POST keys/tree", Who.USER, ""),
           new Row("POST usage", Who.USER, ""),
+          new Row("POST quotas", Who.USER, ""),
           new Row("POST keys/summary", Who.USER, ""),
           new Row("POST keys/search", Who.USER, ""),
           new Row("POST keys/changes", Who.USER, ""),

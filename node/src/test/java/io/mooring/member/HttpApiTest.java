@@ -33,6 +33,7 @@ class HttpApiTest {
           "POST /v3/kv/range",
           "POST /diagnostics/usage",
           "POST /diagnostics/clients",
+          "POST /diagnostics/quotas",
           "POST /console/api/usage",
           "POST /catalogue/v1/register");
 

@@ -18,6 +18,7 @@ import io.mooring.metrics.CorruptionMetrics;
 import io.mooring.metrics.HttpMetrics;
 import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.registry.web.HttpTraffic;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Sources;
@@ -143,6 +144,7 @@ class MetricsManualTest {
                 "--audit-log=" + directory.resolve("audit.log"),
                 "--auto-tls");
         RawClient client = new RawClient(node.clientPort())) {
+      new JsonClient(node.clientPort()).put("/mooring/quotas/namespaces/pay", "{\"keys\":1}", 0);
       MemberAddRequest.Builder add = MemberAddRequest.newBuilder().setIsLearner(true);
       add.addPeerURLs("http://127.0.0.1:" + silentPeer.getLocalPort());
       MemberAddResponse added =

@@ -2,6 +2,7 @@ package io.mooring.console;
 
 import io.mooring.api.error.WireError;
 import io.mooring.machine.auth.Access.Privilege;
+import io.mooring.quota.Quotas;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
 import io.mooring.registry.web.HttpErrors;
@@ -25,6 +26,7 @@ public final class Diagnostics {
 
   private final Consensus consensus;
   private final ReadableKeys.Factory keys;
+  private final Quotas quotas;
   private final Supplier<SharedClusterState> cluster;
 
   /** Creates the routes; {@code cluster} is not called before the first request. */
@@ -32,9 +34,11 @@ public final class Diagnostics {
       Consensus consensus,
       AccessControl access,
       ReaderPool readers,
+      Quotas quotas,
       Supplier<SharedClusterState> cluster) {
     this.consensus = consensus;
     this.keys = new ReadableKeys.Factory(access, readers);
+    this.quotas = quotas;
     this.cluster = cluster;
   }
 
@@ -62,6 +66,10 @@ public final class Diagnostics {
     api.add("POST", "usage", call -> Future.succeededFuture(UsageStream.open(keys, call)))
         .body(ApiRoutes.MAX_BODY_BYTES)
         .needs(Privilege.USER);
+    api.post(
+        "quotas",
+        Privilege.USER,
+        call -> keys.read(call.context(), readable -> QuotaReport.of(quotas, readable)));
     api.post(
         "clients",
         Privilege.ROOT,

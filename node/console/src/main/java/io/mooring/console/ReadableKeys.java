@@ -203,6 +203,14 @@ final class ReadableKeys {
     return Authorizer.check(view.auth(), caller, Access.writing(range)) == null;
   }
 
+  boolean mayWriteAny(KeyRange range) {
+    return Authorizer.mayWriteAny(view.auth(), caller, range);
+  }
+
+  boolean isRoot() {
+    return allows(Access.need(Access.Privilege.ROOT));
+  }
+
   /**
    * Returns whether the user may call LeaseLeases, which requires read access to the keys of all
    * leases.

@@ -25,7 +25,10 @@ class OverviewIT {
         "/services/" + markup + "/1",
         instance.put("endpoints", List.of("http://10.0.0.1:80")).encode());
 
+    cluster.put("/mooring/quotas/prefixes//services/" + markup, "{\"keys\":1}");
+
     browser.visit(cluster.url((cluster.leader() + 1) % 3) + "/");
+    browser.awaitText("mc-quotas", "prefix /services/" + markup, "100%", "1 / 1");
     browser.awaitText(
         ".verdict", "Healthy", "3 of 3 voting members are up. The cluster can tolerate 1 failure");
     browser.awaitText(MEMBERS, "lmdb", "rocksdb", "memory", "Leader");

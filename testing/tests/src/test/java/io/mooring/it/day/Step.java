@@ -6,6 +6,7 @@ import static io.mooring.it.day.Day.REMOTE;
 import static io.mooring.it.day.Day.VOTERS;
 import static io.mooring.it.day.Day.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.mooring.api.testing.Volume;
@@ -241,6 +242,27 @@ enum Step {
     }
   },
 
+  /** Every member enforces a quota, and lets its team delete keys and write again. */
+  LIMIT_A_TEAM {
+    @Override
+    void run(Day day) {
+      String root = "/namespaces/team/";
+      day.mooring(day.endpoints(), "quota set -n team --keys 1");
+      for (int member : VOTERS) {
+        BlockingClient store = day.store(member);
+        assertThat(store.get(root + "first")).isEmpty(); // waits for the previous delete
+        store.put(root + "first", "1");
+        assertThatThrownBy(() -> store.put(root + "second", "2"))
+            .hasMessageContaining("the quota of namespace team: 1 of 1 keys used");
+        store.delete(root + "first");
+      }
+      if (day.serves(Api.GATEWAY)) {
+        assertThat(day.mooring(day.endpoints(), "quota")).contains("namespace team");
+      }
+      day.mooring(day.endpoints(), "quota delete -n team");
+    }
+  },
+
   /** Health checks and metrics are always served, and a disabled API never is. */
   PROBE_ROUTES {
     @Override
@@ -252,6 +274,7 @@ enum Step {
               "POST /v3/maintenance/status", Api.GATEWAY,
               "POST /diagnostics/usage", Api.GATEWAY,
               "POST /diagnostics/clients", Api.GATEWAY,
+              "POST /diagnostics/quotas", Api.GATEWAY,
               "GET /console/", Api.CONSOLE,
               "GET /catalogue/v1/services", Api.CATALOG)
           .forEach(

@@ -11,6 +11,7 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.base.Resources;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.CatalogueClient;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Sources;
@@ -76,6 +77,8 @@ class MonitoringIT {
     try (ServerProcess prometheus =
         prometheus(program, cluster.clientPort("a"), cluster.clientPort("b"))) {
       int port = prometheus.clientPort();
+      new JsonClient(cluster.clientPort("a"))
+          .put("/mooring/quotas/namespaces/pay", "{\"keys\":1}", 0);
       List<String> unanswered = new ArrayList<>(queriesOfDashboard());
       assertThat(unanswered).hasSizeGreaterThan(40);
       await()

@@ -287,3 +287,22 @@ tests:
             value: 1
           - labels: ALERTS{alertname="MooringStoreNotVerified", alertstate="firing", severity="warning", job="mooring", instance="a"}
             value: 1
+  - name: one namespace reaches 80% of a quota, and another stays below
+    interval: 1m
+    input_series:
+      - series: mooring_quota_usage{job="mooring", instance="a", quota="namespace pay", resource="keys"}
+        values: 80x10
+      - series: mooring_quota_limit{job="mooring", instance="a", quota="namespace pay", resource="keys"}
+        values: 100x10
+      - series: mooring_quota_usage{job="mooring", instance="a", quota="namespace shop", resource="keys"}
+        values: 79x10
+      - series: mooring_quota_limit{job="mooring", instance="a", quota="namespace shop", resource="keys"}
+        values: 100x10
+    alert_rule_test:
+      - alertname: MooringTeamQuotaNearlyUsed
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mooring, quota: namespace pay, resource: keys}
+            exp_annotations:
+              summary: "mooring: namespace pay uses 80% of its limit (keys)"
+              description: Its writes are rejected at 100%. Run mooring quota, then reduce the usage or raise the limit.

@@ -12,6 +12,7 @@ import { badge, card, empty, failure, loading, meter, notice, pageHeader, stat, 
 import { show, staleNotice } from '../ui/stale.js';
 import { lagOf } from './cluster/model.js';
 import { LAGGING, findings, nameOf } from './overview/health.js';
+import './overview/quotas.js';
 import { History } from './overview/traffic.js';
 import { HIDDEN_INSTANCES } from './services/labels.js';
 import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
@@ -72,6 +73,7 @@ class OverviewPage extends Page {
       </div>
       ${found.map(({ tone, title, advice }) => notice(tone, title, html`<p>${advice}</p>`))}
       ${problemsCard(catalogueError ? undefined : catalogue?.unhealthy)}
+      <mc-quotas></mc-quotas>
       <div class="grid">${charts()}</div>
       <div class="grid">
         ${card({ title: 'Members', flush: true, actions: more('cluster', 'Cluster') }, members(cluster))}
