@@ -113,11 +113,10 @@ public final class Commands {
                   StatusCommand.class,
                   HealthCommand.class),
               new Line(
-                  "Show the busiest clients; the largest prefixes",
+                  "Find busy clients and large prefixes; manage quotas",
                   TopCommand.class,
-                  DuCommand.class),
-              new Line(
-                  "Limit the size and write rate of a namespace or prefix", QuotaCommand.class),
+                  DuCommand.class,
+                  QuotaCommand.class),
               new Line("Bootstrap a new cluster", InitCommand.class),
               new Line(
                   "Manage cluster membership; transfer leadership",

@@ -16,7 +16,8 @@ public final class QuotaMetrics {
         metrics,
         quotas,
         "mooring_quota_usage",
-        "Usage of a namespace or prefix quota: bytes, keys, writes per second, or share of the store.",
+        "Usage of a namespace or prefix quota: bytes, keys, writes per second,"
+            + " or share of the store.",
         QuotaAccount::used);
     perLimit(
         metrics,

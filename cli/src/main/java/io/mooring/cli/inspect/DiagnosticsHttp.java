@@ -19,8 +19,9 @@ import java.util.function.Consumer;
 final class DiagnosticsHttp {
 
   private static final String UNSUPPORTED =
-      "this endpoint does not serve top, du and quota: it may be etcd, an older Mooring release, or a port"
-          + " for gRPC or metrics only; if the member has --listen-client-http-urls, use those URLs";
+      "this endpoint does not serve top, du and quota: it may be etcd, an older Mooring release,"
+          + " or a port for gRPC or metrics only; if the member has --listen-client-http-urls, use"
+          + " those URLs";
 
   private DiagnosticsHttp() {}
 

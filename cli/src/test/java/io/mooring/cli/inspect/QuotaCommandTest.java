@@ -187,11 +187,14 @@ class QuotaCommandTest {
             consul,
             List.of(
                 "PUT /v1/agent/service/register",
-                "{'Name':'consul','Id':'ID','Address':'h','Port':1,'Check':{'TTL':'10m','Status':'passing'}}"),
+                "{'Name':'consul','Id':'ID','Address':'h','Port':1,"
+                    + "'Check':{'TTL':'10m','Status':'passing'}}"),
             eureka,
             List.of(
                 "POST /eureka/apps/eureka",
-                "{'instance':{'app':'eureka','instanceId':'ID','hostName':'h','ipAddr':'10.0.0.1','status':'UP','port':{'$':1,'@enabled':'true'},'dataCenterInfo':{'name':'MyOwn'}}}"));
+                "{'instance':{'app':'eureka','instanceId':'ID','hostName':'h',"
+                    + "'ipAddr':'10.0.0.1','status':'UP','port':{'$':1,'@enabled':'true'},"
+                    + "'dataCenterInfo':{'name':'MyOwn'}}}"));
     registrations.forEach((api, call) -> accept(api, call.get(0), call.get(1).replace("ID", "a")));
     ServiceInstance instance = ServiceInstance.builder("java", "http://h:1").id("a").build();
     Registration registration = store.register(instance);

@@ -69,7 +69,12 @@ public final class Diagnostics {
     api.post(
         "quotas",
         Privilege.USER,
-        call -> keys.read(call.context(), readable -> QuotaReport.of(quotas, readable)));
+        call ->
+            quotas
+                .catchUp(call.context().loop())
+                .compose(
+                    ready ->
+                        keys.read(call.context(), readable -> QuotaReport.of(quotas, readable))));
     api.post(
         "clients",
         Privilege.ROOT,

@@ -21,7 +21,6 @@ final class QuotaReport {
 
   /** Builds the report. Runs on a reader thread. */
   static JsonObject of(Quotas quotas, ReadableKeys keys) {
-    quotas.catchUp();
     QuotaTable table = quotas.table();
     List<JsonObject> rows =
         table.reported().stream()

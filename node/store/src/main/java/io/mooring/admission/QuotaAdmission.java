@@ -45,9 +45,9 @@ import org.slf4j.LoggerFactory;
  * Enforces {@link Quotas}, and protects the keys that store them. Only puts are limited, and a
  * transaction is rejected as a whole.
  *
- * <p>A write that would fit even if it only created keys passes immediately. For any other write, a
- * reader thread updates the usage and looks up the values that the write replaces, so a write that
- * doesn't grow the data passes the size limits.
+ * <p>A write that would fit even if it only created keys passes immediately. For any other write,
+ * the usage is brought up to date and a reader thread looks up the values that the write replaces,
+ * so a write that doesn't grow the data passes the size limits.
  *
  * <p>A write with a {@link Claim}, or a transaction that updates a registered instance, is exempt.
  * Any client can imitate those, so each account has only a bounded reserve for them.
@@ -145,8 +145,14 @@ final class QuotaAdmission {
     if (fits) {
       return send(charges, proceed);
     }
-    return readers
-        .submit(loop, () -> measure(command, charges, table, view), EtcdError.TOO_MANY_REQUESTS)
+    boolean upToDate = charges.stream().allMatch(charge -> charge.account.isUpToDate());
+    return (upToDate ? Future.<Void>succeededFuture() : quotas.catchUp(loop))
+        .compose(
+            ready ->
+                readers.submit(
+                    loop,
+                    () -> measure(command, charges, table, view),
+                    EtcdError.TOO_MANY_REQUESTS))
         .compose(
             updatesInstance ->
                 decide(
@@ -248,9 +254,6 @@ final class QuotaAdmission {
    * @return whether the command only updates a registered instance
    */
   private boolean measure(Command command, List<Charge> charges, QuotaTable table, View view) {
-    if (!charges.stream().allMatch(charge -> charge.account.isUpToDate())) {
-      quotas.catchUp();
-    }
     List<List<RequestOp>> branches =
         command.hasPut()
             ? List.of(List.of(RequestOp.newBuilder().setRequestPut(command.getPut()).build()))

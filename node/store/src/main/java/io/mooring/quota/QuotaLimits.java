@@ -26,7 +26,8 @@ public record QuotaLimits(long bytes, long keys, long writes) {
   private static final int MAX_VALUE_BYTES = 256;
   private static final Set<String> FIELDS = Set.of("bytes", "keys", "writes");
   private static final String FORMAT =
-      "the value must be a JSON object with one or more of bytes, keys and writes, and no other field";
+      "the value must be a JSON object with one or more of bytes, keys and writes,"
+          + " and no other field";
 
   /** Parses a stored value, or throws {@link IllegalArgumentException} with the violated rule. */
   public static QuotaLimits parse(ByteString value) {

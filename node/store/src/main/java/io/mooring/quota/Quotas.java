@@ -16,8 +16,15 @@ import io.mooring.machine.View;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
 import io.mooring.read.ReaderPool;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,12 +45,12 @@ public final class Quotas {
   private static final int SHARES_START_DIVISOR = 2;
   private static final int SHARES_STOP_DIVISOR = 3;
 
-  private volatile QuotaTable table = QuotaTable.EMPTY;
+  private final AtomicReference<QuotaTable> table = new AtomicReference<>(QuotaTable.EMPTY);
   private volatile @Nullable Tracker tracker;
 
   /** Returns the current quotas. Never blocks. */
   public QuotaTable table() {
-    return table;
+    return Objects.requireNonNull(table.get());
   }
 
   /** Returns whether history counts toward fair shares, in which case an overwrite is growth. */
@@ -58,12 +65,22 @@ public final class Quotas {
     return current == null || current.scanning;
   }
 
-  /** Brings the usage up to date, if that takes only a few milliseconds. Blocks. */
-  public void catchUp() {
+  /**
+   * Brings the usage up to date, if that takes only a few milliseconds. Concurrent callers share
+   * one measurement. The future never fails.
+   */
+  public Future<Void> catchUp(Loop caller) {
     Tracker current = tracker;
-    if (current != null && !current.scanning) {
-      current.measure();
+    if (current == null || current.scanning || current.closed) {
+      return Future.succeededFuture();
     }
+    Promise<Void> done = caller.promise();
+    current.loop.execute(
+        () -> {
+          current.waiting.add(done);
+          current.check();
+        });
+    return done.future();
   }
 
   /**
@@ -96,18 +113,20 @@ public final class Quotas {
     private final LongSupplier limitBytes;
     private final boolean countsHistory;
 
-    /** Guarded by itself. */
+    /** Used by one reader thread at a time, while {@link #checking} is set. */
     private final UsageMeter meter;
 
-    private final Object loadLock = new Object();
-
-    /** The engine that the table was loaded from, or null if the table is outdated. */
+    /** The engine that a check last loaded the quotas from. */
     private volatile @Nullable MvccEngine loadedFrom;
+
+    /** Whether the apply thread failed to load a change to the quotas. */
+    private volatile boolean outdated;
 
     private volatile boolean scanning;
     private volatile boolean closed;
 
     // Confined to the loop.
+    private final List<Promise<Void>> waiting = new ArrayList<>();
     private boolean checking;
     private boolean wasTracking;
     private long sampledNs;
@@ -148,7 +167,7 @@ public final class Quotas {
 
     @Override
     public boolean offer(EventBatch batch) {
-      QuotaTable current = table;
+      QuotaTable current = table();
       boolean quotasChanged = false;
       long nowNs = current.isEmpty() ? 0 : loop.nowNs();
       for (RevisionEvents revision : batch.revisions()) {
@@ -174,28 +193,27 @@ public final class Quotas {
       }
       if (quotasChanged) {
         try {
-          reload(null);
+          reload(QuotaTable::hasShares);
         } catch (EngineException e) {
+          outdated = true;
           LOG.debug("cannot load the quotas now; the next check will retry", e);
         }
       }
       return true;
     }
 
-    /** Loads the quotas. {@code withShares} is null to leave that setting unchanged. */
-    private void reload(@Nullable Boolean withShares) {
-      synchronized (loadLock) {
-        loadedFrom = null;
-        MvccEngine engine = view.get().engine();
-        QuotaTable old = table;
-        try (Snapshot snapshot = engine.snapshot()) {
-          table =
-              old.reload(snapshot, withShares == null ? old.hasShares() : withShares, loop.nowNs());
+    /** Loads the quotas. If another thread does so concurrently, the later one starts over. */
+    private void reload(Predicate<QuotaTable> withShares) {
+      QuotaTable old;
+      QuotaTable loaded;
+      do {
+        old = table();
+        try (Snapshot snapshot = view.get().engine().snapshot()) {
+          loaded = old.reload(snapshot, withShares.test(old), loop.nowNs());
         }
-        loadedFrom = engine.base();
-        if (!table.invalid().equals(old.invalid())) {
-          table.invalid().forEach((key, why) -> LOG.warn("ignoring the quota {}: {}", key, why));
-        }
+      } while (!table.compareAndSet(old, loaded));
+      if (!loaded.invalid().equals(old.invalid())) {
+        loaded.invalid().forEach((key, why) -> LOG.warn("ignoring the quota {}: {}", key, why));
       }
     }
 
@@ -204,16 +222,21 @@ public final class Quotas {
       long elapsedNs = loop.nowNs() - sampledNs;
       if (elapsedNs >= SAMPLE_INTERVAL_NS) {
         sampledNs += elapsedNs;
-        table.accounts().forEach(account -> account.sampleWriteRate(elapsedNs));
+        table().accounts().forEach(account -> account.sampleWriteRate(elapsedNs));
       }
       check();
     }
 
     private void check() {
+      if (checking) {
+        return;
+      }
+      List<Promise<Void>> callers = List.copyOf(waiting);
+      waiting.clear();
       MvccEngine engine = view.get().engine().base();
-      boolean tracking = !table.isEmpty();
-      boolean idle = !tracking && !wasTracking && engine.equals(loadedFrom) && !isFillingUp(engine);
-      if (checking || closed || idle) {
+      boolean tracking = !table().isEmpty();
+      if (closed || !(tracking || wasTracking || mustLoad(engine) || isFillingUp(engine))) {
+        callers.forEach(Promise::complete);
         return;
       }
       checking = true;
@@ -223,30 +246,39 @@ public final class Quotas {
           .onComplete(
               done -> {
                 checking = false;
-                wasTracking |= done.failed() || !table.isEmpty();
+                wasTracking |= done.failed() || !table().isEmpty();
                 if (done.failed()) {
                   readers.reportFailure(engine, done.cause());
-                } else if (!done.result()) {
+                } else {
+                  scanning = !done.result();
+                }
+                callers.forEach(Promise::complete);
+                if ((scanning && done.succeeded()) || !waiting.isEmpty()) {
                   loop.execute(this::check);
                 }
               });
     }
 
+    private boolean mustLoad(MvccEngine engine) {
+      return outdated || !engine.equals(loadedFrom);
+    }
+
     private boolean isFillingUp(MvccEngine engine) {
-      int divisor = table.hasShares() ? SHARES_STOP_DIVISOR : SHARES_START_DIVISOR;
+      int divisor = table().hasShares() ? SHARES_STOP_DIVISOR : SHARES_START_DIVISOR;
       return engine.state().logicalBytes() >= limitBytes.getAsLong() / divisor;
     }
 
     /** Runs on a reader thread, and returns whether the usage is up to date. */
     private boolean update(MvccEngine engine) {
-      if (closed) {
-        return true;
+      boolean hadShares = table().hasShares();
+      boolean withShares = isFillingUp(engine) && (hadShares || hasNamespaces(engine));
+      if (withShares != hadShares || mustLoad(engine)) {
+        loadedFrom = null;
+        outdated = false;
+        reload(old -> withShares);
+        loadedFrom = engine;
       }
-      boolean withShares = isFillingUp(engine) && (table.hasShares() || hasNamespaces(engine));
-      if (withShares != table.hasShares() || !engine.equals(loadedFrom)) {
-        reload(withShares);
-      }
-      return measure();
+      return meter.step(table(), engine, limitBytes.getAsLong(), loop.nowNs());
     }
 
     private static boolean hasNamespaces(MvccEngine engine) {
@@ -254,17 +286,6 @@ public final class Quotas {
       try (Snapshot snapshot = engine.snapshot();
           VersionCursor cursor = snapshot.range(keys.from(), keys.to(), Long.MAX_VALUE)) {
         return cursor.next();
-      }
-    }
-
-    private boolean measure() {
-      synchronized (meter) {
-        boolean complete =
-            closed
-                || meter.step(
-                    table, view.get().engine().base(), limitBytes.getAsLong(), loop.nowNs());
-        scanning = !complete;
-        return complete;
       }
     }
   }

@@ -70,7 +70,7 @@ final class ClassRules {
                   + " .api.storage.VersionCursor .api.storage.ChangeCursor"
                   + " .api.storage.TableCursor",
               ".api.storage.. .storage.. .machine.. .apply.. .read .admission .watch .snapshot"
-                  + " .background.HistorySizes"
+                  + " .background.HistorySizes .quota"
                   + " .backup .verify .catalogue.Reloader .member.. .sim.. .bench.engine"
                   // The first runs on reader threads, the second before a member starts.
                   + " .catalogue.Dependents .raft.LogPreview"
