@@ -142,6 +142,7 @@ class QuotaCommandTest {
     assertThatThrownBy(() -> store.execute(partlyAllowed)).hasMessageContaining("2 of 2 keys");
     assertThat(store.get("/namespaces/other/b")).isEmpty();
     assertThat(MetricsPage.get(node.clientPort(), "/metrics"))
+        .contains("etcd_server_proposals_failed_total 0.0")
         .contains("mooring_quota_usage{quota=\"namespace pay\",resource=\"keys\"} 2.0")
         .contains("mooring_quota_limit{quota=\"namespace pay\",resource=\"bytes\"} 1024.0")
         .contains("mooring_quota_rejections_total{quota=\"namespace pay\"} 3.0");

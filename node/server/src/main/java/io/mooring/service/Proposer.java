@@ -2,6 +2,7 @@ package io.mooring.service;
 
 import com.google.protobuf.MessageLite;
 import io.mooring.admission.Admission;
+import io.mooring.admission.QuotaAdmission;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
@@ -175,7 +176,9 @@ public final class Proposer {
     stats.proposalsEnded.increment();
     Outcome outcome = result.result();
     if (outcome == null) {
-      stats.proposalsFailed.increment();
+      if (!QuotaAdmission.isRejection(result.cause())) { // one team must not trigger cluster alerts
+        stats.proposalsFailed.increment();
+      }
       // Record the rejection here, because callers may retry or translate the error. The caller
       // gets "too many requests" without the specific reason.
       boolean rejected = call.clientIdentity().recordIfRejected(result.cause());

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
@@ -54,7 +55,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One instance per node. Any thread.
  */
-final class QuotaAdmission {
+public final class QuotaAdmission {
 
   private static final Logger LOG = LoggerFactory.getLogger(QuotaAdmission.class);
 
@@ -69,6 +70,14 @@ final class QuotaAdmission {
       Pattern.compile("(/namespaces/[^/]+)?/(services|mooring/registry/standby)/[^/]+/[^/]+");
   private static final Pattern TTL_CHECK_KEY =
       Pattern.compile("(/namespaces/[^/]+)?/mooring/registry/alive/.+");
+
+  private static final String QUOTA_OF = "the quota of ";
+  private static final String STORE_FOR = "the store for ";
+  private static final List<String> ERROR_PREFIXES =
+      List.of(
+          MooringError.TOO_LITTLE_SPACE.error(QUOTA_OF).text(),
+          MooringError.TOO_LITTLE_SPACE.error(STORE_FOR).text(),
+          MooringError.WRITE_RATE_EXCEEDED.error().text());
 
   private final Quotas quotas;
   private final ReaderPool readers;
@@ -94,6 +103,12 @@ final class QuotaAdmission {
     Charge(QuotaAccount account) {
       this.account = account;
     }
+  }
+
+  /** Returns whether a write failed because it exceeded a quota or fair share. */
+  public static boolean isRejection(Throwable failure) {
+    return failure instanceof EtcdException rejection
+        && ERROR_PREFIXES.stream().anyMatch(rejection.error().text()::startsWith);
   }
 
   /** Returns whether a command must go through {@link #admit}. Allocates nothing. */
@@ -357,7 +372,7 @@ final class QuotaAdmission {
 
   private Future<Outcome> reject(QuotaAccount account, Resource resource, Loop loop) {
     account.recordRejection();
-    String quota = "the quota of " + account.scope() + ": ";
+    String quota = QUOTA_OF + account.scope() + ": ";
     String usage = account.used(resource) + " of " + account.limit(resource);
     String advice = "; delete keys, or raise the limit with mooring quota set";
     WireError error =
@@ -366,7 +381,7 @@ final class QuotaAdmission {
           case KEYS -> MooringError.TOO_LITTLE_SPACE.error(quota + usage + " keys used" + advice);
           case SHARE ->
               MooringError.TOO_LITTLE_SPACE.error(
-                  "the store for "
+                  STORE_FOR
                       + account.scope()
                       + ": "
                       + usage
