@@ -796,7 +796,7 @@ public final class FlagCatalogue {
         "enable-grpc-gateway",
         Kind.SWITCH,
         "true",
-        "Serve the etcd API as JSON under /v3/. Also enables mooring top and du.");
+        "Serve the etcd API as JSON under /v3/. Also enables mooring top, du and quota.");
     addFlag(
         "console",
         Kind.SWITCH,
