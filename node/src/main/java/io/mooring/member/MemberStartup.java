@@ -98,6 +98,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Health checks stop.
  *   <li>The member tells the others that its client ports are closing, which starts the grace
  *       period for its Eureka and Consul clients (G2). It then closes the ports.
+ *   <li>A read replica disconnects its HTTP/2 clients a few at a time, over up to 5 s.
  *   <li>Every HTTP/2 connection gets a GOAWAY. This happens before any stream is closed, so a
  *       client cannot reopen a stream on this member or authenticate with this process.
  *   <li>Backups, hashes, defragmentations and blocking queries end immediately.
@@ -348,6 +349,12 @@ final class MemberStartup {
                 api::createHandlers),
             "listening for clients");
     closeOnShutdown("closing the client listeners", clients::stop);
+    if (isReplica()) {
+      // After a fatal error, the replica's data may be obsolete, so it must stop serving at once.
+      closeOnShutdown(
+          "disconnecting the clients gradually",
+          () -> opened.fatal.failOnFatalError(clients.shedConnections()).otherwiseEmpty());
+    }
     core.network().peers().setClientPortsOpen(true);
     components.add(
         "announcing the shutdown", () -> core.network().peers().setClientPortsOpen(false));

@@ -115,6 +115,14 @@ public final class CallDispatcher {
     endStreamsIfDrained();
   }
 
+  /** Ends the long-lived calls of the connections with these IDs, ahead of {@link #drain}. */
+  public void endStreams(Set<Long> connectionIds) {
+    longLivedCalls.stream()
+        .filter(call -> connectionIds.contains(call.clientIdentity().connectionId()))
+        .toList()
+        .forEach(Call::endAtShutdown);
+  }
+
   /**
    * Runs a listener at shutdown, or immediately if shutdown has begun. For streams that are not
    * {@link Call}s.

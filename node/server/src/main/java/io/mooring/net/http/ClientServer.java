@@ -13,14 +13,19 @@ public final class ClientServer {
 
   private final Vertx vertx;
   private final ClientConnections connections;
+  private final List<ClientVerticle> verticles;
   private final List<Integer> ports;
   private final List<String> deployments;
 
   private ClientServer(
-      Vertx vertx, ClientConnections connections, List<Integer> ports, List<String> deployments) {
+      Vertx vertx,
+      ClientConnections connections,
+      List<ClientVerticle> verticles,
+      List<String> deployments) {
     this.vertx = vertx;
     this.connections = connections;
-    this.ports = ports;
+    this.verticles = verticles;
+    this.ports = verticles.get(0).ports();
     this.deployments = deployments;
   }
 
@@ -51,10 +56,7 @@ public final class ClientServer {
             all -> {
               connections.setListening(true);
               return new ClientServer(
-                  vertx,
-                  connections,
-                  verticles.get(0).ports(),
-                  deployed.stream().map(Future::result).toList());
+                  vertx, connections, verticles, deployed.stream().map(Future::result).toList());
             })
         .recover(cause -> undeploy(vertx, deployed).transform(done -> Future.failedFuture(cause)));
   }
@@ -62,6 +64,23 @@ public final class ClientServer {
   /** Returns the bound ports, in listener order. */
   public List<Integer> ports() {
     return ports;
+  }
+
+  /**
+   * Stops listening, and moves the HTTP/2 clients away over up to 5 s; see {@link GradualShutdown}.
+   * Call {@link #stop} next. The two calls together take at most 8 s.
+   */
+  public Future<Void> shedConnections() {
+    vertx.setTimer(GradualShutdown.DEADLINE_MS, id -> connections.closeAll());
+    return connections
+        .closeListeners()
+        .compose(
+            closed ->
+                Future.join(
+                    verticles.stream()
+                        .map(each -> each.shedConnections(verticles.size()))
+                        .toList()))
+        .mapEmpty();
   }
 
   /**

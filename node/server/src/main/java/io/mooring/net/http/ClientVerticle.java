@@ -3,6 +3,7 @@ package io.mooring.net.http;
 import io.mooring.base.Check;
 import io.mooring.base.ParseFailure;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.net.grpc.GrpcHandler;
 import io.mooring.net.http.ClientListener.Traffic;
 import io.mooring.net.http2.ServerConnection;
@@ -74,6 +75,7 @@ final class ClientVerticle extends VerticleBase {
   private final List<HttpServer> servers = new ArrayList<>();
   private final Set<ServerConnection> http2Connections = new HashSet<>();
   private Runnable drain = () -> {};
+  private @Nullable CallDispatcher calls;
 
   /**
    * Creates the verticle for one client event loop.
@@ -92,6 +94,7 @@ final class ClientVerticle extends VerticleBase {
   @Override
   public Future<?> start() {
     ClientHandlers handlers = handlerFactory.apply(new VertxLoop(context));
+    calls = handlers.grpc().calls();
     drain =
         () -> {
           handlers.grpc().drain();
@@ -200,6 +203,17 @@ final class ClientVerticle extends VerticleBase {
     } else {
       request.response().setStatusCode(415).end();
     }
+  }
+
+  /** Runs a {@link GradualShutdown} of this event loop's connections. Any thread. */
+  Future<Void> shedConnections(int loopCount) {
+    CallDispatcher dispatcher = Check.present(calls, "the verticle has not started");
+    return Future.future(
+        done ->
+            context.runOnContext(
+                unused ->
+                    new GradualShutdown(vertx, dispatcher, http2Connections, loopCount, done)
+                        .run()));
   }
 
   /**
