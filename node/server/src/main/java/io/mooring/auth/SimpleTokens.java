@@ -15,6 +15,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
+import io.mooring.raft.Availability;
 import io.mooring.raft.Consensus;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
@@ -32,9 +33,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * etcd's simple tokens: a secret of random letters, a dot, and the Raft log index at which the
- * token was issued. Tokens are issued through Raft, so every member knows them. Only the client has
- * the secret. The Raft log and the members store its SHA-256 hash, which is also the lookup key, so
- * comparison timing reveals nothing about the secret.
+ * token was issued. Tokens are issued through Raft, so every member knows them, except those that a
+ * member issues while it has no leader. Only the client has the secret. The Raft log and the
+ * members store its SHA-256 hash, which is also the lookup key, so comparison timing reveals
+ * nothing about the secret.
  *
  * <p>A token becomes invalid when its user is deleted, the user's password changes, or
  * authentication is disabled. A member forgets a token that it has not seen for the TTL, and
@@ -127,14 +129,14 @@ public final class SimpleTokens implements Tokens {
 
   /**
    * If the token's log index is not yet applied, waits for this member to catch up and verifies the
-   * token again.
+   * token again. A member without a leader cannot catch up, so it makes the client log in again.
    */
   @Override
   public Future<@Nullable Caller> verifyNew(Loop loop, long deadlineNs, String token, View view) {
     String index = token.substring(token.lastIndexOf('.') + 1);
     boolean notYetApplied =
         index.matches("[0-9]{1,18}") && Long.parseLong(index) > view.appliedIndex();
-    return notYetApplied
+    return notYetApplied && !Availability.rejectsWrites(consensus)
         ? currentView(loop, deadlineNs).map(newer -> verify(token, newer))
         : Future.succeededFuture(null);
   }

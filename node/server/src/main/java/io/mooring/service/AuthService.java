@@ -27,6 +27,7 @@ import io.mooring.service.call.StreamRetries;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.function.Consumer;
 
 /**
  * etcd's Auth service. Apart from password handling, all work happens when a command is applied. As
@@ -72,8 +73,28 @@ public final class AuthService {
 
   /** Serves Auth.Authenticate: verifies a password and issues a token. */
   public Future<ReplyBuffer> authenticate(CallContext context, AuthenticateRequest request) {
+    return authenticate(context, request, cause -> {});
+  }
+
+  /** Also passes the actual cause of a failure, which the client may not see, to a listener. */
+  public Future<ReplyBuffer> authenticate(
+      CallContext context, AuthenticateRequest request, Consumer<Throwable> onFailure) {
     return authenticate(context, request, 1)
-        .recover(cause -> StreamRetries.failLogin(context, cause));
+        .onFailure(onFailure::accept)
+        .recover(
+            cause ->
+                StreamRetries.failLogin(
+                    context, mayBeOutdated(cause) ? EtcdError.NO_LEADER.exception() : cause));
+  }
+
+  /**
+   * Returns whether a password was rejected without a leader. It may have been set since, and
+   * clients would treat the rejection as final instead of trying another member.
+   */
+  private boolean mayBeOutdated(Throwable cause) {
+    return Availability.rejectsWrites(consensus)
+        && (EtcdException.is(cause, EtcdError.AUTH_FAILED)
+            || EtcdException.is(cause, EtcdError.NO_PASSWORD_USER));
   }
 
   private Future<ReplyBuffer> authenticate(

@@ -21,7 +21,10 @@ import io.mooring.api.etcdserverpb.SnapshotResponse;
 import io.mooring.base.Limits;
 import io.mooring.net.http.MemberFixture;
 import io.mooring.net.http.WireFixture;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.Users;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,6 +82,27 @@ class AuthServiceTest {
       assertThat(member.consensus.view().appliedIndex())
           .as("the revocation was proposed")
           .isGreaterThan(index);
+    }
+  }
+
+  @Test
+  void aLoginWithACachedPasswordNeedsNoLinearizableRead(@TempDir Path directory) throws Exception {
+    try (MemberFixture member = new MemberFixture(directory);
+        RawClient client = new RawClient(member.wire.port())) {
+      Users.enable(client, "secret");
+      AtomicInteger reads = new AtomicInteger();
+      member.consensus.gate(
+          (command, proceed) -> {
+            reads.addAndGet(command == null ? 1 : 0);
+            proceed.run();
+          });
+
+      Users.logIn(client, "root", "secret");
+      assertThat(reads).hasValue(1);
+      Users.logIn(client, "root", "secret");
+      assertThat(reads).hasValue(1);
+      assertThat(Users.authenticate(client, "root", "wrong").ok()).isFalse();
+      assertThat(reads).hasValue(2);
     }
   }
 

@@ -247,9 +247,10 @@ public final class EtcdRoutes {
     }
     return (context, request) -> {
       CallOrigin origin = Check.present(context.origin(), "missing call origin");
-      return auth.authenticate(context, request)
-          .onFailure(
-              cause -> auditor.recordFailedLogin(context.loop(), origin, request.getName(), cause));
+      return auth.authenticate(
+          context,
+          request,
+          cause -> auditor.recordFailedLogin(context.loop(), origin, request.getName(), cause));
     };
   }
 
