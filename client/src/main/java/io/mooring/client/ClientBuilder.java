@@ -53,7 +53,8 @@ public final class ClientBuilder {
    * Sets whether the client also uses the members' advertised URLs and follows membership changes.
    * The default is true. Disable this if the endpoints are a proxy or tunnel that must not be
    * bypassed. The configured endpoints are never dropped, and a client that uses TLS never adds a
-   * plaintext URL.
+   * plaintext URL. While the client is connected to a read replica, it uses only the configured
+   * endpoints.
    */
   public ClientBuilder discoverMembers(boolean discover) {
     settings.discoverMembers = discover;

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A live list of one service's {@code UP} instances, kept current by a watch. While the cluster is
  * unavailable or rejects the watch, the discovery keeps the last known instances and continues to
- * retry.
+ * retry. If no endpoint has a leader for the failover timeout, the first list is the last one that
+ * a member knows.
  *
  * <p>Operator overrides are applied: drained instances are omitted, and overridden weights replace
  * the registered ones. For instances registered by another framework, this requires permission to
@@ -161,7 +162,7 @@ public final class Discovery implements AutoCloseable {
 
   private Watcher watch(@Nullable StepExecutor retries) {
     InstanceListener watchListener = new InstanceListener(retries);
-    return client.watch(Watch.prefix(watchListener.prefix).withListing(), watchListener);
+    return client.watch(Watch.prefix(watchListener.prefix).withLastKnownListing(), watchListener);
   }
 
   private void watchAgain(StepExecutor retries) {
@@ -181,7 +182,7 @@ public final class Discovery implements AutoCloseable {
       if (!ended.isDone()) {
         OverrideListener watchListener = new OverrideListener();
         overridesWatcher =
-            client.watch(Watch.prefix(watchListener.prefix).withListing(), watchListener);
+            client.watch(Watch.prefix(watchListener.prefix).withLastKnownListing(), watchListener);
       }
     } finally {
       watchersLock.unlock();

@@ -248,9 +248,13 @@ public final class MooringClient implements AutoCloseable {
           }
         };
     KeyRange range = watch.range;
-    return new Watcher(
+    Subscription subscription =
         watches.subscribe(
-            range.start, range.end, watch.revision, watch.withPrevKv, watch.listing, sink));
+            range.start, range.end, watch.revision, watch.withPrevKv, watch.listing, sink);
+    if (watch.mayStartStale) {
+      subscription.allowStaleStart();
+    }
+    return new Watcher(subscription);
   }
 
   /** Starts a cache of the keys under a prefix, which must not be empty. */

@@ -12,8 +12,14 @@ public final class Watch {
   final long revision;
   final boolean withPrevKv;
   final boolean listing;
+  final boolean mayStartStale;
 
   private Watch(KeyRange range, long revision, boolean withPrevKv, boolean listing) {
+    this(range, revision, withPrevKv, listing, false);
+  }
+
+  private Watch(
+      KeyRange range, long revision, boolean withPrevKv, boolean listing, boolean mayStartStale) {
     if (listing && revision != 0) {
       throw new IllegalArgumentException(
           "a watch can start with a listing or at a revision, but not both");
@@ -22,6 +28,7 @@ public final class Watch {
     this.revision = revision;
     this.withPrevKv = withPrevKv;
     this.listing = listing;
+    this.mayStartStale = mayStartStale;
   }
 
   /** Watches one key. */
@@ -60,5 +67,10 @@ public final class Watch {
    */
   public Watch withListing() {
     return new Watch(range, revision, withPrevKv, true);
+  }
+
+  /** Like {@link #withListing}, but starts with a member's last state if there is no leader. */
+  Watch withLastKnownListing() {
+    return new Watch(range, revision, withPrevKv, true, true);
   }
 }

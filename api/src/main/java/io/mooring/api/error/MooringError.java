@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Mooring's additions to {@link EtcdError} that tell a client what to do next. All have the status
- * {@code RESOURCE_EXHAUSTED} and mean that the request was not applied. A member may append details
- * to a text but must not change it, because released clients compare it.
+ * Mooring's additions to {@link EtcdError} that tell a client what to do next. All mean that the
+ * request was not applied, and most have the status {@code RESOURCE_EXHAUSTED}. A member may append
+ * details to a text but must not change it, because released clients compare it.
  */
 public enum MooringError {
   /** Pending requests use too much of the member's memory. The request may be retried. */
@@ -22,6 +22,10 @@ public enum MooringError {
 
   /** There is not enough disk space for a write. The details start with the kind of write. */
   NO_DISK_SPACE("mooring: too little disk space for this "),
+  /**
+   * A read replica rejects writes while the cluster has space. Another endpoint may accept them.
+   */
+  REPLICA_FULL(Code.UNAVAILABLE, "mooring: this read replica is out of space"),
   /**
    * Temporary files do not fit in their directory, a store does not fit in the heap, or a write
    * does not fit in a quota. The details say which.
@@ -39,9 +43,15 @@ public enum MooringError {
   /** A compressed message exceeds the size limit after decompression. */
   DECOMPRESSED_TOO_LARGE("grpc: received message after decompression larger than max");
 
+  private final Code code;
   private final String text;
 
   MooringError(String text) {
+    this(Code.RESOURCE_EXHAUSTED, text);
+  }
+
+  MooringError(Code code, String text) {
+    this.code = code;
     this.text = text;
   }
 
@@ -57,6 +67,6 @@ public enum MooringError {
 
   /** Returns the error to send to a client, with {@code details} appended to its text. */
   public WireError error(String details) {
-    return new TransportError(Code.RESOURCE_EXHAUSTED, text + details);
+    return new TransportError(code, text + details);
   }
 }

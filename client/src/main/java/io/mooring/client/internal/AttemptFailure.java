@@ -64,6 +64,9 @@ record AttemptFailure(
   }
 
   private static Classification classify(Throwable cause) {
+    if (isReplicaFull(cause)) {
+      return classify(MooringError.REPLICA_FULL);
+    }
     if (cause instanceof StatusException status) {
       EtcdError etcdError = BY_TEXT.get(status.text());
       return etcdError == null ? classify(status.code(), status.text()) : classify(etcdError);
@@ -131,9 +134,15 @@ record AttemptFailure(
       case MESSAGE_TOO_LARGE, DECOMPRESSED_TOO_LARGE ->
           Classification.rejected(Reason.INVALID_REQUEST);
       case NO_DISK_SPACE, TOO_LITTLE_SPACE -> Classification.rejected(Reason.NO_SPACE);
+      case REPLICA_FULL -> Classification.notApplied(Remedy.OTHER_MEMBER);
       case TOO_MANY_LARGE_REQUESTS, TOO_MANY_REPLY_BYTES, TOO_MANY_WATCHERS, WRITE_RATE_EXCEEDED ->
           Classification.notApplied(Remedy.RETRY);
     };
+  }
+
+  static boolean isReplicaFull(Throwable cause) {
+    return cause instanceof StatusException status
+        && MooringError.of(status.text()).orElse(null) == MooringError.REPLICA_FULL;
   }
 
   /** Returns whether a call failed for lack of a response, as opposed to being rejected. */

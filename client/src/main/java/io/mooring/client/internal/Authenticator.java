@@ -45,7 +45,8 @@ final class Authenticator {
 
   /**
    * Sends an authentication request unless one is in progress. Its result resumes or fails the
-   * waiting calls.
+   * waiting calls. A member without a leader issues a token that only it accepts, which is enough
+   * for serializable reads and is replaced like an expired one after a failover.
    */
   void authenticate() {
     if (authenticating || settings.user == null) {
@@ -59,7 +60,7 @@ final class Authenticator {
             .build();
     var unused =
         transport
-            .callInternal(Call.of(Rpc.AUTHENTICATE, request))
+            .callInternal(Call.of(Rpc.AUTHENTICATE, request).leaderOptional())
             .whenComplete(
                 (response, error) -> {
                   authenticating = false;

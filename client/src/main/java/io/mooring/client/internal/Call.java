@@ -1,6 +1,7 @@
 package io.mooring.client.internal;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.api.error.EtcdError;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import java.io.IOException;
@@ -42,7 +43,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   /** When the successful attempt started, in {@link System#nanoTime} terms. */
   long successfulAttemptStartNs;
 
-  private final Rpc<Q, R> method;
+  private Rpc<Q, R> method;
   private final Q request;
   private final Function<R, T> mapper;
   private final List<Attempt> attempts = new ArrayList<>(1);
@@ -51,6 +52,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   private long overdueAtNs;
   private boolean overdue;
   private boolean resendToSameMember;
+  private boolean leaderOptional;
   private boolean failIfUnresponsive;
   private boolean watchesCaller;
   private boolean mayBeApplied;
@@ -135,6 +137,15 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   Call<Q, R, T> resendAfter(long delayNs) {
     responseTimeoutNs = delayNs;
     resendToSameMember = true;
+    return this;
+  }
+
+  /**
+   * Makes a read that is rejected for lack of a leader try again without requiring one. The
+   * rejection still starts the search for another member.
+   */
+  Call<Q, R, T> leaderOptional() {
+    leaderOptional = true;
     return this;
   }
 
@@ -251,7 +262,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     }
     respondedBy = attempt.connection.endpoint;
     successfulAttemptStartNs = attempt.startedNs;
-    if (rpc.needsLeader()) {
+    if (method.needsLeader()) {
       transport().connectionManager.onServed(attempt.connection, System.nanoTime());
     }
     if (rpc.isWrite()) {
@@ -341,6 +352,10 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
                   sent);
       mayBeApplied |= rpc.isWrite() && failure.mayBeApplied();
       lastFailure = failure;
+      if (leaderOptional && StatusException.is(cause, EtcdError.NO_LEADER)) {
+        method = method.as(Rpc.Kind.LOCAL);
+        resendToSameMember = true; // etcd and older members would wait for a leader
+      }
       boolean retryable = transport().applyRemedy(Call.this, failure, connection, token);
       if (!retryable || (mayBeApplied && rpc.kind == Rpc.Kind.WRITE)) {
         fail(DeniedRequest.explain(failure.exception(), transport().settings, request));

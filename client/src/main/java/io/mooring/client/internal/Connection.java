@@ -61,6 +61,9 @@ final class Connection {
   /** When the member last served a call that needs a leader. */
   long lastServedNs;
 
+  /** Whether this is a full read replica, which the client leaves even though it serves reads. */
+  boolean rejectsWrites;
+
   private final long tickNs;
   private final HttpClientConnection http;
   private final GrpcClient grpc;

@@ -1,6 +1,7 @@
 package io.mooring.client.internal;
 
 import io.mooring.api.etcdserverpb.MemberListResponse;
+import io.mooring.api.util.ReplicaIds;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -105,6 +106,10 @@ final class ConnectionManager {
   private @Nullable Connection connection;
   private @Nullable Member connectedMember;
   private boolean suspected;
+
+  /** Whether a call was rejected for lack of a leader, and none that needs one was served since. */
+  private boolean leaderless;
+
   private @Nullable Runnable cancelTimer;
 
   /** The ID of the client's cluster, or 0 while it is unknown. */
@@ -173,8 +178,9 @@ final class ConnectionManager {
   void onServed(Connection serving, long nowNs) {
     serving.lastServedNs = nowNs;
     outages.onServed(nowNs, serving.endpoint);
+    leaderless = false;
     if (serving == connection && connectedMember != null) {
-      suspected = false;
+      suspected &= serving.rejectsWrites;
       connectedMember.learner = false;
       connectedMember.failures = 0;
       connectedMember.lastFailure = null;
@@ -189,6 +195,16 @@ final class ConnectionManager {
     if (rejecting == connection && connectedMember != null) {
       connectedMember.learner = true;
     }
+  }
+
+  /** Records that a member has rejected a call because it has no leader. */
+  void onNoLeader() {
+    leaderless = true;
+  }
+
+  /** Returns whether the latest news from the cluster is that there is no leader. */
+  boolean isLeaderless() {
+    return leaderless;
   }
 
   private void endFailover(long nowNs) {
@@ -451,8 +467,12 @@ final class ConnectionManager {
 
   /**
    * Returns the voting members' URLs that are usable by a client connected through {@code source}.
+   * There are none if that is a read replica, which exists to keep its clients off the members.
    */
   static List<Endpoint> advertisedEndpoints(MemberListResponse list, Endpoint source) {
+    if (ReplicaIds.isReplica(list.getHeader().getMemberId())) {
+      return List.of();
+    }
     List<Endpoint> usable = new ArrayList<>();
     boolean sameMachine = false;
     for (io.mooring.api.etcdserverpb.Member member : list.getMembersList()) {

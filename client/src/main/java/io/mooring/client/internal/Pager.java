@@ -83,10 +83,15 @@ public final class Pager {
                 pageKeys = Math.max(1, pageKeys / 8);
                 return next();
               }
-              boolean storeRolledBack =
+              boolean revisionMissing =
                   clusterId != 0 && StatusException.is(error, EtcdError.FUTURE_REVISION);
+              if (revisionMissing && request.getSerializable()) {
+                // The member may only be lagging, and a linearizable read waits for it to catch up.
+                request = request.toBuilder().setSerializable(false).build();
+                return next();
+              }
               return CompletableFuture.failedFuture(
-                  storeRolledBack ? historyReplacedError() : error);
+                  revisionMissing ? historyReplacedError() : error);
             });
   }
 
@@ -107,9 +112,7 @@ public final class Pager {
       rest.setRevision(page.getHeader().getRevision());
     }
     if (remaining > 0) {
-      // Later pages are linearizable, because a lagging member may not have the revision until it
-      // catches up.
-      rest.setKey(page.getKvs(keys - 1).getKey().concat(ZERO)).setSerializable(false);
+      rest.setKey(page.getKvs(keys - 1).getKey().concat(ZERO));
       long pageBytes = Math.min(TARGET_PAGE_BYTES, transport.settings.maxResponseBytes / 2);
       pageKeys = Math.max(1, Math.min(MAX_PAGE_KEYS, keys * pageBytes / page.getSerializedSize()));
     }

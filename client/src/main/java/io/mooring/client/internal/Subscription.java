@@ -115,6 +115,49 @@ public final class Subscription {
     return transport.publish(timed);
   }
 
+  /**
+   * Lets a watch with a listing start from a serializable read if its first listing is overdue for
+   * lack of a leader. That listing stays pending, and later delivers the difference.
+   */
+  public void allowStaleStart() {
+    transport.loop.execute(
+        () -> transport.loop.schedule(transport.settings.failoverTimeoutNs, this::startStale));
+  }
+
+  private void startStale() {
+    if (ended || reachedRevision != 0) {
+      return;
+    }
+    if (transport.connectionManager.isLeaderless()) {
+      RangeRequest request = range.rangeRequest().setSerializable(true).build();
+      listStale(new Pager(transport, request, true), range.new Listing());
+    } else {
+      allowStaleStart();
+    }
+  }
+
+  private void listStale(Pager pager, WatchedRange.Listing listing) {
+    var unused =
+        pager
+            .next()
+            .whenComplete(
+                (page, error) -> {
+                  if (ended || reachedRevision != 0) {
+                    return;
+                  }
+                  if (error != null) {
+                    allowStaleStart(); // only the pending listing may fail the watch
+                    return;
+                  }
+                  page.forEach(listing::add);
+                  if (pager.hasNext()) {
+                    listStale(pager, listing);
+                  } else {
+                    deliver(listing.finish(pager.revision()), pager.revision(), true);
+                  }
+                });
+  }
+
   /** Returns the revision up to which the listener has seen everything. */
   public long revision() {
     return seenRevision;

@@ -469,6 +469,10 @@ public final class Transport {
    */
   AttemptFailure classify(
       Operation operation, Connection connection, Throwable cause, boolean sent) {
+    connection.rejectsWrites |= AttemptFailure.isReplicaFull(cause);
+    if (StatusException.is(cause, EtcdError.NO_LEADER)) {
+      connectionManager.onNoLeader();
+    }
     if (StatusException.is(cause, EtcdError.LEARNER_UNSUPPORTED)) {
       connectionManager.onLearner(connection);
       if (operation.target != null) {

@@ -1,5 +1,6 @@
 package io.mooring.base;
 
+import io.mooring.api.util.ReplicaIds;
 import java.util.random.RandomGenerator;
 
 /**
@@ -11,17 +12,13 @@ import java.util.random.RandomGenerator;
  * so no member remembers anything about a data directory that it has since lost or copied.
  */
 public final class ReadReplicas {
-  /** The upper half of every replica's ID. It spells "repl" in ASCII. */
-  private static final long PREFIX = 0x7265706cL;
-
   private ReadReplicas() {}
 
   public static long newId(RandomGenerator random) {
-    return PREFIX << Integer.SIZE | Integer.toUnsignedLong(random.nextInt());
+    return ReplicaIds.PREFIX << Integer.SIZE | Integer.toUnsignedLong(random.nextInt());
   }
 
-  /** Member IDs are hashes, so one in four billion would be mistaken for a replica's. */
   public static boolean isReplica(long id) {
-    return id >>> Integer.SIZE == PREFIX;
+    return ReplicaIds.isReplica(id);
   }
 }

@@ -4,10 +4,9 @@ import static io.mooring.admission.ClusterCapacity.UNLIMITED;
 
 import io.mooring.admission.ClusterCapacity.ClusterLimits;
 import io.mooring.admission.ClusterCapacity.Reservation;
-import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
-import io.mooring.api.error.TransportError;
+import io.mooring.api.error.MooringError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.mooring.api.internalpb.Command;
@@ -120,8 +119,7 @@ public final class Admission implements Proposals {
   private static final int LARGE_WRITE_PERCENT = 40;
 
   /** Clients retry this on another endpoint, unlike the error for a full cluster. */
-  public static final WireError REPLICA_FULL =
-      new TransportError(Code.UNAVAILABLE, "mooring: this read replica is out of space");
+  public static final WireError REPLICA_FULL = MooringError.REPLICA_FULL.error();
 
   private final Shared shared;
   private final Consensus consensus;
