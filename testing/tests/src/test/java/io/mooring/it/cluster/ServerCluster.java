@@ -54,6 +54,9 @@ public final class ServerCluster implements AutoCloseable {
   /** Members that join an existing cluster without data. */
   private final Set<Integer> joining = new HashSet<>();
 
+  /** Read replicas, which are numbered like members. */
+  private final Set<Integer> replicas = new HashSet<>();
+
   /** The network numbers them after the members. */
   private final List<Member> strangers = new CopyOnWriteArrayList<>();
 
@@ -353,6 +356,18 @@ public final class ServerCluster implements AutoCloseable {
   }
 
   /**
+   * Starts a program that has {@code --read-replica}, and does not wait until it is ready.
+   *
+   * @return the number of the replica
+   */
+  public int addReplica(Program program) {
+    int number = prepare(program);
+    replicas.add(number);
+    restart(number);
+    return number;
+  }
+
+  /**
    * Promotes a learner to a voter through one of the members. Waits until the learner has caught
    * up.
    */
@@ -411,6 +426,7 @@ public final class ServerCluster implements AutoCloseable {
 
   private String initialCluster() {
     return IntStream.range(0, members.size())
+        .filter(i -> !replicas.contains(i))
         .mapToObj(i -> members.get(i).name() + "=" + peerUrls.get(i))
         .collect(Collectors.joining(","));
   }

@@ -117,7 +117,7 @@ enum Api {
   EUREKA {
     @Override
     List<String> flags(Day day, int member) {
-      return listen(day, "--listen-eureka=" + ownUrl(day, member));
+      return listen(day, "--listen-eureka=" + day.urlOfPort(day.listenPort(this, member)));
     }
 
     @Override
@@ -150,7 +150,7 @@ enum Api {
   CONSUL {
     @Override
     List<String> flags(Day day, int member) {
-      return listen(day, "--listen-consul=" + ownUrl(day, member));
+      return listen(day, "--listen-consul=" + day.urlOfPort(day.listenPort(this, member)));
     }
 
     @Override
@@ -177,7 +177,7 @@ enum Api {
   DNS {
     @Override
     List<String> flags(Day day, int member) {
-      return listen(day, "--listen-dns=" + HOST + ":" + day.port(this, member));
+      return listen(day, "--listen-dns=" + HOST + ":" + day.listenPort(this, member));
     }
 
     @Override

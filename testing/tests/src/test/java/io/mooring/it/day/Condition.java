@@ -17,14 +17,17 @@ enum Condition {
   /** Each peer URL leads to a TCP proxy, as under all the following conditions. */
   TCP_PROXY,
 
-  /** Members are 40 ms apart, and the remote member's links carry 1 Mbit/s (16 in the gate). */
+  /**
+   * Members are 40 ms apart. The remote member's links, and those from the read replica, carry 1
+   * Mbit/s (16 in the gate).
+   */
   SLOW_LINK {
     @Override
     void impose(Day day) {
       long remoteRate = Volume.of(2_000_000, 125_000);
       day.forEachPair(
           (from, to) -> {
-            boolean remote = from == REMOTE || to == REMOTE;
+            boolean remote = from == REMOTE || to == REMOTE || day.isReplica(from);
             day.net().delay(from, to, new Wire(20, remote ? remoteRate : 100_000_000));
           });
     }
@@ -74,6 +77,12 @@ enum Condition {
 
   /** A fourth member is a learner, and the first of the clients' endpoints. */
   LEARNER,
+
+  /**
+   * The clients of {@link Day#FOLLOWER} use a read replica instead. It accepts no connections from
+   * the members, and restarts with the remote member.
+   */
+  READ_REPLICA,
 
   NO_GATEWAY(Api.GATEWAY, Api.CONSOLE),
   NO_CONSOLE(Api.CONSOLE),

@@ -58,7 +58,7 @@ final class Day implements AutoCloseable {
 
   private static final int LEARNER = 3;
   private static final Duration CLIENT_TIMEOUT = STEP_LIMIT.multipliedBy(2);
-  private static final List<String> ENGINES = List.of("rocksdb", "memory", "lmdb", "lmdb");
+  private static final List<String> ENGINES = List.of("rocksdb", "memory", "lmdb", "lmdb", "lmdb");
 
   private record Listener(Api api, int member) {}
 
@@ -73,6 +73,7 @@ final class Day implements AutoCloseable {
   private final AtomicLong expectedBytes = new AtomicLong();
   private final AtomicInteger instancePorts = new AtomicInteger(9_000);
   private final AtomicInteger restarts = new AtomicInteger();
+  private final AtomicInteger replicaRestarts = new AtomicInteger();
   private final HttpClient http;
   private @Nullable ServerCluster cluster;
 
@@ -82,7 +83,7 @@ final class Day implements AutoCloseable {
     HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
     if (isUnder(Condition.MUTUAL_TLS)) {
       List<String> names = new ArrayList<>(List.of("--dir=" + directory.resolve("certs")));
-      members().forEach(member -> names.add("m" + member + "=127.0.0.1"));
+      processes().forEach(member -> names.add("m" + member + "=127.0.0.1"));
       new Terminal().output("cert member", names);
       new Terminal().output("cert client root", names.get(0));
       builder.sslContext(sslContext());
@@ -101,8 +102,11 @@ final class Day implements AutoCloseable {
     cluster.makeLeader(LEADER);
     if (isUnder(Condition.LEARNER)) {
       cluster.restart(cluster.announceLearner(LEADER, program(LEARNER)));
-      awaitReady(LEARNER);
     }
+    if (isUnder(Condition.READ_REPLICA)) {
+      cluster.addReplica(program(members().size()));
+    }
+    processes().forEach(this::awaitReady);
     impose();
     assertThat(cluster.awaitLeader()).isEqualTo(LEADER);
   }
@@ -115,6 +119,9 @@ final class Day implements AutoCloseable {
     flags.add("--max-held-log-bytes=0"); // a few megabytes of writes then require a snapshot
     if (isUnder(Condition.MUTUAL_TLS)) {
       flags.add("--certs-dir=" + directory.resolve("certs/m" + member));
+    }
+    if (isReplica(member)) {
+      flags.add("--read-replica");
     }
     Stream.of(Api.values()).forEach(api -> flags.addAll(api.flags(this, member)));
     Program program =
@@ -138,9 +145,10 @@ final class Day implements AutoCloseable {
   }
 
   private void awaitConnections() {
-    for (int member : members()) {
+    for (int member : processes()) {
+      int peers = isReplica(member) ? members().size() : members().size() - 1;
       await("connections of m" + member)
-          .until(() -> metrics(member).total("etcd_network_active_peers") == members().size() - 1);
+          .until(() -> metrics(member).total("etcd_network_active_peers") == peers);
     }
   }
 
@@ -159,7 +167,14 @@ final class Day implements AutoCloseable {
         net().allowNewConnections();
       }
       cluster().restart(REMOTE);
-      awaitReady(REMOTE);
+      for (int process : processes()) {
+        if (isReplica(process) && operation == Operation.RESTART) {
+          cluster().sigterm(process);
+          cluster().restart(process);
+          replicaRestarts.incrementAndGet();
+        }
+      }
+      processes().forEach(this::awaitReady);
       long index = status(LEADER).raftAppliedIndex();
       await("catch-up").until(() -> status(REMOTE).raftAppliedIndex() >= index);
       if (prevented) {
@@ -175,6 +190,10 @@ final class Day implements AutoCloseable {
 
   int restarts() {
     return restarts.get();
+  }
+
+  int replicaRestarts() {
+    return replicaRestarts.get();
   }
 
   ServerCluster cluster() {
@@ -194,9 +213,24 @@ final class Day implements AutoCloseable {
     return IntStream.range(0, isUnder(Condition.LEARNER) ? 4 : 3).boxed().toList();
   }
 
+  /** Returns the members and the read replica, if there is one. */
+  List<Integer> processes() {
+    int count = members().size() + (isUnder(Condition.READ_REPLICA) ? 1 : 0);
+    return IntStream.range(0, count).boxed().toList();
+  }
+
+  boolean isReplica(int process) {
+    return process == members().size();
+  }
+
+  /** Returns the process that a member's clients connect to. */
+  private int servedBy(int member) {
+    return member == FOLLOWER && isUnder(Condition.READ_REPLICA) ? members().size() : member;
+  }
+
   void forEachPair(BiConsumer<Integer, Integer> action) {
-    for (int from : members()) {
-      members().stream().filter(to -> to != from).forEach(to -> action.accept(from, to));
+    for (int from : processes()) {
+      processes().stream().filter(to -> to != from).forEach(to -> action.accept(from, to));
     }
   }
 
@@ -224,7 +258,7 @@ final class Day implements AutoCloseable {
 
   /** Expects a write to be forwarded to the leader, and sent once to each other running member. */
   void expectWrite(int through, long bytes) {
-    long running = members().stream().filter(cluster()::isAlive).count();
+    long running = processes().stream().filter(cluster()::isAlive).count();
     expectBytes(bytes * (through == LEADER ? running - 1 : running));
   }
 
@@ -237,16 +271,25 @@ final class Day implements AutoCloseable {
     return instancePorts.incrementAndGet();
   }
 
-  /** Returns the port of an API that has its own listener. */
+  /** Returns the port at which a member's clients reach an API that has its own listener. */
   int port(Api api, int member) {
-    return ports.computeIfAbsent(new Listener(api, member), listener -> Tools.freePort());
+    return listenPort(api, servedBy(member));
+  }
+
+  int listenPort(Api api, int process) {
+    return ports.computeIfAbsent(new Listener(api, process), listener -> Tools.freePort());
   }
 
   String urlOfPort(int port) {
     return (isUnder(Condition.MUTUAL_TLS) ? "https" : "http") + "://127.0.0.1:" + port;
   }
 
+  /** Returns the URL that a member's clients use. */
   String url(int member) {
+    return advertisedUrl(servedBy(member));
+  }
+
+  String advertisedUrl(int member) {
     return urlOfPort(cluster().clientPorts().get(member));
   }
 

@@ -6,6 +6,7 @@ import static io.mooring.it.day.Condition.MUTUAL_TLS;
 import static io.mooring.it.day.Condition.NO_HTTP_API;
 import static io.mooring.it.day.Condition.NO_NEW_CONNECTIONS;
 import static io.mooring.it.day.Condition.OUTBOUND_FIREWALL;
+import static io.mooring.it.day.Condition.READ_REPLICA;
 import static io.mooring.it.day.Condition.SLOW_LINK;
 import static io.mooring.it.day.Condition.SMALL_HEAP;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -42,8 +43,12 @@ class OrdinaryDayIT {
 
   private static final List<List<Condition>> COMBINED =
       List.of(
-          List.of(SLOW_LINK, OUTBOUND_FIREWALL, MUTUAL_TLS, LEARNER, LOW_FILE_LIMIT),
+          List.of(SLOW_LINK, OUTBOUND_FIREWALL, MUTUAL_TLS, LEARNER, READ_REPLICA, LOW_FILE_LIMIT),
           List.of(NO_NEW_CONNECTIONS, NO_HTTP_API, SMALL_HEAP));
+
+  /** The second of the gate's runs, with a read replica. */
+  private static final List<Condition> RESTRICTED_REPLICA =
+      List.of(NO_NEW_CONNECTIONS, NO_HTTP_API, SMALL_HEAP, READ_REPLICA);
 
   /** Covers a step's small requests and its handshakes. */
   private static final long STEP_BYTES = 100_000;
@@ -59,7 +64,11 @@ class OrdinaryDayIT {
     }
     return Volume.isShort()
         ? COMBINED.stream()
-        : Stream.concat(COMBINED.stream(), Stream.of(Condition.values()).map(List::of));
+        : Stream.of(
+                COMBINED.stream(),
+                Stream.of(RESTRICTED_REPLICA),
+                Stream.of(Condition.values()).map(List::of))
+            .flatMap(runs -> runs);
   }
 
   @ParameterizedTest
@@ -85,7 +94,7 @@ class OrdinaryDayIT {
           long elapsedMs = Duration.ofNanos(System.nanoTime() - startNs).toMillis();
           long bytes = day.net().passedBytes() - bytesBefore;
           long payload = day.expectedBytes() - expectedBefore;
-          long idle = (day.members().size() - 1) * IDLE_BYTES_PER_SECOND * elapsedMs / 1_000;
+          long idle = (day.processes().size() - 1) * IDLE_BYTES_PER_SECOND * elapsedMs / 1_000;
           long budget = payload * 11 / 10 + STEP_BYTES + idle;
           reporter.publishEntry(
               step.name(), "%s ms, %s of %s bytes".formatted(elapsedMs, bytes, budget));

@@ -341,7 +341,7 @@ enum Step {
       assertThat(day.file("backup")).isNotEmptyFile();
       Terminal defrag = new Terminal();
       int exitCode = defrag.run("defrag --cluster", day.options(day.endpoints()));
-      assertThat(defrag.out()).contains(VOTERS.stream().map(day::url).toList());
+      assertThat(defrag.out()).contains(VOTERS.stream().map(day::advertisedUrl).toList());
       // As in etcd, a learner rejects the request.
       assertThat(exitCode).as(defrag.err()).isEqualTo(day.isUnder(Condition.LEARNER) ? 1 : 0);
     }

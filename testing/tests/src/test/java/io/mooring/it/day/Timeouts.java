@@ -35,6 +35,7 @@ final class Timeouts {
 
   private final Day day;
   private final int restarts;
+  private final int replicaRestarts;
   private final Map<Integer, MetricsPage> metrics = new HashMap<>();
   private final Map<Integer, Integer> logLengths = new HashMap<>();
 
@@ -42,7 +43,8 @@ final class Timeouts {
   Timeouts(Day day) {
     this.day = day;
     this.restarts = day.restarts();
-    for (int member : day.members()) {
+    this.replicaRestarts = day.replicaRestarts();
+    for (int member : day.processes()) {
       if (day.cluster().isAlive(member)) {
         metrics.put(member, day.metrics(member));
         logLengths.put(member, day.cluster().output(member).length());
@@ -58,13 +60,16 @@ final class Timeouts {
       counters.add(DISCONNECTS);
     }
     List<String> traces = new ArrayList<>();
-    for (int member : day.members()) {
+    for (int member : day.processes()) {
       String name = "m" + member + ": ";
       if (!day.cluster().isAlive(member)) {
         traces.add(name + "not running");
         continue;
       }
-      boolean isNewProcess = restarted && member == Day.REMOTE;
+      boolean isNewProcess =
+          day.isReplica(member)
+              ? day.replicaRestarts() > replicaRestarts
+              : restarted && member == Day.REMOTE;
       String log = day.cluster().output(member);
       log.substring(isNewProcess ? 0 : logLengths.get(member))
           .lines()
