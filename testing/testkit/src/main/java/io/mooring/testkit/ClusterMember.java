@@ -12,6 +12,9 @@ import java.util.Objects;
  * One member of a {@link MooringCluster}, with methods to inject faults into it. A member keeps its
  * name, ID, ports and data across restarts. {@link MooringCluster#reset} clears all faults. See
  * {@link MooringCluster} for the rules on thread safety, blocking and errors.
+ *
+ * <p>This class also represents {@linkplain MooringCluster#readReplicas read replicas}. They have
+ * no member ID or peer URL, and their faults affect only their own clients.
  */
 public final class ClusterMember {
 
@@ -27,13 +30,21 @@ public final class ClusterMember {
     this.identity = identity;
   }
 
-  /** Returns the member's name: {@code m0}, {@code m1} and so on. */
+  /**
+   * Returns the member's name: {@code m0}, {@code m1} and so on, or {@code r0} for the first read
+   * replica.
+   */
   public String name() {
     return identity.name();
   }
 
-  /** Returns the member ID, as it appears in the member list and in response headers. */
+  /**
+   * Returns the member ID, as it appears in the member list and in response headers.
+   *
+   * @throws IllegalStateException for a read replica
+   */
   public long id() {
+    requireMember("member ID");
     return identity.id();
   }
 
@@ -42,9 +53,20 @@ public final class ClusterMember {
     return identity.clientUrl();
   }
 
-  /** Returns the URL at which the member serves its peers. */
+  /**
+   * Returns the URL at which the member serves its peers.
+   *
+   * @throws IllegalStateException for a read replica
+   */
   public URI peerUrl() {
+    requireMember("peer URL");
     return identity.peerUrl();
+  }
+
+  private void requireMember(String attribute) {
+    if (identity.isReadReplica()) {
+      throw new IllegalStateException(name() + " is a read replica, which has no " + attribute);
+    }
   }
 
   /**

@@ -8,6 +8,7 @@ import io.mooring.testkit.internal.bridge.MemberIdentity;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,6 +42,11 @@ public final class MooringCluster implements AutoCloseable {
   private final ClusterHandle handle;
   private final ClusterControl control;
   private final List<ClusterMember> members;
+  private final List<ClusterMember> readReplicas;
+
+  /** The members, followed by the read replicas. */
+  private final List<ClusterMember> all;
+
   private final StubRegistrations stubs;
 
   private MooringCluster(ClusterHandle handle) {
@@ -50,8 +56,11 @@ public final class MooringCluster implements AutoCloseable {
     for (MemberIdentity identity : handle.members()) {
       started.add(new ClusterMember(handle, started.size(), identity));
     }
-    this.members = List.copyOf(started);
-    this.stubs = StubRegistrations.of(clientUrls());
+    int memberCount = (int) handle.members().stream().filter(it -> !it.isReadReplica()).count();
+    this.all = List.copyOf(started);
+    this.members = all.subList(0, memberCount);
+    this.readReplicas = all.subList(memberCount, all.size());
+    this.stubs = StubRegistrations.of(all.stream().map(ClusterMember::clientUrl).toList());
   }
 
   /** Starts a single-member cluster. See {@link #start(int)}. */
@@ -90,6 +99,14 @@ public final class MooringCluster implements AutoCloseable {
   /** Returns all members, whether running or not, in the same order as {@link #clientUrls}. */
   public List<ClusterMember> members() {
     return members;
+  }
+
+  /**
+   * Returns the {@linkplain Builder#readReplicas read replicas}, whether running or not. They are
+   * not included in {@link #members}, {@link #clientUrls} or {@link #endpoints}.
+   */
+  public List<ClusterMember> readReplicas() {
+    return readReplicas;
   }
 
   /**
@@ -162,9 +179,9 @@ public final class MooringCluster implements AutoCloseable {
   }
 
   /**
-   * Partitions the given members from all others, in both directions. Clients can still reach every
-   * member. Each additional call splits off another group, and a member that restarts stays in its
-   * group.
+   * Partitions the given members or read replicas from all others, in both directions. Clients can
+   * still reach every member. Each additional call splits off another group, and a member that
+   * restarts stays in its group.
    *
    * @throws IllegalArgumentException if no member is given, or one belongs to another cluster
    */
@@ -174,10 +191,10 @@ public final class MooringCluster implements AutoCloseable {
     }
     List<Integer> indexes = new ArrayList<>();
     for (ClusterMember member : side) {
-      if (!members.contains(member)) {
+      if (!all.contains(member)) {
         throw new IllegalArgumentException(member + " is not a member of " + this);
       }
-      indexes.add(members.indexOf(member));
+      indexes.add(all.indexOf(member));
     }
     control.partition(indexes);
   }
@@ -190,9 +207,12 @@ public final class MooringCluster implements AutoCloseable {
     control.heal();
   }
 
-  /** Closes all client connections to every member. See {@link ClusterMember#dropConnections}. */
+  /**
+   * Closes all client connections to every member and read replica. See {@link
+   * ClusterMember#dropConnections}.
+   */
   public void dropConnections() {
-    members.forEach(ClusterMember::dropConnections);
+    all.forEach(ClusterMember::dropConnections);
   }
 
   /**
@@ -261,6 +281,7 @@ public final class MooringCluster implements AutoCloseable {
   public static final class Builder {
 
     private static final int MAX_MEMBERS = 9;
+    private static final int MAX_READ_REPLICAS = 16;
 
     /** The test kit must set these itself in order to find and restart its members. */
     private static final Set<String> RESERVED_FLAGS =
@@ -272,12 +293,14 @@ public final class MooringCluster implements AutoCloseable {
             "listen-peer-urls",
             "initial-advertise-peer-urls",
             "initial-cluster",
-            "initial-cluster-state");
+            "initial-cluster-state",
+            "read-replica");
 
     private final Map<String, String> flags = new HashMap<>();
     private final Map<Integer, Map<String, String>> memberFlags = new HashMap<>();
     private final Map<String, ClusterSpec.User> users = new LinkedHashMap<>();
     private int members = 1;
+    private int readReplicas;
     private long memoryBytes = 64L << 20;
     private ClusterSpec.Tls tls = ClusterSpec.Tls.OFF;
     private @Nullable List<String> childJvmOptions;
@@ -291,6 +314,7 @@ public final class MooringCluster implements AutoCloseable {
       memberFlags.forEach((member, own) -> copy.memberFlags.put(member, new HashMap<>(own)));
       copy.users.putAll(users);
       copy.members = members;
+      copy.readReplicas = readReplicas;
       copy.memoryBytes = memoryBytes;
       copy.tls = tls;
       copy.childJvmOptions = childJvmOptions;
@@ -308,6 +332,21 @@ public final class MooringCluster implements AutoCloseable {
             "a cluster must have 1 to " + MAX_MEMBERS + " members, not " + count);
       }
       members = count;
+      return this;
+    }
+
+    /**
+     * Sets the number of read replicas, which use the settings that apply to all members. The
+     * default is 0. See {@link MooringCluster#readReplicas}.
+     *
+     * @param count from 0 to 16
+     */
+    public Builder readReplicas(int count) {
+      if (count < 0 || count > MAX_READ_REPLICAS) {
+        throw new IllegalArgumentException(
+            "a cluster must have 0 to " + MAX_READ_REPLICAS + " read replicas, not " + count);
+      }
+      readReplicas = count;
       return this;
     }
 
@@ -469,6 +508,9 @@ public final class MooringCluster implements AutoCloseable {
         own.putAll(memberFlags.getOrDefault(member, Map.of()));
         all.add(own);
       }
+      Map<String, String> replicaFlags = new HashMap<>(flags);
+      replicaFlags.put("read-replica", "true");
+      all.addAll(Collections.nCopies(readReplicas, replicaFlags));
       return all;
     }
 

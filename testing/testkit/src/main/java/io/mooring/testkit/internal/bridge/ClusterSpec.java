@@ -7,7 +7,8 @@ import java.util.Map;
  * The settings collected by a cluster's builder.
  *
  * @param directory an empty directory for the cluster's files
- * @param flags each member's flags, keyed by name without the leading dashes
+ * @param flags the flags of each member and then each read replica, keyed by name without the
+ *     leading dashes
  * @param memoryBytes each member's memory budget
  */
 public record ClusterSpec(

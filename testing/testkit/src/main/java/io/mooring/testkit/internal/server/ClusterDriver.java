@@ -59,16 +59,19 @@ public final class ClusterDriver implements ClusterControl {
     }
     List<URI> peerUrls = new ArrayList<>();
     StringJoiner initialCluster = new StringJoiner(",");
-    for (int index = 0; index < spec.flags().size(); index++) {
+    long voters = spec.flags().stream().filter(own -> !own.containsKey("read-replica")).count();
+    for (int index = 0; index < voters; index++) {
       peerUrls.add(reserveUrl("http"));
-      initialCluster.add(nameOf(index) + "=" + peerUrls.get(index));
+      initialCluster.add("m" + index + "=" + peerUrls.get(index));
     }
     shared.put("initial-cluster", initialCluster.toString());
     // IDs are derived from the token, and must differ from those of earlier clusters on the same
-    // ports.
-    shared.put("initial-cluster-token", String.valueOf(directory.getFileName()));
-    for (int index = 0; index < peerUrls.size(); index++) {
-      String name = nameOf(index);
+    // ports. With authentication enabled, a read replica needs a token of at least 32 characters.
+    shared.put(
+        "initial-cluster-token", "token-of-the-mooring-testkit-for-" + directory.getFileName());
+    for (int index = 0; index < spec.flags().size(); index++) {
+      String name = index < voters ? "m" + index : "r" + (index - voters);
+      URI peerUrl = index < voters ? peerUrls.get(index) : null;
       dataDirectories.add(directory.resolve(name));
       Map<String, String> flags = new HashMap<>(shared);
       flags.putAll(spec.flags().get(index));
@@ -76,15 +79,14 @@ public final class ClusterDriver implements ClusterControl {
       flags.replaceAll(
           (flag, value) -> flag.startsWith("listen-") ? withReservedPort(value.strip()) : value);
       URI clientUrl = reserveUrl(ca == null ? "http" : "https");
-      members.add(
-          new MemberSlot(name, clientUrl, peerUrls.get(index), flags, spec.memoryBytes(), log));
+      members.add(new MemberSlot(name, clientUrl, peerUrl, flags, spec.memoryBytes(), log));
     }
     bootstrap();
     return members.all().stream().map(MemberSlot::identity).toList();
   }
 
-  private static String nameOf(int index) {
-    return "m" + index;
+  private String nameOf(int index) {
+    return members.get(index).name();
   }
 
   private URI reserveUrl(String scheme) {
@@ -110,9 +112,11 @@ public final class ClusterDriver implements ClusterControl {
 
   /** Bootstraps the cluster from empty data directories. */
   private void bootstrap() {
-    members.all().forEach(MemberSlot::start);
-    members.awaitServing(members.all());
+    members.voters().forEach(MemberSlot::start);
+    members.awaitServing(members.voters());
     LeaderProposer.run(members, "the users", users::restore);
+    members.readReplicas().forEach(MemberSlot::start);
+    members.awaitServing(members.readReplicas());
     initialMembership = members.awaitLeader().membership();
   }
 
@@ -141,9 +145,9 @@ public final class ClusterDriver implements ClusterControl {
     MemberSlot member = logAndGet("restart", index);
     member.stop(ControlledMember::close);
     member.start();
-    List<MemberSlot> majority = members.majority();
-    if (majority.contains(member) || member.failure() != null) {
-      members.awaitServing(majority.contains(member) ? majority : List.of(member));
+    List<MemberSlot> connected = members.withReadReplicas(members.majority());
+    if (connected.contains(member) || member.failure() != null) {
+      members.awaitServing(connected.contains(member) ? connected : List.of(member));
     }
   }
 
@@ -203,7 +207,7 @@ public final class ClusterDriver implements ClusterControl {
 
   @Override
   public void partition(List<Integer> side) {
-    log.logAction("partition " + side.stream().map(ClusterDriver::nameOf).toList());
+    log.logAction("partition " + side.stream().map(this::nameOf).toList());
     members.partition(side.stream().map(members::get).toList());
   }
 

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Tracks a cluster's members as a group: which can reach each other, and which form the majority.
@@ -44,8 +45,17 @@ final class ClusterTopology {
     all.add(member);
   }
 
+  /** Returns the members, followed by the read replicas. */
   List<MemberSlot> all() {
     return all;
+  }
+
+  List<MemberSlot> voters() {
+    return all.stream().filter(member -> !member.isReadReplica()).toList();
+  }
+
+  List<MemberSlot> readReplicas() {
+    return all.stream().filter(MemberSlot::isReadReplica).toList();
   }
 
   MemberSlot get(int index) {
@@ -63,10 +73,11 @@ final class ClusterTopology {
     applyPartitions();
   }
 
+  /** A read replica opens all of its connections, so the members need not know its ID. */
   private void applyPartitions() {
     for (MemberSlot member : all) {
       Set<Long> others =
-          all.stream()
+          voters().stream()
               .filter(other -> groupOf(other) != groupOf(member))
               .map(MemberSlot::id)
               .collect(Collectors.toUnmodifiableSet());
@@ -83,12 +94,13 @@ final class ClusterTopology {
    * Otherwise, returns an empty list.
    */
   List<MemberSlot> majority() {
-    return all.stream()
+    List<MemberSlot> voters = voters();
+    return voters.stream()
         .filter(member -> member.isUp() && !member.isPaused())
         .collect(Collectors.groupingBy(this::groupOf))
         .values()
         .stream()
-        .filter(group -> group.size() > all.size() / 2)
+        .filter(group -> group.size() > voters.size() / 2)
         .findAny()
         .orElse(List.of());
   }
@@ -169,13 +181,24 @@ final class ClusterTopology {
         });
   }
 
-  /** Waits until every member in the majority has applied the Raft log up to {@code index}. */
+  /**
+   * Waits until the majority and its read replicas have applied the Raft log up to {@code index}.
+   */
   void awaitApplied(long index) {
     await(
         "index " + index + " on all members",
         () ->
-            requireMajority().stream()
+            withReadReplicas(requireMajority()).stream()
                 .allMatch(member -> member.isServing() && member.view().appliedIndex() >= index));
+  }
+
+  /** Returns a majority followed by the read replicas that are up, unpaused and connected to it. */
+  List<MemberSlot> withReadReplicas(List<MemberSlot> majority) {
+    Stream<MemberSlot> connected =
+        readReplicas().stream()
+            .filter(replica -> replica.isUp() && !replica.isPaused())
+            .filter(replica -> majority.stream().anyMatch(it -> groupOf(it) == groupOf(replica)));
+    return Stream.concat(majority.stream(), connected).toList();
   }
 
   /**

@@ -16,8 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member across restarts: its ports, its flags, and the faults that survive a restart. Each
- * start creates a new {@link ControlledMember}. Confined to the driver, except for {@link #stop}.
+ * One member or read replica across restarts: its ports, its flags, and the faults that survive a
+ * restart. Each start creates a new {@link ControlledMember}. Confined to the driver, except for
+ * {@link #stop}.
  */
 final class MemberSlot {
 
@@ -26,7 +27,7 @@ final class MemberSlot {
 
   private final String name;
   private final URI clientUrl;
-  private final URI peerUrl;
+  private final @Nullable URI peerUrl;
   private final Map<String, String> flags;
   private final long memoryBytes;
   private final ClusterLog.Source log;
@@ -59,12 +60,13 @@ final class MemberSlot {
   /**
    * Prepares a member.
    *
+   * @param peerUrl null for a read replica
    * @param flags all flags except those for the member's own name and URLs
    */
   MemberSlot(
       String name,
       URI clientUrl,
-      URI peerUrl,
+      @Nullable URI peerUrl,
       Map<String, String> flags,
       long memoryBytes,
       ClusterLog clusterLog) {
@@ -76,8 +78,10 @@ final class MemberSlot {
     this.flags.put("name", name);
     this.flags.put("listen-client-urls", clientUrl.toString());
     this.flags.put("advertise-client-urls", clientUrl.toString());
-    this.flags.put("listen-peer-urls", peerUrl.toString());
-    this.flags.put("initial-advertise-peer-urls", peerUrl.toString());
+    if (peerUrl != null) {
+      this.flags.put("listen-peer-urls", peerUrl.toString());
+      this.flags.put("initial-advertise-peer-urls", peerUrl.toString());
+    }
     String level = this.flags.remove("log-level"); // the test kit is the logging backend
     this.log = ClusterLog.Source.of(clusterLog, name, level == null ? "info" : level);
   }
@@ -118,9 +122,16 @@ final class MemberSlot {
     return name;
   }
 
-  /** Returns the member ID, which is available once the member has served requests. */
+  boolean isReadReplica() {
+    return peerUrl == null;
+  }
+
+  /**
+   * Returns the member ID, which is available once the member has served requests. Returns 0 for a
+   * read replica.
+   */
   long id() {
-    if (id == 0) {
+    if (id == 0 && !isReadReplica()) {
       id = member().memberId();
     }
     return id;
@@ -129,7 +140,8 @@ final class MemberSlot {
   MemberIdentity identity() {
     Map<String, String> listeners = new HashMap<>(flags);
     listeners.keySet().removeIf(flag -> !flag.startsWith("listen-"));
-    return new MemberIdentity(name, id(), clientUrl, peerUrl, Map.copyOf(listeners));
+    URI peer = peerUrl == null ? URI.create("") : peerUrl;
+    return new MemberIdentity(name, id(), clientUrl, peer, Map.copyOf(listeners));
   }
 
   /** Returns whether the member is starting or serving, even if paused. */
