@@ -1,14 +1,14 @@
 # Alerting rules for Prometheus. A job whose name contains "mooring" or "etcd" is one cluster.
 # severity: critical wakes someone up, warning waits until the morning.
+# Read replicas do not count as members. They are recognized by a metric from the last day, or by the
+# target label role="replica", which also covers those that have never responded.
 groups:
   - name: mooring-cluster
     rules:
       - alert: MooringNoQuorum
         expr: |
-          count by (job) (up{job=~".*(mooring|etcd).*"} == 1)
-            <= 0.5 * count by (job) (up{job=~".*(mooring|etcd).*"})
-          or count by (job) (up{job=~".*(mooring|etcd).*"})
-            unless count by (job) (up{job=~".*(mooring|etcd).*"} == 1)
+          avg by (job) (up{job=~".*(mooring|etcd).*", role!="replica"}
+            unless on (job, instance) last_over_time(mooring_is_read_replica[1d]) == 1) <= 0.5
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -17,29 +17,37 @@ groups:
       # Service discovery drops the series of a deleted pod, so the other rules see nothing.
       - alert: MooringMembersMissing
         expr: |
-          group by (job) (last_over_time(up{job=~".*(mooring|etcd).*"}[1d]))
-            unless group by (job) (up{job=~".*(mooring|etcd).*"})
+          group by (job) (last_over_time(up{job=~".*(mooring|etcd).*", role!="replica"}[1d])
+              unless on (job, instance) last_over_time(mooring_is_read_replica[1d]) == 1)
+            unless group by (job) (up{job=~".*(mooring|etcd).*", role!="replica"}
+              unless on (job, instance) last_over_time(mooring_is_read_replica[1d]) == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }}: Prometheus has no members to scrape'
           description: 'Every member has disappeared from service discovery. Check that the pods exist and that the job selects them. If you removed the cluster or renamed the job, silence this alert for a day.'
       - alert: MooringMemberDown
-        expr: up{job=~".*(mooring|etcd).*"} == 0
+        expr: |
+          up{job=~".*(mooring|etcd).*", role!="replica"} == 0
+            unless on (job, instance) last_over_time(mooring_is_read_replica[1d]) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: {{ $labels.instance }} is down'
           description: 'Prometheus cannot scrape the member, and the cluster may tolerate fewer failures. Check the process and its server log.'
       - alert: MooringNoLeader
-        expr: etcd_server_has_leader{job=~".*(mooring|etcd).*"} == 0
+        expr: |
+          etcd_server_has_leader{job=~".*(mooring|etcd).*"} == 0
+            unless on (job, instance) mooring_is_read_replica == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }}: {{ $labels.instance }} has no leader'
           description: 'The member cannot reach a quorum and serves only serializable reads. Check the other members and the network between them.'
       - alert: MooringLeaderUnstable
-        expr: increase(etcd_server_leader_changes_seen_total{job=~".*(mooring|etcd).*"}[15m]) >= 4
+        expr: |
+          increase(etcd_server_leader_changes_seen_total{job=~".*(mooring|etcd).*"}[15m]) >= 4
+            unless on (job, instance) mooring_is_read_replica == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -51,11 +59,41 @@ groups:
         expr: |
           histogram_quantile(0.99, sum by (job, instance, To, le)
             (rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~".*(mooring|etcd).*"}[5m]))) > 0.15
+            unless on (job, instance) mooring_is_read_replica == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: p99 round-trip time from {{ $labels.instance }} to member {{ $labels.To }} is {{ $value | humanizeDuration }}'
           description: 'Every write waits for one round trip to a quorum. Check the network between the members.'
+
+  - name: mooring-read-replicas
+    rules:
+      # The members forget a lost replica after five minutes.
+      - alert: MooringReplicaLost
+        expr: max by (job, replica) (mooring_read_replica_up{job=~".*(mooring|etcd).*"}) == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: read replica {{ $labels.replica }} has crashed or is partitioned'
+          description: 'Only its own clients are affected. Check the process and its network connection to the members.'
+      - alert: MooringReplicaUnavailable
+        expr: |
+          (up{job=~".*(mooring|etcd).*"} == 0 or etcd_server_has_leader{job=~".*(mooring|etcd).*"} == 0)
+            and on (job, instance) (up{role="replica"} or last_over_time(mooring_is_read_replica[1d]) == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: read replica {{ $labels.instance }} is down or has no leader'
+          description: 'Without a leader, it serves only its last known data. Check its server log.'
+      - alert: MooringReplicaLags
+        expr: |
+          max by (job, replica) (mooring_read_replica_lag_entries{job=~".*(mooring|etcd).*"}) >= 5000
+            or max by (job, replica) (mooring_read_replica_stale_seconds{job=~".*(mooring|etcd).*"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: read replica {{ $labels.replica }} is lagging'
+          description: 'Its watches and lists are delayed. Check its disk, its CPU and its network connection to the leader.'
 
   - name: mooring-requests
     rules:

@@ -14,6 +14,7 @@ import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.metrics.PeerMetrics;
 import io.mooring.metrics.QuotaMetrics;
 import io.mooring.metrics.RaftMetrics;
+import io.mooring.metrics.ReadReplicaMetrics;
 import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
 import io.mooring.metrics.StoreMetrics;
@@ -103,12 +104,17 @@ public final class MemberCore implements RaftVerticle.Components {
     ApplyMetrics.register(metrics, apply());
     LeaseMetrics.registerApplied(metrics, apply());
     RaftMetrics.register(metrics, memberId, raft(), raft().links(), this::isLearner);
+    ReadReplicaMetrics.register(
+        metrics, opened.config.cluster().isReadReplica(), network::replicas);
     PeerMetrics.register(metrics, memberId, apply()::view, network.peers().meters());
     SnapshotMetrics.register(metrics, replica.snapshots().meter());
   }
 
   /** A joining member is a learner even before it receives the member table that says so. */
   private boolean isLearner() {
+    if (opened.config.cluster().isReadReplica()) {
+      return false;
+    }
     long memberId = opened.info.memberId();
     Member self = apply().view().members().get(memberId);
     if (self != null) {

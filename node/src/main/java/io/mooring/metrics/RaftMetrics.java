@@ -1,5 +1,6 @@
 package io.mooring.metrics;
 
+import io.mooring.base.ReadReplicas;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.FailureTolerance;
 import io.mooring.raft.MemberLinks;
@@ -31,11 +32,15 @@ public final class RaftMetrics {
         "etcd_server_is_learner",
         "1 if this member is a learner, otherwise 0.",
         () -> isLearner.getAsBoolean() ? 1 : 0);
-    metrics.gauge(
-        "mooring_failure_tolerance",
-        "Number of additional voting members that can fail without loss of quorum, as seen by this"
-            + " member.",
-        () -> FailureTolerance.seenBy(memberId, raft.view().members(), links).toleratedFailures());
+    if (!ReadReplicas.isReplica(
+        memberId)) { // its own disconnection would look like a loss of quorum
+      metrics.gauge(
+          "mooring_failure_tolerance",
+          "Number of additional voting members that can fail without loss of quorum, as seen by this"
+              + " member.",
+          () ->
+              FailureTolerance.seenBy(memberId, raft.view().members(), links).toleratedFailures());
+    }
     metrics.counter(
         "etcd_server_leader_changes_seen_total",
         "Total number of leader changes seen.",

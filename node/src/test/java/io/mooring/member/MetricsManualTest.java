@@ -11,12 +11,14 @@ import io.mooring.api.etcdserverpb.MemberAddRequest;
 import io.mooring.api.etcdserverpb.MemberAddResponse;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
+import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.damage.RepairService;
 import io.mooring.dialect.DialectMeter;
 import io.mooring.metrics.CatalogueMetrics;
 import io.mooring.metrics.CorruptionMetrics;
 import io.mooring.metrics.HttpMetrics;
 import io.mooring.metrics.MetricsRegistrar;
+import io.mooring.metrics.ReadReplicaMetrics;
 import io.mooring.registry.web.HttpTraffic;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.MetricsPage;
@@ -188,6 +190,9 @@ class MetricsManualTest {
     traffic.recordReply(new HttpTraffic.Kind("any", HttpTraffic.Type.READ), 200, null, 1);
     HttpMetrics.registerDialects(metrics, traffic, Set.of("any"));
     CorruptionMetrics.register(metrics, () -> 0, () -> Map.of(1L, RepairService.State.STOPPED), 0);
+    ReplicaStatus replica =
+        ReplicaStatus.newBuilder().setState(ReplicaStatus.State.SERVING).setName("any").build();
+    ReadReplicaMetrics.register(metrics, false, () -> List.of(replica, replica));
     ByteArrayOutputStream page = new ByteArrayOutputStream();
     ExpositionFormats.init()
         .getPrometheusTextFormatWriter()

@@ -1,6 +1,7 @@
 package io.mooring.background;
 
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import io.mooring.machine.cluster.MemberNames;
@@ -102,7 +103,8 @@ public final class ClusterReporter extends Periodic {
           MemberTable current = consensus.view().members();
           reportedMembers = current;
           LOG.info(
-              "this is member {}; {}: {}",
+              "this is {} {}; {}: {}",
+              ReadReplicas.isReplica(memberId) ? "read replica" : "member",
               names.of(memberId),
               describeVoterCount(current),
               formatMembers(current.list()));

@@ -68,14 +68,16 @@ class MonitoringIT {
     Map<String, String> flags = Map.of("storage-engine", "lmdb");
     try (TestCluster cluster = new TestCluster(directory, Resources.PROCESS, "http", flags)) {
       cluster.found("a", "b");
+      cluster.start("r", "--read-replica", "--initial-cluster=" + cluster.initialCluster("a", "b"));
       assertQueriesFindData(program, cluster);
-      List.of("b", "a").forEach(cluster::stop);
+      List.of("r", "b", "a").forEach(cluster::stop);
     }
   }
 
   private void assertQueriesFindData(Path program, TestCluster cluster) throws Exception {
     try (ServerProcess prometheus =
-        prometheus(program, cluster.clientPort("a"), cluster.clientPort("b"))) {
+        prometheus(
+            program, cluster.clientPort("a"), cluster.clientPort("b"), cluster.clientPort("r"))) {
       int port = prometheus.clientPort();
       new JsonClient(cluster.clientPort("a"))
           .put("/mooring/quotas/namespaces/pay", "{\"keys\":1}", 0);
@@ -91,6 +93,10 @@ class MonitoringIT {
                 unanswered.removeIf(query -> findsData(port, query));
                 assertThat(unanswered).isEmpty();
               });
+      await().until(() -> findsData(port, "count(up == 1) == 3"));
+      for (String members : queriesOfDashboard().subList(0, 2)) {
+        await(members).until(() -> findsData(port, members + " == 2"));
+      }
       await().untilAsserted(() -> assertRulesWork(port));
     }
   }

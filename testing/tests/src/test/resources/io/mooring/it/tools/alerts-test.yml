@@ -44,6 +44,62 @@ tests:
               description: >-
                 Prometheus cannot scrape the member, and the cluster may tolerate fewer failures. Check
                 the process and its server log.
+  - name: read replicas fail in every way, and the cluster is healthy
+    interval: 1m
+    input_series:
+      - series: up{job="mooring", instance="a"}
+        values: 1x10
+      - series: mooring_is_read_replica{job="mooring", instance="a"}
+        values: 0x10
+      - series: up{job="mooring", instance="crashed"}
+        values: 1 0x9
+      - series: mooring_is_read_replica{job="mooring", instance="crashed"}
+        values: 1 stale
+      - series: up{job="mooring", instance="new", role="replica"}
+        values: 0x10
+      - series: up{job="mooring", instance="remote"}
+        values: 1x10
+      - series: mooring_is_read_replica{job="mooring", instance="remote"}
+        values: 1x10
+      - series: etcd_server_has_leader{job="mooring", instance="remote"}
+        values: 0x10
+      - series: mooring_read_replica_up{job="mooring", instance="a", replica="r1"}
+        values: 0x10
+      - series: mooring_read_replica_lag_entries{job="mooring", instance="a", replica="r2"}
+        values: 9000x10
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 8m
+        exp_samples:
+          - labels: ALERTS{alertstate="firing", job="mooring", severity="warning", alertname="MooringReplicaUnavailable", instance="crashed"}
+            value: 1
+          - labels: ALERTS{alertstate="firing", job="mooring", severity="warning", alertname="MooringReplicaUnavailable", instance="new", role="replica"}
+            value: 1
+          - labels: ALERTS{alertstate="firing", job="mooring", severity="warning", alertname="MooringReplicaUnavailable", instance="remote"}
+            value: 1
+          - labels: ALERTS{alertstate="firing", job="mooring", severity="warning", alertname="MooringReplicaLost", replica="r1"}
+            value: 1
+          - labels: ALERTS{alertstate="firing", job="mooring", severity="warning", alertname="MooringReplicaLags", replica="r2"}
+            value: 1
+  - name: read replicas do not make up for a member
+    interval: 1m
+    input_series:
+      - series: up{job="mooring", instance="a"}
+        values: 1 0x9
+      - series: up{job="mooring", instance="r1"}
+        values: 1x10
+      - series: mooring_is_read_replica{job="mooring", instance="r1"}
+        values: 1x10
+      - series: up{job="mooring", instance="r2"}
+        values: 1x10
+      - series: mooring_is_read_replica{job="mooring", instance="r2"}
+        values: 1x10
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 4m
+        exp_samples:
+          - labels: ALERTS{alertstate="firing", job="mooring", severity="critical", alertname="MooringNoQuorum"}
+            value: 1
   - name: all members are down
     interval: 1m
     input_series:
