@@ -4,6 +4,8 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ReplicaStatus;
+import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.ClientTraffic;
 import io.mooring.eventloop.ClientTraffic.Client;
 import io.mooring.eventloop.Loop;
@@ -25,10 +27,11 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /**
- * Lists the busiest clients of the cluster. Each member reports its own busiest clients, and the
- * member that received the request sums the reports. Thread-safe.
+ * Lists the busiest clients of the cluster. Each member and read replica reports its own busiest
+ * clients, and the member that received the request sums the reports. Thread-safe.
  */
 public final class BusiestClients {
 
@@ -114,6 +117,9 @@ public final class BusiestClients {
     }
   }
 
+  /** A member or read replica that is asked for its clients. */
+  private record Source(long id, String name) {}
+
   private final PeerQueries peerQueries;
   private final ClientTraffic traffic;
   private final Supplier<Map<String, Long>> connections;
@@ -153,14 +159,20 @@ public final class BusiestClients {
   /**
    * Returns the busiest {@code clients}, and the members that are {@code missing} from the sums.
    */
-  Future<JsonObject> queryCluster(CallContext call, Arguments arguments, List<Member> members) {
+  Future<JsonObject> queryCluster(
+      CallContext call, Arguments arguments, List<Member> members, List<ReplicaStatus> replicas) {
+    List<Source> sources =
+        Stream.concat(
+                members.stream().map(it -> new Source(it.getID(), it.getName())),
+                replicas.stream().map(it -> new Source(it.getId(), it.getName())))
+            .toList();
     String sort = arguments.text("sort", "bytes");
     Comparator<Map.Entry<Client, Load>> order = comparatorFor(sort);
     long limit = arguments.number("limit", 1, MAX_CLIENTS, DEFAULT_LIMIT);
     CallContext context = call.derive(call.loop().nowNs() + TIMEOUT_NS, call.credentials());
     List<Future<JsonObject>> reports =
-        members.stream()
-            .map(it -> peerQueries.query(context, it.getID(), TOPIC, JsonObject.of("sort", sort)))
+        sources.stream()
+            .map(it -> peerQueries.query(context, it.id(), TOPIC, JsonObject.of("sort", sort)))
             .toList();
     return Future.join(reports)
         .otherwiseEmpty()
@@ -168,11 +180,11 @@ public final class BusiestClients {
             done -> {
               Map<Client, Load> loads = new HashMap<>();
               JsonArray missing = new JsonArray();
-              for (int i = 0; i < members.size(); i++) {
+              for (int i = 0; i < sources.size(); i++) {
                 if (reports.get(i).succeeded()) {
                   mergeReport(reports.get(i).result(), loads);
                 } else {
-                  missing.add(describeMissing(members.get(i), reports.get(i).cause()));
+                  missing.add(describeMissing(sources.get(i), reports.get(i).cause()));
                 }
               }
               return busiest(loads, order, limit).put("missing", missing);
@@ -188,7 +200,7 @@ public final class BusiestClients {
     }
   }
 
-  private static JsonObject describeMissing(Member member, Throwable cause) {
+  private static JsonObject describeMissing(Source source, Throwable cause) {
     Code code =
         cause instanceof EtcdException etcdException ? etcdException.error().code() : Code.UNKNOWN;
     String reason =
@@ -197,9 +209,12 @@ public final class BusiestClients {
           case UNAVAILABLE, DEADLINE_EXCEEDED -> "did not respond";
           default -> "failed (" + cause.getMessage() + ")";
         };
-    String id = Long.toHexString(member.getID());
+    String name = source.name.isEmpty() ? Long.toHexString(source.id) : source.name;
     return JsonObject.of(
-        "member", member.getName().isEmpty() ? id : member.getName(), "reason", reason);
+        "member",
+        ReadReplicas.isReplica(source.id) ? name + " (read replica)" : name,
+        "reason",
+        reason);
   }
 
   private Future<JsonObject> buildLocalReport(Loop loop, String sort) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.api.authpb.Role;
 import io.mooring.api.authpb.User;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.base.MemberInfo;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access.Privilege;
@@ -52,12 +53,6 @@ final class ConsoleSessionRoutes {
       return session;
     }
     MemberInfo member = dependencies.member();
-    String name =
-        view.members().list().stream()
-            .filter(listed -> listed.getID() == member.memberId())
-            .map(Member::getName)
-            .findFirst()
-            .orElse("");
     return session
         .put("address", address)
         .put("others", otherConsoles(view))
@@ -67,11 +62,23 @@ final class ConsoleSessionRoutes {
             "member",
             new JsonObject()
                 .put("id", Long.toHexString(member.memberId()))
-                .put("name", name)
+                .put("name", ownName(view))
                 .put("cluster", Long.toHexString(member.clusterId()))
                 .put("version", member.ownVersion())
                 .put("learner", view.members().isLearner(member.memberId()))
                 .put("hasLeader", dependencies.consensus().status().leaderId() != 0));
+  }
+
+  private String ownName(View view) {
+    long id = dependencies.member().memberId();
+    Member listed = view.members().get(id);
+    return listed != null
+        ? listed.getName()
+        : dependencies.cluster().links().replicas().stream()
+            .filter(replica -> replica.getId() == id)
+            .map(ReplicaStatus::getName)
+            .findAny()
+            .orElse("");
   }
 
   /**

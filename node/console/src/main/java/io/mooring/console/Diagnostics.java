@@ -17,8 +17,8 @@ import java.util.function.Supplier;
 
 /**
  * The routes that the console shares with the CLI. The CLI calls them under {@code /diagnostics/},
- * which is enabled together with the JSON gateway. That path also accepts a password, because a
- * member without a leader cannot issue tokens. One instance per client loop.
+ * which is enabled together with the JSON gateway. That path also accepts a password, so that a
+ * command needs no login, which waits during an election. One instance per client loop.
  */
 public final class Diagnostics {
 
@@ -82,6 +82,10 @@ public final class Diagnostics {
             cluster
                 .get()
                 .clients()
-                .queryCluster(call.context(), call.arguments(), consensus.view().members().list()));
+                .queryCluster(
+                    call.context(),
+                    call.arguments(),
+                    consensus.view().members().list(),
+                    cluster.get().servingReplicas()));
   }
 }

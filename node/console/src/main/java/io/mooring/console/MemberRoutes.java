@@ -3,6 +3,9 @@ package io.mooring.console;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ReplicaStatus;
+import io.mooring.base.ReadReplicas;
+import io.mooring.diagnostics.ReplicaJson;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access.Privilege;
@@ -27,12 +30,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routes that show all members: {@code members} for their statistics, {@code members/traffic}
- * for the last few minutes of traffic, and {@code members/activity} for slow requests and lagging
- * watches.
+ * The routes that show all members and read replicas: {@code members} for their statistics, {@code
+ * members/traffic} for the last few minutes of traffic, and {@code members/activity} for slow
+ * requests and lagging watches.
  *
  * <p>A member that is down or hung must neither delay the page nor be flooded with queries. Only
  * members with a live Raft connection are queried. For {@code members}, each event loop has at most
@@ -122,6 +126,10 @@ final class MemberRoutes {
             .ifPresent(ns -> down.put("downSeconds", ns / 1e9));
         return down;
       }
+      return readConnected();
+    }
+
+    JsonObject readConnected() {
       if (latest == null || latest.failed() || loop.nowNs() - latestNs > MAX_AGE_NS) {
         return new JsonObject().put("state", "silent");
       }
@@ -131,19 +139,42 @@ final class MemberRoutes {
 
   private Future<JsonObject> members() {
     View view = dependencies.consensus().view();
-    statsByMember.keySet().removeIf(id -> view.members().get(id) == null);
+    List<ReplicaStatus> replicas = links.replicas();
+    List<Long> serving =
+        replicas.stream()
+            .filter(dependencies.cluster()::isServing)
+            .map(ReplicaStatus::getId)
+            .toList();
+    statsByMember.keySet().removeIf(id -> view.members().get(id) == null && !serving.contains(id));
     List<Member> members = new ArrayList<>(view.members().list());
     members.sort(Comparator.comparing(Member::getName));
     List<CachedStats> all =
         members.stream()
             .map(each -> statsByMember.computeIfAbsent(each.getID(), CachedStats::new))
             .toList();
-    return Future.all(
-            all.stream()
-                .filter(each -> isConnected(each.memberId))
-                .map(CachedStats::refresh)
-                .toList())
-        .map(done -> describe(view, members, all.stream().map(CachedStats::read).toList()));
+    Stream<CachedStats> connected =
+        Stream.concat(
+            all.stream().filter(each -> isConnected(each.memberId)),
+            serving.stream().map(id -> statsByMember.computeIfAbsent(id, CachedStats::new)));
+    return Future.all(connected.map(CachedStats::refresh).toList())
+        .map(done -> describe(view, members, all.stream().map(CachedStats::read).toList()))
+        .map(cluster -> cluster.put("replicas", describeReplicas(replicas)));
+  }
+
+  /** A serving replica has the state {@code up} or {@code silent}, like a connected member. */
+  private JsonArray describeReplicas(List<ReplicaStatus> replicas) {
+    JsonArray rows = new JsonArray();
+    for (ReplicaStatus replica :
+        replicas.stream().sorted(Comparator.comparing(ReplicaStatus::getName)).toList()) {
+      JsonObject row =
+          ReplicaJson.of(replica).put("self", replica.getId() == dependencies.member().memberId());
+      if (dependencies.cluster().isServing(replica)) {
+        CachedStats stats = statsByMember.computeIfAbsent(replica.getId(), CachedStats::new);
+        row.mergeIn(stats.readConnected());
+      }
+      rows.add(row);
+    }
+    return rows;
   }
 
   private JsonObject describe(View view, List<Member> members, List<JsonObject> rows) {
@@ -208,12 +239,19 @@ final class MemberRoutes {
     }
   }
 
-  private static JsonObject toJson(FailureTolerance tolerance) {
+  private JsonObject toJson(FailureTolerance tolerance) {
+    boolean unknown =
+        ReadReplicas.isReplica(dependencies.member().memberId())
+            && tolerance.votersUp() < tolerance.quorum();
     return new JsonObject()
         .put("voters", tolerance.voters())
         .put("up", tolerance.votersUp())
         .put("quorum", tolerance.quorum())
-        .put("text", tolerance.describe());
+        .put(
+            "text",
+            unknown
+                ? "This read replica cannot reach a quorum of the members, so their state is unknown."
+                : tolerance.describe());
   }
 
   private static JsonObject toJson(TermHistory.Term term) {

@@ -30,9 +30,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Finds the clients that watch a service, across all members. A Java client that registers a
- * service watches that service's overrides on the same stream, which identifies the application
- * behind the stream. Thread-safe.
+ * Finds the clients that watch a service, across all members and read replicas. A Java client that
+ * registers a service watches that service's overrides on the same stream, which identifies the
+ * application behind the stream. Thread-safe.
  */
 public final class ServiceWatchers {
 
@@ -191,6 +191,8 @@ public final class ServiceWatchers {
             service.name(),
             "prefixes",
             new JsonArray(prefixes));
+    int expected =
+        reader.view().members().list().size() + dependencies.cluster().servingReplicas().size();
     return dependencies
         .cluster()
         .queryAllMembers(call.context(), reader.view().members(), TOPIC, queryArguments, TIMEOUT_NS)
@@ -209,7 +211,7 @@ public final class ServiceWatchers {
                   "total",
                   responses.values().stream().mapToInt(it -> it.getInteger("total")).sum(),
                   "silentMembers",
-                  reader.view().members().list().size() - responses.size());
+                  Math.max(0, expected - responses.size()));
             });
   }
 

@@ -1,6 +1,7 @@
 package io.mooring.console;
 
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.raft.Consensus;
@@ -10,10 +11,10 @@ import io.mooring.service.call.CallContext;
 import io.mooring.service.inquiry.PeerQueries;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * State that the console's cluster-wide routes share across all event loops of a member.
@@ -72,24 +73,42 @@ public final class SharedClusterState {
   }
 
   /**
-   * Queries this member and all connected members. Returns the responses that arrive in time, keyed
-   * by hexadecimal member ID.
+   * Returns the read replicas that have clients and can be queried, which may include this process.
+   */
+  List<ReplicaStatus> servingReplicas() {
+    return links.replicas().stream().filter(this::isServing).toList();
+  }
+
+  boolean isServing(ReplicaStatus replica) {
+    return replica.getState() == ReplicaStatus.State.SERVING || replica.getId() == memberId;
+  }
+
+  /**
+   * Queries this member, all connected members and the serving read replicas. Returns the responses
+   * that arrive in time, keyed by hexadecimal member ID.
    */
   Future<Map<String, JsonObject>> queryAllMembers(
       CallContext call, MemberTable members, String topic, JsonObject arguments, long timeoutNs) {
     CallContext context =
         new CallContext(call.loop(), call.loop().nowNs() + timeoutNs, call.credentials(), false);
     Map<String, JsonObject> responses = new TreeMap<>();
-    List<Future<?>> queries = new ArrayList<>();
-    for (Member member : members.list()) {
-      long id = member.getID();
-      if (id == memberId || links.connectedNs(id) >= 0) {
-        queries.add(
-            peerQueries
-                .query(context, id, topic, arguments)
-                .map(response -> responses.put(Long.toHexString(id), response)));
-      }
-    }
+    Stream<Long> connected =
+        members.list().stream()
+            .map(Member::getID)
+            .filter(id -> id == memberId || links.connectedNs(id) >= 0);
+    List<Future<JsonObject>> queries =
+        Stream.concat(connected, servingReplicas().stream().map(ReplicaStatus::getId))
+            .map(
+                id ->
+                    peerQueries
+                        .query(context, id, topic, arguments)
+                        .andThen(
+                            response -> {
+                              if (response.succeeded()) {
+                                responses.put(Long.toHexString(id), response.result());
+                              }
+                            }))
+            .toList();
     return Future.join(queries).otherwiseEmpty().map(responses);
   }
 

@@ -8,8 +8,8 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 
 /**
- * The content of etcd's {@code /debug/vars} page, for inspecting a running member: Raft state and
- * heap size. The fields use etcd's and Go's names where those apply. Thread-safe.
+ * The content of etcd's {@code /debug/vars} page, for inspecting a running member: Raft state, read
+ * replicas and heap size. The fields use etcd's and Go's names where those apply. Thread-safe.
  */
 public final class DebugVariables {
 
@@ -36,7 +36,10 @@ public final class DebugVariables {
                 .put("Alloc", used)
                 .put("HeapAlloc", used)
                 .put("HeapSys", runtime.totalMemory()))
-        .put("raft.status", raftStatus());
+        .put("raft.status", raftStatus())
+        .put(
+            "mooring.readReplicas",
+            new JsonArray(links.replicas().stream().map(ReplicaJson::of).toList()));
   }
 
   private JsonObject raftStatus() {

@@ -13,6 +13,7 @@ import './cluster/clients.js';
 import { enginesCard } from './cluster/engines.js';
 import { memberCards } from './cluster/members.js';
 import { snapshotsCard, termsCard } from './cluster/raft.js';
+import { replicasCard } from './cluster/replicas.js';
 import { findings } from './overview/health.js';
 
 /** @import { Activities, Cluster, Member } from './cluster/model.js' */
@@ -88,7 +89,7 @@ class ClusterPage extends Page {
         stale,
         onMakeLeader: session.root ? (member) => this.#makeLeader(cluster, member) : null,
       })}
-      ${enginesCard(cluster, selected)}
+      ${replicasCard(cluster.replicas, stale)} ${enginesCard(cluster, selected)}
       <div class="grid">${termsCard(cluster)} ${snapshotsCard(cluster)}</div>
       ${session.root ? html`<mc-busiest-clients></mc-busiest-clients>` : nothing}
       ${activityCards(cluster, this.#activities, selected)}

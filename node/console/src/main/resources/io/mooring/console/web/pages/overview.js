@@ -11,6 +11,7 @@ import { icon } from '../ui/icons.js';
 import { badge, card, empty, failure, loading, meter, notice, pageHeader, stat, table } from '../ui/parts.js';
 import { show, staleNotice } from '../ui/stale.js';
 import { lagOf } from './cluster/model.js';
+import { replicasCard } from './cluster/replicas.js';
 import { LAGGING, findings, nameOf } from './overview/health.js';
 import './overview/quotas.js';
 import { History } from './overview/traffic.js';
@@ -78,7 +79,8 @@ class OverviewPage extends Page {
       <div class="grid">
         ${card({ title: 'Members', flush: true, actions: more('cluster', 'Cluster') }, members(cluster))}
         ${card({ title: 'Services', flush: true, actions: more('services', 'All services') }, show(this.#catalogue, tiles))}
-      </div>`;
+      </div>
+      ${replicasCard(cluster.replicas, stale)}`;
   }
 
   /** Returns why the health of the services is unknown, or the empty string. */
@@ -96,18 +98,19 @@ class OverviewPage extends Page {
   }
 
   /** @param {Cluster} cluster */
-  #figures({ members }) {
-    const newest = members.find((member) => member.leader && member.state === 'up') ?? members.find((member) => member.self);
+  #figures({ members, replicas }) {
+    const servers = [...members, ...replicas];
+    const newest = members.find((member) => member.leader && member.state === 'up') ?? servers.find((server) => server.self);
     const catalogue = this.#catalogue.error ? undefined : this.#catalogue.value;
     const last = traffic.points.at(-1);
     const rate = typeof last?.reads === 'number' ? last.reads + (last.writes ?? 0) + (last.renewals ?? 0) : undefined;
-    const watchers = members.reduce((all, member) => all + (member.watchers ?? 0), 0);
+    const watchers = servers.reduce((all, server) => all + (server.watchers ?? 0), 0);
     const keys = session.root ? newest?.keys : this.#ownKeys.error ? undefined : this.#ownKeys.value?.count;
     return html`<div class="stats">
       ${stat('Requests', known(rate, (n) => (n < 10 ? compact(n) : count(n))), 'Per second')}
       ${stat(session.root ? 'Keys' : 'Visible keys', known(keys, count), known(newest?.revision, (n) => html`At revision ${count(n)}${history(members)}`))}
       ${stat(session.root ? 'Services' : 'Visible services', known(catalogue?.total, count), catalogue && plural(catalogue.totalInstances, 'instance'))}
-      ${stat('Watchers', count(watchers), 'Across all members')}
+      ${stat('Watchers', count(watchers), replicas.length ? 'Across members and replicas' : 'Across all members')}
     </div>`;
   }
 }
@@ -120,7 +123,7 @@ async function readCluster(signal) {
   /** @type {Cluster} */
   const cluster = await get('members', {}, { signal });
   cluster.members.sort((a, b) => nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }));
-  traffic.add(cluster.members, Date.now() / 1000);
+  traffic.add([...cluster.members, ...cluster.replicas], Date.now() / 1000);
   return cluster;
 }
 

@@ -58,7 +58,7 @@ export function activityCards(cluster, activities, selected) {
 /** @param {Cluster} cluster @param {Activities} activities @param {string} selected */
 function cards(cluster, activities, selected) {
   const only = cluster.members.find((member) => member.id === selected);
-  const shown = (only ? [only] : cluster.members).map((member) => member.id);
+  const shown = (only ? [only] : [...cluster.members, ...cluster.replicas]).map((member) => member.id);
   const missing = shown.filter((id) => !activities[id]).map((id) => nameOf(cluster, id));
   const scope = [
     only ? `on ${nameOf(cluster, only.id)}` : 'on all members',
@@ -71,9 +71,9 @@ function cards(cluster, activities, selected) {
   const requests = shown.flatMap((id) =>
     (activities[id]?.slowRequests ?? []).map((each) => ({ member: nameOf(cluster, id), ...each })),
   );
-  const watchers = answering(cluster)
+  const watchers = [...answering(cluster), ...cluster.replicas]
     .filter((member) => shown.includes(member.id))
-    .reduce((sum, member) => sum + member.watchers, 0);
+    .reduce((sum, member) => sum + (member.watchers ?? 0), 0);
   return html`
     ${card(
       { title: 'Lagging watchers', hint: `${plural(watchers, 'watcher')} ${scope}`, actions, flush: true },

@@ -60,6 +60,7 @@ import { duration, since } from '../../lib/format.js';
  * @property {number} term
  * @property {{term: number, leader: string, ageSeconds: number, leaderlessSeconds: number}[]} terms
  * @property {Member[]} members
+ * @property {import('./replicas.js').Replica[]} replicas
  */
 
 /**
@@ -88,13 +89,13 @@ import { duration, since } from '../../lib/format.js';
 /** @typedef {Record<string, {slowRequests: SlowRequest[], laggingStreams: LaggingStream[]}>} Activities */
 
 /**
- * The name of a member, or its id if it has none or was removed.
+ * The name of a member or read replica, or its id if it has none or was removed.
  *
  * @param {Cluster} cluster
  * @param {string} id
  */
 export function nameOf(cluster, id) {
-  return cluster.members.find((member) => member.id === id)?.name || id;
+  return [...cluster.members, ...cluster.replicas].find((each) => each.id === id)?.name || id;
 }
 
 /**

@@ -34,8 +34,9 @@ import { dangers } from './dangers.js';
  * @property {import('./traffic.js').Traffic} [traffic]
  */
 
+/** @typedef {import('../cluster/replicas.js').Replica} Replica */
 /** @typedef {{voters: number, up: number, quorum: number, text: string}} Tolerance how many failures the cluster survives */
-/** @typedef {{term: number, leaderlessSeconds: number, tolerance: Tolerance, members: Member[], alarms: {member: string, type: string}[]}} Cluster */
+/** @typedef {{term: number, leaderlessSeconds: number, tolerance: Tolerance, members: Member[], replicas: Replica[], alarms: {member: string, type: string}[]}} Cluster */
 /** @typedef {{tone: 'warn' | 'bad', title: string, advice: unknown}} Finding */
 
 /** Entries; a busy member that keeps up has fewer on their way. */
@@ -57,7 +58,7 @@ export function nameOf(member) {
  * @param {Cluster} cluster
  * @returns {Finding[]}
  */
-export function findings({ members, alarms, leaderlessSeconds, tolerance }) {
+export function findings({ members, replicas = [], alarms, leaderlessSeconds, tolerance }) {
   /** @type {Finding[]} */
   const found = [...Map.groupBy(alarms, ({ type }) => type)].map(([type, raised]) => {
     const ids = raised.map(({ member }) => member);
@@ -68,6 +69,11 @@ export function findings({ members, alarms, leaderlessSeconds, tolerance }) {
   const hasLeader = members.some((member) => member.leader);
   const hasQuorum = tolerance.up >= tolerance.quorum;
   const down = members.filter((member) => !member.reachable && !member.learner);
+  // A partitioned replica cannot tell whether the members are down, so it must not suggest a recovery.
+  const onReplica = replicas.some((replica) => replica.self);
+  if (onReplica && !hasLeader) {
+    return [replicaWithoutLeader(leaderlessSeconds), ...found];
+  }
   if (!hasLeader) {
     found.unshift(hasQuorum ? election(leaderlessSeconds) : lossOfQuorum(tolerance, down, leaderlessSeconds));
   }
@@ -77,7 +83,7 @@ export function findings({ members, alarms, leaderlessSeconds, tolerance }) {
   return [
     ...found,
     ...remaining.flatMap((member) => trouble(member, members, hasLeader && hasQuorum)),
-    ...dangers({ members }, down.length > 0 ? ['low-tolerance'] : []),
+    ...dangers({ members: [...members, ...replicas] }, down.length > 0 ? ['low-tolerance'] : []),
   ];
 }
 
@@ -90,6 +96,18 @@ function election(leaderlessSeconds) {
     tone: 'bad',
     title: `No leader ${since(leaderlessSeconds)}`,
     advice: 'A leader election is in progress. If it does not finish, check the server logs for a slow disk or network.',
+  };
+}
+
+/**
+ * @param {number} leaderlessSeconds
+ * @returns {Finding}
+ */
+function replicaWithoutLeader(leaderlessSeconds) {
+  return {
+    tone: 'bad',
+    title: `This read replica has had no leader ${since(leaderlessSeconds)}`,
+    advice: 'It serves only its last known data. Check its connection to the members, and open the console of a member to see their state.',
   };
 }
 
