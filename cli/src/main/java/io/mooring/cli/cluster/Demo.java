@@ -5,6 +5,7 @@ import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.StartupException;
+import io.mooring.cli.command.UsageException;
 import io.mooring.cli.process.Logging;
 import io.mooring.config.ConfigException;
 import io.mooring.config.NodeConfig;
@@ -60,13 +61,18 @@ final class Demo implements AutoCloseable {
    *
    * @throws StartupException if a member cannot start; all resources are released first
    */
-  static Demo start(ClusterOptions options, PrintStream out) {
+  static Demo start(ClusterOptions options, int readReplicas, PrintStream out) {
     TemporaryDirectory directory = createTemporaryDirectory();
     LocalCluster cluster;
     MemberConfigs configs;
     try {
       cluster = cluster(options, directory.path(), ENGINES);
-      configs = MemberConfigs.of(cluster, Map.of());
+      if (cluster.engines().size() + readReplicas > LocalCluster.MAX_MEMBERS) {
+        throw UsageException.invalid(
+            "read-replicas: the demo runs at most %s members and read replicas in total"
+                .formatted(LocalCluster.MAX_MEMBERS));
+      }
+      configs = MemberConfigs.of(cluster, readReplicas, Map.of());
       // Configure logging before Vert.x and the engines are loaded, because they log.
       configs.all().forEach(config -> Logging.install(config.logs()));
       if (!options.specifiesEngines()) {
@@ -75,8 +81,8 @@ final class Demo implements AutoCloseable {
       }
       int maxOffset =
           options.specifiesPortOffset() ? cluster.portOffset() : LocalCluster.MAX_PORT_OFFSET;
-      cluster = onFreePorts(cluster, maxOffset);
-      configs = MemberConfigs.of(cluster, Map.of());
+      cluster = onFreePorts(cluster, readReplicas, maxOffset);
+      configs = MemberConfigs.of(cluster, readReplicas, Map.of());
     } catch (RuntimeException e) {
       delete(directory);
       throw e;
@@ -117,12 +123,14 @@ final class Demo implements AutoCloseable {
    *
    * @throws StartupException if a port is still in use at {@code maxOffset}
    */
-  static LocalCluster onFreePorts(LocalCluster requested, int maxOffset) {
+  static LocalCluster onFreePorts(LocalCluster requested, int readReplicas, int maxOffset) {
     for (int offset = requested.portOffset(); ; offset += PORT_OFFSET_STEP) {
       LocalCluster cluster =
           new LocalCluster(requested.directory(), requested.engines(), offset, requested.flags());
       try {
-        cluster.members().forEach(MemberConfigs.of(cluster, Map.of())::checkPorts);
+        MemberConfigs configs = MemberConfigs.of(cluster, readReplicas, Map.of());
+        cluster.members().forEach(configs::checkPorts);
+        cluster.readReplicas(readReplicas).forEach(configs::checkPorts);
         return cluster;
       } catch (StartupException e) {
         if (offset + PORT_OFFSET_STEP > maxOffset) {
@@ -164,20 +172,29 @@ final class Demo implements AutoCloseable {
     delete(directory);
   }
 
-  private void run(MemberConfigs configs, PrintStream out) {
+  private void startAll(List<NodeConfig> configs) {
     await(
         CompletableFuture.allOf(
-            configs.all().stream()
+            configs.stream()
                 .map(
                     config -> CompletableFuture.runAsync(() -> start(config), Demo::runOnNewThread))
                 .toArray(CompletableFuture<?>[]::new)));
     if (firstFailure.isDone()) {
       throw firstFailure.join();
     }
+  }
+
+  private void run(MemberConfigs configs, PrintStream out) {
+    int memberCount = cluster.engines().size();
+    List<NodeConfig> replicas = configs.all().subList(memberCount, configs.all().size());
+    startAll(configs.all().subList(0, memberCount));
+    startAll(replicas);
     services.start();
     out.printf(
         "Started a %s-member demo cluster (%s) with sample services.%n",
-        members.size(), String.join(", ", cluster.engines()));
+        memberCount, String.join(", ", cluster.engines()));
+    replicas.forEach(
+        it -> out.printf("Read replica %s: %s%n", it.name(), it.urls().advertiseClient().get(0)));
     out.println();
     ConsoleUrl.of(configs.all().get(0)).ifPresent(url -> out.printf("Console: %s%n%n", url));
     configs.dnsAddresses().ifPresent(addresses -> out.printf("DNS: %s%n%n", addresses));

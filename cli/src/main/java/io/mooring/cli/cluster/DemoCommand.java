@@ -3,9 +3,11 @@ package io.mooring.cli.cluster;
 import io.mooring.api.os.Signals;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.OptionValues;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** The {@code mooring demo} command, which runs a {@link Demo} until it is stopped by a signal. */
 @CommandLine.Command(
@@ -24,6 +26,18 @@ public final class DemoCommand implements Command {
 
   @Mixin private ClusterOptions options = new ClusterOptions();
 
+  private int readReplicas;
+
+  @Option(
+      names = "--read-replicas",
+      order = 4,
+      paramLabel = "N",
+      description = "Number of read replicas to start in addition to the members (default: 0)")
+  void readReplicas(String text) {
+    readReplicas =
+        (int) OptionValues.number("read-replicas", text, 0, LocalCluster.MAX_MEMBERS - 1);
+  }
+
   @Override
   public List<String> takeServerFlags(List<String> words) {
     return options.takeServerFlags(words);
@@ -32,7 +46,7 @@ public final class DemoCommand implements Command {
   @Override
   public int run(Invocation invocation) {
     Signals.exitWithStatusZero();
-    Demo demo = Demo.start(options, invocation.out());
+    Demo demo = Demo.start(options, readReplicas, invocation.out());
     Runtime.getRuntime().addShutdownHook(new Thread(demo::exit, "shutdown"));
     return RUNNING;
   }

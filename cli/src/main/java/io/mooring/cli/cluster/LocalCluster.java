@@ -125,8 +125,21 @@ public record LocalCluster(
         .formatted(endpoints());
   }
 
-  /** Returns the arguments that start a member. */
+  /**
+   * Returns read replicas for this cluster. They continue the members' numbers, ports and engines.
+   */
+  List<LocalMember> readReplicas(int count) {
+    return IntStream.range(0, count)
+        .mapToObj(
+            i ->
+                new LocalMember(
+                    engines.size() + i + 1, portOffset, engines.get(i % engines.size()), directory))
+        .toList();
+  }
+
+  /** Returns the arguments that start a member or one of the {@link #readReplicas}. */
   List<String> arguments(LocalMember member) {
+    boolean isReplica = member.number() > engines.size();
     List<String> arguments =
         new ArrayList<>(
             List.of(
@@ -142,7 +155,10 @@ public record LocalCluster(
                 "--initial-cluster-token=mooring-cluster",
                 "--initial-cluster-state=new"));
     arguments.addAll(flags);
-    if (engines.size() > 1) {
+    if (isReplica) {
+      arguments.add("--read-replica");
+    }
+    if (engines.size() > 1 || isReplica) {
       arguments.addAll(MemberFlags.overrides(flags, member));
     }
     return arguments;

@@ -30,9 +30,16 @@ record MemberConfigs(List<NodeConfig> all) {
    * @throws ConfigException if a flag or environment variable is invalid
    */
   static MemberConfigs of(LocalCluster cluster, Map<String, String> environment) {
+    return of(cluster, 0, environment);
+  }
+
+  /** Like the other overload, but also includes read replicas after the members. */
+  static MemberConfigs of(LocalCluster cluster, int readReplicas, Map<String, String> environment) {
+    List<LocalMember> servers = new ArrayList<>(cluster.members());
+    servers.addAll(cluster.readReplicas(readReplicas));
     Set<String> engines = ProgramInfo.engineNames();
     List<NodeConfig> all = new ArrayList<>();
-    for (LocalMember member : cluster.members()) {
+    for (LocalMember member : servers) {
       Parsed parsed = CommandLineParser.parse(cluster.arguments(member).toArray(String[]::new));
       all.add(NodeConfig.read(Settings.resolve(parsed.flags(), environment), engines));
     }

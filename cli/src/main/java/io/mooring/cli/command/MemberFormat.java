@@ -1,5 +1,6 @@
 package io.mooring.cli.command;
 
+import io.mooring.base.ReadReplicas;
 import io.mooring.client.MemberStatus;
 import java.util.Locale;
 
@@ -10,20 +11,23 @@ public final class MemberFormat {
 
   private MemberFormat() {}
 
-  /** Returns "leader", "follower", "learner" or "no leader". */
+  /** Returns "leader", "follower", "learner", "replica" or "no leader". */
   public static String role(MemberStatus status) {
-    return role(status.isLearner(), status.leaderId() != 0, status.leaderId() == status.memberId());
+    return role(status.memberId(), status.isLearner(), status.leaderId());
   }
 
   /** Like {@link #role(MemberStatus)}, for when no {@link MemberStatus} is available. */
-  public static String role(boolean learner, boolean hasLeader, boolean isLeader) {
+  public static String role(long id, boolean learner, long leaderId) {
+    if (ReadReplicas.isReplica(id)) {
+      return "replica";
+    }
     if (learner) {
       return "learner";
     }
-    if (!hasLeader) {
+    if (leaderId == 0) {
       return "no leader";
     }
-    return isLeader ? "leader" : "follower";
+    return leaderId == id ? "leader" : "follower";
   }
 
   /** Formats the store size in MiB. */

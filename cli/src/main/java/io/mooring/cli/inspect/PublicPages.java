@@ -3,10 +3,12 @@ package io.mooring.cli.inspect;
 import io.mooring.cli.command.MemberFormat;
 import io.mooring.cli.command.MemberHttp;
 import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -129,8 +131,7 @@ record PublicPages(RemoteCluster cluster, String url) {
 
   /**
    * Returns the state of a member that has no leader. An operator needs it to compare the surviving
-   * members, but with authentication enabled the status call fails: it requires credentials, and
-   * password authentication requires a leader.
+   * members, but with authentication enabled the status call fails without credentials.
    *
    * @return null if the member has a leader, or the pages cannot be read
    */
@@ -141,11 +142,12 @@ record PublicPages(RemoteCluster cluster, String url) {
         return null;
       }
       String metrics = MemberHttp.readText(open("/metrics"));
+      long id = Long.parseUnsignedLong(text(raft, "id"), 16);
       return new MemberState(
-          Long.parseUnsignedLong(text(raft, "id"), 16),
+          id,
           OptionalLong.empty(),
           false,
-          MemberFormat.role(gauge(metrics, "etcd_server_is_learner") == 1, false, false),
+          MemberFormat.role(id, gauge(metrics, "etcd_server_is_learner") == 1, 0),
           text(readJson("/version"), "etcdserver"),
           Long.parseLong(text(raft, "term")),
           Long.parseLong(text(raft, "commit")),
@@ -155,6 +157,18 @@ record PublicPages(RemoteCluster cluster, String url) {
           List.of());
     } catch (IOException | NumberFormatException e) {
       return null;
+    }
+  }
+
+  /** Returns the read replicas in {@code /debug/vars}, or none if the page cannot be read. */
+  List<ReplicaRow> readReplicas() {
+    try {
+      return readJson("/debug/vars").getJsonArray("mooring.readReplicas", new JsonArray()).stream()
+          .map(replica -> new ReplicaRow((JsonObject) replica))
+          .sorted(Comparator.comparing(ReplicaRow::name))
+          .toList();
+    } catch (IOException e) {
+      return List.of();
     }
   }
 

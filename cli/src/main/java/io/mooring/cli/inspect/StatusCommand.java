@@ -45,7 +45,10 @@ import picocli.CommandLine;
       "Queries the given endpoints, then the remaining members at their client URLs. The summary"
           + " shows how much of the quota is used, how much history is retained and how many member"
           + " failures the cluster can tolerate. Exits with 1 if any member is unreachable, has no"
-          + " leader or has an active alarm."
+          + " leader or has an active alarm.",
+      "",
+      "Read replicas are listed separately, with their lag in Raft entries. They affect the exit"
+          + " status only if they are among the given endpoints."
     })
 public final class StatusCommand extends ClientCommand {
 
@@ -68,6 +71,14 @@ public final class StatusCommand extends ClientCommand {
 
     boolean isFrom(Member member) {
       return status == null ? member.clientUrls().contains(url) : status.id() == member.id();
+    }
+
+    boolean isFrom(ReplicaRow replica) {
+      return status != null && replica.hasId(status.id());
+    }
+
+    boolean isLeader() {
+      return status != null && status.role().equals("leader");
     }
 
     boolean hasLeader() {
@@ -96,6 +107,12 @@ public final class StatusCommand extends ClientCommand {
     reports.addAll(queryMembers(cluster, otherUrls));
     reports.sort(Comparator.comparing(report -> name(report, members)));
     Set<String> problems = new LinkedHashSet<>();
+    List<ReplicaRow> replicas = readReplicas(cluster, reports);
+    List<MemberReport> replicaEndpoints =
+        reports.stream().filter(report -> replicas.stream().anyMatch(report::isFrom)).toList();
+    replicaEndpoints.forEach(
+        report -> errors(report, cluster).forEach(error -> problems.add(describe(error, members))));
+    reports.removeAll(replicaEndpoints);
     TextTable table =
         new TextTable(
             "NAME", "ENDPOINT", "ID", "ROLE", "VERSION", "TERM", "REVISION", "SIZE", "ENGINE");
@@ -131,8 +148,17 @@ public final class StatusCommand extends ClientCommand {
         table.add(row(report, members, build, corruption));
       }
     }
-    if (!isJsonOutput() && reports.stream().anyMatch(report -> report.status != null)) {
-      invocation.out().print(table);
+    if (isJsonOutput()) {
+      replicas.forEach(replica -> invocation.out().println(SafeText.json(replica.toJson())));
+    } else if (!replicas.isEmpty() || reports.stream().anyMatch(report -> report.status != null)) {
+      StringJoiner tables = new StringJoiner("\n");
+      if (!reports.isEmpty()) {
+        tables.add(table.toString());
+      }
+      if (!replicas.isEmpty()) {
+        tables.add(ReplicaRow.table(replicas).toString());
+      }
+      invocation.out().print(tables);
       if (tolerance != null) {
         invocation
             .out()
@@ -152,6 +178,17 @@ public final class StatusCommand extends ClientCommand {
                     String.format(Locale.ROOT, "member %x has not started yet", member.id())));
     problems.forEach(problem -> invocation.err().println("mooring: " + SafeText.of(problem)));
     return problems.isEmpty() ? 0 : 1;
+  }
+
+  /**
+   * Prefers the leader's list, because the other members measure the lag against their own state.
+   */
+  private static List<ReplicaRow> readReplicas(RemoteCluster cluster, List<MemberReport> reports) {
+    return reports.stream()
+        .filter(report -> report.status != null)
+        .max(Comparator.comparing(MemberReport::isLeader).thenComparing(MemberReport::hasLeader))
+        .map(report -> new PublicPages(cluster, report.url).readReplicas())
+        .orElse(List.of());
   }
 
   /** Queries the status of the members at these URLs concurrently. */

@@ -22,7 +22,8 @@ import picocli.CommandLine.Option;
     description = {
       "Show the busiest clients of the cluster, by user and address.",
       "",
-      "Rates are averages over the last 10 to 20 seconds, across all members and APIs except DNS."
+      "Rates are averages over the last 10 to 20 seconds, across all members, read replicas"
+          + " and APIs except DNS."
           + " RECEIVED is what the cluster received from the client, and SENT is what it sent."
           + " Requires the root role. Exits with 1 if a member did not report its clients."
     })

@@ -19,8 +19,8 @@ class DemoTest {
       int offset = taken.getLocalPort() - 2379;
       LocalCluster cluster = new LocalCluster(directory, List.of("memory"), offset, List.of());
 
-      assertThat(Demo.onFreePorts(cluster, offset + 1000).portOffset()).isGreaterThan(offset);
-      assertThatThrownBy(() -> Demo.onFreePorts(cluster, offset))
+      assertThat(Demo.onFreePorts(cluster, 0, offset + 1000).portOffset()).isGreaterThan(offset);
+      assertThatThrownBy(() -> Demo.onFreePorts(cluster, 0, offset))
           .hasMessageContaining("cannot listen");
     }
   }

@@ -199,7 +199,7 @@ class LocalClusterIT {
     Path temporary = Files.createDirectory(temp.resolve("tmp"));
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
     command.add(1, "-Djava.io.tmpdir=" + temporary);
-    command.addAll(List.of("demo", "--port-offset=" + offset));
+    command.addAll(List.of("demo", "--read-replicas=1", "--port-offset=" + offset));
     command.addAll(List.of("--", "--listen-dns", "127.0.0.1:" + (DNS_PORT + offset)));
     try (ServerProcess demo = ServerProcess.run(command, Map.of(), 0)) {
       demo.awaitOutput("Press Ctrl-C");
@@ -207,7 +207,9 @@ class LocalClusterIT {
       assertThat(new Terminal().output("status --endpoints 127.0.0.1:" + (2379 + offset)))
           .containsPattern("infra1 .*lmdb")
           .containsPattern("infra2 .*rocksdb")
-          .containsPattern("infra3 .*memory");
+          .containsPattern("infra3 .*memory")
+          .containsPattern("REPLICA .*\ninfra4 +http://127.0.0.1:" + (42379 + offset));
+      assertThat(get(42379 + offset, "/namespaces/test/services/")).isEqualTo(2);
       assertThat(get(22379 + offset, "/services/")).isEqualTo(13);
       assertThat(get(2379 + offset, "/namespaces/test/services/")).isEqualTo(2);
       Awaitility.await()
