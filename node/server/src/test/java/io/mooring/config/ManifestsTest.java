@@ -85,6 +85,36 @@ class ManifestsTest {
   }
 
   @Test
+  void readReplicasHaveTheSettingsAndMemoryOfTheMembers() throws IOException {
+    Map<String, Object> set = only(documents("kubernetes/base/mooring.yaml"), "StatefulSet");
+    List<Map<String, Object>> all = documents("kubernetes/replicas/replicas.yaml");
+    Map<String, Object> deployment = only(all, "Deployment");
+    assertThat(map(deployment, "spec", "template", "metadata", "labels"))
+        .isEqualTo(map(only(all, "Service"), "spec", "selector"))
+        .isNotEqualTo(map(set, "spec", "selector", "matchLabels"));
+    for (String field : List.of("resources", "envFrom", "volumeMounts")) {
+      assertThat(list(deployment, "spec", "template", "spec", "containers").get(0))
+          .containsEntry(
+              field, list(set, "spec", "template", "spec", "containers").get(0).get(field));
+    }
+
+    Map<String, String> settings = settings(deployment, "pod");
+    assertThat(
+            ConfigTestKit.read(settings, "--config-file", IMAGE_SETTINGS).cluster().isReadReplica())
+        .isTrue();
+    assertThat(sharedSettings(deployment)).isEqualTo(sharedSettings(set));
+    assertThat(sharedSettings(documents("kubernetes/replicas-tls/tls.yaml").get(0)))
+        .isEqualTo(sharedSettings(documents("kubernetes/tls/tls.yaml").get(0)));
+  }
+
+  /** Returns the settings that must be the same for members and read replicas. */
+  private static Map<String, String> sharedSettings(Map<String, Object> workload) {
+    Map<String, String> settings = settings(workload, "pod");
+    settings.keySet().removeIf(name -> name.matches(".*(ADVERTISE.*|PEER_URLS|STATE|REPLICA)"));
+    return settings;
+  }
+
+  @Test
   void theNamesInTheComposeFileMatch() throws IOException {
     Map<String, Object> compose = documents("compose/compose.yml").get(0);
     Map<String, Object> services = map(compose, "services");

@@ -99,6 +99,13 @@ class StatefulSetIT {
     kubelet.breakDown("mooring-0");
     until(() -> kubelet.sync().size() == 3);
     assertStopsNoPod("kubectl set image statefulset/mooring mooring=mooring:next");
+
+    // No Deployment controller is running, so this only validates the read replicas' manifests.
+    run("kubectl apply -k conf/kubernetes/replicas");
+    run("kubectl scale deployment/mooring-replicas --replicas=4");
+    run("kubectl apply -k conf/kubernetes/replicas-tls");
+    assertThat(run("kubectl get deployment/mooring-replicas -o yaml"))
+        .contains("  replicas: 4\n", "preStop:", "secretName: mooring-tls");
   }
 
   @Test
