@@ -129,7 +129,8 @@ public final class MooringMember implements AutoCloseable {
   /**
    * Returns the URLs that this member advertises to the other members.
    *
-   * @return an immutable list of one or more URLs with their actual ports
+   * @return an immutable list of URLs with their actual ports, which is empty only for a read
+   *     replica
    */
   public List<URI> peerUrls() {
     return member.config().urls().advertisePeer();

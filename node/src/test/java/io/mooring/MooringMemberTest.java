@@ -69,6 +69,23 @@ class MooringMemberTest {
   }
 
   @Test
+  void aReadReplicaNeedsOnlyTheMembersPeerUrls() {
+    try (MooringMember member = small("source").start();
+        MooringMember replica =
+            small("copy")
+                .flag("read-replica", "true")
+                .flag("initial-cluster", "source=" + member.peerUrls().get(0))
+                .start();
+        RawClient client = client(replica)) {
+      assertThat(put(client, "k", "v").value().getHeader().getClusterId())
+          .isEqualTo(member.clusterId());
+      assertThat(members(client)).extracting(Member::getName).containsExactly("source");
+      assertThat(replica.peerUrls()).isEmpty();
+    }
+    assertThat(threadsOf("copy")).isEmpty();
+  }
+
+  @Test
   void aMemberWithoutSettingsServesOnFreePortsAndLeavesNothing() throws Exception {
     MooringMember member =
         small("bare").flag("--listen-metrics-urls", "http://127.0.0.1:0").start();
