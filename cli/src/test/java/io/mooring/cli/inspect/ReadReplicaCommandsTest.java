@@ -86,6 +86,7 @@ class ReadReplicaCommandsTest {
     assertThat(MetricsPage.get(cluster.clientPort("a"), "/metrics"))
         .contains("mooring_read_replica_up{replica=\"r1\"} 0", "mooring_is_read_replica 0");
 
+    TestCluster.until(() -> cluster.all().get(1).leaderId() == 0);
     awaitStatus("r1", "^REPLICA .*\n" + row("r1", "stale") + " +-\n");
     assertThat(at("r1").run("status")).isOne();
     assertThat(MetricsPage.get(cluster.clientPort("r1"), "/metrics"))

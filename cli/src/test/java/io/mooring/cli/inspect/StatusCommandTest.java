@@ -73,7 +73,7 @@ class StatusCommandTest {
   }
 
   @Test
-  void aSurvivorShowsItsStateAlthoughLoginsFail() {
+  void aSurvivorShowsItsStateWithAuthenticationEnabled() {
     terminal().output("user add root:secret");
     terminal().output("auth enable");
     String login = " --user root:secret";
