@@ -32,12 +32,12 @@ public final class RaftMetrics {
         "etcd_server_is_learner",
         "1 if this member is a learner, otherwise 0.",
         () -> isLearner.getAsBoolean() ? 1 : 0);
-    if (!ReadReplicas.isReplica(
-        memberId)) { // its own disconnection would look like a loss of quorum
+    // A read replica's own disconnection would look like a loss of quorum.
+    if (!ReadReplicas.isReplica(memberId)) {
       metrics.gauge(
           "mooring_failure_tolerance",
-          "Number of additional voting members that can fail without loss of quorum, as seen by this"
-              + " member.",
+          "Number of additional voting members that can fail without loss of quorum, as seen by"
+              + " this member.",
           () ->
               FailureTolerance.seenBy(memberId, raft.view().members(), links).toleratedFailures());
     }

@@ -250,7 +250,7 @@ final class MemberRoutes {
         .put(
             "text",
             unknown
-                ? "This read replica cannot reach a quorum of the members, so their state is unknown."
+                ? "This read replica cannot reach a quorum, so the cluster state is unknown."
                 : tolerance.describe());
   }
 
