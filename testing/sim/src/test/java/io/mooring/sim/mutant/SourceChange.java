@@ -1,10 +1,14 @@
 package io.mooring.sim.mutant;
 
 import io.mooring.testing.Sources;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import javax.tools.JavaCompiler;
+import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /**
@@ -14,6 +18,12 @@ import javax.tools.ToolProvider;
  * @param correct must occur there once; its indentation does not count
  */
 public record SourceChange(String className, String correct, String wrong) {
+
+  private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
+
+  /** Shared, because indexing the class path takes longer than compiling one class. */
+  private static final StandardJavaFileManager FILES =
+      COMPILER.getStandardFileManager(null, null, StandardCharsets.UTF_8);
 
   /** Returns the source text of the class with the bug. */
   private String source() throws IOException {
@@ -33,21 +43,17 @@ public record SourceChange(String className, String correct, String wrong) {
     Files.createDirectories(changed.getParent());
     Files.writeString(changed, source());
     Path classes = Files.createDirectories(directory.resolve("classes"));
-    ByteArrayOutputStream messages = new ByteArrayOutputStream();
-    int status =
-        ToolProvider.getSystemJavaCompiler()
-            .run(
-                null,
-                messages,
-                messages,
-                "-proc:none",
-                "-nowarn",
-                "-d",
-                classes.toString(),
-                "-cp",
-                classPath(),
-                changed.toString());
-    if (status != 0) {
+    StringWriter messages = new StringWriter();
+    List<String> options =
+        List.of("-proc:none", "-nowarn", "-d", classes.toString(), "-cp", classPath());
+    boolean compiled;
+    synchronized (FILES) {
+      compiled =
+          COMPILER
+              .getTask(messages, FILES, null, options, null, FILES.getJavaFileObjects(changed))
+              .call();
+    }
+    if (!compiled) {
       throw new IllegalStateException(className + " does not compile with its bug:\n" + messages);
     }
     return classes;
