@@ -59,7 +59,7 @@ final class FaultInjector {
   void end() {
     endedNs = world.nowNs();
     stopNewFaults();
-    for (SimulatedMember member : world.members()) {
+    for (SimulatedMember member : world.servers()) {
       member.disk.crashAtCall = Long.MAX_VALUE;
       member.disk.failAtSync = Long.MAX_VALUE;
       freeDisk(member);
@@ -69,7 +69,7 @@ final class FaultInjector {
         member.engines.failWrites(null);
         incarnation.loops().forEach(SimLoop::resume);
       }
-      if (!member.isUp()) {
+      if (!member.isUp() && !member.isReplica()) {
         world.start(member);
       }
     }
@@ -104,7 +104,7 @@ final class FaultInjector {
 
   private void injectRandomFault() {
     Settings settings = world.settings;
-    SimulatedMember victim = world.anyMember();
+    SimulatedMember victim = world.anyServer();
     switch (random.nextInt(15)) {
       case 0, 1 -> {
         if (settings.crashes()) {
@@ -114,7 +114,7 @@ final class FaultInjector {
       case 2 -> {
         if (settings.crashes() && random.nextInt(6) == 0) {
           world.count("power cut");
-          world.members().forEach(member -> world.crash(member, true));
+          world.servers().forEach(member -> world.crash(member, true));
         }
       }
       case 3, 4 -> {
@@ -418,6 +418,9 @@ final class FaultInjector {
     Incarnation incarnation = member.incarnation();
     if (incarnation == null) {
       return "one that repairs itself";
+    }
+    if (member.isReplica()) {
+      return "a replica";
     }
     if (!incarnation.serving) {
       return "one that replays";

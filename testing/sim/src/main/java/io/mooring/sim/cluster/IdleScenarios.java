@@ -31,7 +31,7 @@ final class IdleScenarios {
   private static final long TIMEOUT_NS = 30 * Settings.SECOND;
 
   /** A command that has no effect (L5) and that even a full store accepts. */
-  private static final Command NO_OP =
+  static final Command NO_OP =
       Command.newBuilder().setExpireLeases(ExpireLeases.getDefaultInstance()).build();
 
   private final World world;
@@ -130,12 +130,12 @@ final class IdleScenarios {
         "members follow the new leader",
         TIMEOUT_NS,
         () ->
-            world.members().stream()
+            world.servers().stream()
                 .allMatch(each -> incarnationOf(each).raft.view().appliedTerm() > term));
   }
 
   private List<Future<View>> readEverywhere() {
-    return world.members().stream()
+    return world.servers().stream()
         .map(IdleScenarios::incarnationOf)
         .map(incarnation -> incarnation.raft.linearizable(incarnation.peerLoop, Long.MAX_VALUE))
         .toList();

@@ -173,8 +173,10 @@ final class Incarnation {
     deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
     // Lets writes, compactions and Raft snapshots interleave with the steps of a verification.
     verifyLoop.slowDown(() -> member.random.nextLong(100 * Settings.MS));
-    checkOpenedState(apply.view());
-    world.invariants.checkRecoveredState(this);
+    if (!world.isObsolete(member)) {
+      checkOpenedState(apply.view());
+      world.invariants.checkRecoveredState(this);
+    }
 
     SimulatedPeers peers = new SimulatedPeers(this);
     replica = restored.buildReplica(raftLoop, peers);
@@ -406,6 +408,7 @@ final class Incarnation {
   private void startServing(View view) {
     world.trace.recordEvent("member %d serves, applied %d", member.id, view.appliedIndex());
     serving = true;
+    member.hasServed = true;
     hub = services.startHub(clientLoop);
     tasks.serve();
     capacity.startReporting();
@@ -511,6 +514,9 @@ final class Incarnation {
   void onApplied(View view) {
     world.trace.recordDetail(
         "member %d applied %d, revision %d", member.id, view.appliedIndex(), view.revision());
+    if (world.isObsolete(member)) {
+      return;
+    }
     checkState(view);
     if (view.engine() instanceof RangeTombstoneEngine) {
       world.count("large delete");

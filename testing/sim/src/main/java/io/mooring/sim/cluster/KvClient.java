@@ -66,7 +66,7 @@ final class KvClient {
     this.id = id;
     this.random = new Random(world.random.nextLong());
     this.keys = keys;
-    this.server = world.anyMember();
+    this.server = world.anyServer();
     this.maxPauseNs = 1 + world.random.nextLong(100 * Settings.MS);
   }
 
@@ -89,7 +89,7 @@ final class KvClient {
     }
     int roll = random.nextInt(100);
     if (readOnly) {
-      server = world.anyMember();
+      server = world.anyServer();
       get(Mode.LINEARIZABLE);
     } else if (roll < 12) {
       list(Mode.LINEARIZABLE);
@@ -124,8 +124,10 @@ final class KvClient {
         operation.outcome().ordinal());
     if (operation.hasResult()) {
       trackRevisions(operation);
-    } else {
-      server = world.anyMember();
+    }
+    // Replicas start after the clients, so without faults no writer would ever use one.
+    if (!operation.hasResult() || (world.settings.replicas() > 0 && random.nextInt(20) == 0)) {
+      server = world.anyServer();
     }
     world.transport.loop.timer(1 + (long) (random.nextDouble() * maxPauseNs), this::sendNext);
   }

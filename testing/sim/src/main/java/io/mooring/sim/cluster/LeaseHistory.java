@@ -54,7 +54,7 @@ final class LeaseHistory {
         LeaseGrantRequest.newBuilder().setID(nextId++).setTTL(ttlSeconds).build();
     long sentNs = world.nowNs();
     world.transport.call(
-        world.anyMember(),
+        world.anyServer(),
         (incarnation, context) -> incarnation.leaseService.grant(context, request),
         LeaseGrantResponse.parser(),
         response -> {
@@ -142,7 +142,7 @@ final class LeaseHistory {
               .setLease(id)
               .build();
       world.transport.call(
-          world.anyMember(),
+          world.anyServer(),
           (incarnation, context) -> incarnation.kv.put(context, request),
           PutResponse.parser(),
           response -> {});
@@ -173,7 +173,7 @@ final class LeaseHistory {
       revoked = true;
       LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
       world.transport.call(
-          world.anyMember(),
+          world.anyServer(),
           (incarnation, context) -> incarnation.leaseService.revoke(context, request),
           LeaseRevokeResponse.parser(),
           response -> done.run());

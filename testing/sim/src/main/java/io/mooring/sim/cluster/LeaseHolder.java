@@ -52,7 +52,7 @@ final class LeaseHolder {
     for (int key = random.nextInt(3); key >= 0; key--) {
       lease.attach(PREFIX + lease.id + "/" + key);
     }
-    lease.renew(world.anyMember()); // the leader may not have applied the grant yet
+    lease.renew(world.anyServer()); // the leader may not have applied the grant yet
     if (random.nextInt(4) == 0) {
       world.transport.loop.timer(300 * Settings.MS, () -> deleteAllKeys(() -> revoke(lease)));
     } else {
@@ -61,7 +61,7 @@ final class LeaseHolder {
   }
 
   private void revoke(GrantedLease lease) {
-    lease.revoke(() -> lease.renew(world.anyMember()));
+    lease.revoke(() -> lease.renew(world.anyServer()));
   }
 
   /**
@@ -78,7 +78,7 @@ final class LeaseHolder {
     long committedRevision = world.reference.revision();
     AtomicBoolean limited = new AtomicBoolean();
     world.transport.call(
-        world.anyMember(),
+        world.anyServer(),
         (incarnation, context) -> {
           limited.set(incarnation.capacity.limitsDeletes());
           return incarnation.kv.deleteRange(context, request);
@@ -117,7 +117,7 @@ final class LeaseHolder {
             return;
           }
           if (times > 0) {
-            lease.renew(world.anyMember());
+            lease.renew(world.anyServer());
             if (random.nextInt(3) == 0) {
               expireInOldTerm(lease);
             }
@@ -135,7 +135,7 @@ final class LeaseHolder {
         ExpireLeases.newBuilder().setTerm(last.term() - 1).setAsOf(last.index()).addIds(lease.id);
     Command command = Command.newBuilder().setExpireLeases(expiry).build();
     world.transport.send(
-        world.anyMember(),
+        world.anyServer(),
         (incarnation, context) ->
             incarnation.raft.propose(context.loop(), command, context.deadlineNs()),
         response -> {});

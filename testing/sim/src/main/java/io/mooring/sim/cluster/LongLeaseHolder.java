@@ -64,7 +64,7 @@ final class LongLeaseHolder {
     long burstNs = 4 * world.settings.delayNs() + world.settings.diskNs();
     for (GrantedLease lease : due) {
       if (random.nextInt(4) > 0) {
-        SimulatedMember recipient = random.nextInt(4) == 0 ? world.anyMember() : leader;
+        SimulatedMember recipient = random.nextInt(4) == 0 ? world.anyServer() : leader;
         world.transport.loop.timer(random.nextLong(burstNs), () -> lease.renew(recipient));
       }
     }

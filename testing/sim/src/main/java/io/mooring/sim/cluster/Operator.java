@@ -46,7 +46,7 @@ final class Operator {
         () -> {
           reconcileMembers();
           if (!stopped) {
-            performRandomAction(world.anyMember());
+            performRandomAction(world.anyServer());
           }
           start();
         });

@@ -120,7 +120,7 @@ final class OutageCheck {
 
   private void renew(Instance instance) {
     instance.startedNs = world.nowNs();
-    instance.lease.renew(world.anyMember());
+    instance.lease.renew(world.anyServer());
   }
 
   private void renewOnce(Instance instance) {

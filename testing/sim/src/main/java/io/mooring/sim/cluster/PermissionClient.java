@@ -125,7 +125,7 @@ final class PermissionClient {
   /** Sends a change to a random member, and runs {@code next} if it is acknowledged. */
   private void sendChange(AuthCommand.Builder change, Runnable next) {
     world.transport.send(
-        world.anyMember(),
+        world.anyServer(),
         (incarnation, context) ->
             incarnation.proposer.submit(context, Command.newBuilder().setAuth(change)),
         response -> {
@@ -140,7 +140,7 @@ final class PermissionClient {
    * its decision and runs {@code next}.
    */
   private void checkReadAccess(ByteString key, boolean allowed, Runnable next) {
-    SimulatedMember recipient = world.anyMember();
+    SimulatedMember recipient = world.anyServer();
     world.transport.send(
         recipient,
         (incarnation, context) -> mayRead(incarnation, context, key),

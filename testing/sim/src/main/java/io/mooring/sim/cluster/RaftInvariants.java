@@ -2,6 +2,7 @@ package io.mooring.sim.cluster;
 
 import static io.mooring.sim.cluster.ReferenceStore.that;
 
+import io.mooring.base.ReadReplicas;
 import io.mooring.log.LogReader;
 import io.mooring.raft.RaftStatus;
 import io.mooring.raft.core.Entry;
@@ -25,6 +26,7 @@ import java.util.function.Predicate;
 final class RaftInvariants {
 
   final AnnouncementInvariants announcements = new AnnouncementInvariants(this);
+  final ReplicaInvariants replicas;
 
   private final World world;
   private final Map<Long, Long> leaderOfTerm = new HashMap<>();
@@ -75,6 +77,7 @@ final class RaftInvariants {
 
   RaftInvariants(World world) {
     this.world = world;
+    this.replicas = new ReplicaInvariants(world);
   }
 
   // Messages.
@@ -82,6 +85,7 @@ final class RaftInvariants {
   void onSend(Incarnation incarnation, Message message) {
     SimulatedMember member = incarnation.member;
     that(message.from() == member.id, "the message's sender ID is not that of the sending member");
+    replicas.onSend(incarnation, message);
     if (message.isPreVote()) {
       return;
     }
@@ -125,6 +129,7 @@ final class RaftInvariants {
   /** Observes a message that has just been added to a member's inbox. */
   void onArrival(Message message) {
     announcements.onArrival(message);
+    replicas.onArrival(message);
     if (message instanceof Message.HeartbeatReply reply) {
       Long beganNs = roundStartNs.get(new Round(reply.to(), reply.term(), reply.round()));
       if (beganNs != null) {
@@ -145,12 +150,13 @@ final class RaftInvariants {
     Round request = new Round(reply.to(), reply.term(), reply.context());
     Long arrivedNs = readArrivalNs.get(request);
     that(arrivedNs != null, () -> "R13 " + reply + " has no request");
+    boolean toReplica = ReadReplicas.isReplica(reply.to());
     that(
         reply.index() >= visibleAtRequest.getOrDefault(request, 0L),
-        () -> "R13 " + reply + " is stale");
+        () -> (toReplica ? "R13, R37 " : "R13 ") + reply + " is stale");
     checkQuorum(
         incarnation,
-        "R13 %s confirms a read",
+        toReplica ? "R13, R35 %s confirms a replica's read" : "R13 %s confirms a read",
         voter ->
             voter == incarnation.member.id
                 || voter == reply.to()
@@ -317,9 +323,9 @@ final class RaftInvariants {
   /** Checks all members after every step of the scheduler. */
   @SuppressWarnings("ReferenceEquality") // the identity comparison is intentional
   void checkAfterStep() {
-    for (SimulatedMember member : world.members()) {
+    for (SimulatedMember member : world.servers()) {
       Incarnation incarnation = member.incarnation();
-      if (incarnation == null || incarnation.raft == null) {
+      if (incarnation == null || incarnation.raft == null || world.isObsolete(member)) {
         previousStatus.remove(member);
         continue;
       }

@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -226,6 +227,12 @@ final class ReferenceStore implements AutoCloseable {
     return machine.view(engine).alarms().list(AlarmType.CORRUPT).stream()
         .map(AlarmMember::getMemberID)
         .toList();
+  }
+
+  /** Returns the IDs that have a committed alarm of any type. */
+  LongStream alarmedMembers() {
+    return machine.view(engine).alarms().list(AlarmType.NONE).stream()
+        .mapToLong(AlarmMember::getMemberID);
   }
 
   boolean noSpace() {

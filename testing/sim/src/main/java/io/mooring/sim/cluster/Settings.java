@@ -1,5 +1,6 @@
 package io.mooring.sim.cluster;
 
+import io.mooring.simulated.ConfigBuilder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * enables only some kinds, because one can mask another.
  *
  * @param voters the initial number of members
+ * @param replicas the number of read replicas
  * @param segmentBytes the size of a Raft log segment
  * @param retainedBytes the total size of the applied entries that a leader keeps for lagging
  *     members
@@ -41,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Settings(
     int voters,
+    int replicas,
     long segmentBytes,
     long retainedBytes,
     long retainedEntries,
@@ -90,6 +93,10 @@ record Settings(
     return retainedBytes < 5_000 ? 0 : 30 * retainedBytes;
   }
 
+  Settings withReplicas(int count) {
+    return ConfigBuilder.from(this).with(Settings::replicas, count).build();
+  }
+
   /** Returns settings without faults. */
   static Settings withoutFaults() {
     return withoutFaults(Guard.OFF);
@@ -108,6 +115,7 @@ record Settings(
   private static Settings withoutFaults(long retainedBytes, Guard guard) {
     return new Settings(
         3,
+        0,
         1 << 20,
         retainedBytes,
         5_000,
@@ -147,6 +155,7 @@ record Settings(
     Guard[] guards = {Guard.OFF, Guard.OFF, Guard.OFF, Guard.ALL_LEASES, Guard.PREFIXES};
     return new Settings(
         random.nextInt(4) == 0 ? 5 : 3,
+        0,
         4_096 << random.nextInt(6),
         200L << random.nextInt(8),
         random.nextInt(50),

@@ -57,13 +57,13 @@ final class SimulatedCapacity {
     return smallHeap && incarnation.member.engine != EngineKind.MEMORY;
   }
 
-  /** Periodically reports this member's capacity to a random member, as pings do. */
+  /** Periodically reports a member's capacity to a random server, as pings do. */
   void startReporting() {
     World world = incarnation.world;
     SimulatedMember member = incarnation.member;
-    long to = world.anyMember().id;
+    long to = world.anyServer().id;
     MemberCapacity report = incarnation.restored.capacity().ownCapacity();
-    if (to != member.id) {
+    if (to != member.id && !member.isReplica()) {
       var unused =
           world.network.call(
               member,

@@ -62,7 +62,7 @@ final class SimulatedInstances {
       return;
     }
     instances.removeIf(lease -> lease.endedNs() != null);
-    instances.forEach(lease -> lease.renew(world.anyMember()));
+    instances.forEach(lease -> lease.renew(world.anyServer()));
     for (int i = instances.size(); i < INSTANCES; i++) {
       world.leases.grant(TTL_SECONDS, this::register);
     }

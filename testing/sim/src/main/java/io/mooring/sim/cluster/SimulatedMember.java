@@ -1,26 +1,34 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.base.ReadReplicas;
 import io.mooring.damage.Corruption;
 import io.mooring.log.LogConfig;
 import io.mooring.log.SegmentLog;
 import io.mooring.raft.core.Configuration;
 import io.mooring.simulated.SimFileStore;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a member that outlives its process: its disk, its engine directories, and a record
- * of the votes and acknowledgements that it has sent.
+ * of the votes and acknowledgements that it has sent. Also represents a read replica.
  */
 final class SimulatedMember {
 
   private static final long DAY_NS = 86_400 * Settings.SECOND;
 
-  final long id;
+  /** A read replica takes a new ID at each startup. */
+  long id;
+
+  /** The ID in the Raft log's files. */
+  private final long storedId;
+
   final World world;
   final SplittableRandom random;
   final EngineKind engine;
@@ -94,9 +102,19 @@ final class SimulatedMember {
   /** Whether the member was permanently removed from the cluster. */
   boolean deleted;
 
+  /** Whether a process has caught up with this disk. */
+  boolean hasServed;
+
+  /** Contains only the markers of recoveries. */
+  DirectoryIds directoryIds = DirectoryIds.getDefaultInstance();
+
+  /** How many recoveries this disk's history includes. Only the checks use this. */
+  int recoveries;
+
   SimulatedMember(World world, long id, Path root, @Nullable Configuration joinConfiguration) {
     this.world = world;
     this.id = id;
+    this.storedId = id;
     this.random = world.random.split();
     this.joinConfiguration = joinConfiguration;
     EngineKind[] kinds = EngineKind.values();
@@ -111,7 +129,7 @@ final class SimulatedMember {
 
   LogConfig logConfig() {
     long bytes = world.settings.segmentBytes();
-    return new LogConfig(Incarnation.CLUSTER_ID, id, bytes, bytes, random.split()::nextLong);
+    return new LogConfig(Incarnation.CLUSTER_ID, storedId, bytes, bytes, random.split()::nextLong);
   }
 
   /**
@@ -141,6 +159,15 @@ final class SimulatedMember {
   /** Returns the member's running process, or null while it is down. */
   @Nullable Incarnation incarnation() {
     return incarnation;
+  }
+
+  /** Returns the process of a member that must be running. */
+  Incarnation running() {
+    return Objects.requireNonNull(incarnation, () -> this + " is down");
+  }
+
+  boolean isReplica() {
+    return ReadReplicas.isReplica(id);
   }
 
   boolean isUp() {
@@ -173,6 +200,9 @@ final class SimulatedMember {
   /** Starts a process from the current contents of the disk. */
   void start() {
     ReferenceStore.that(!isUp() && !deleted, "started twice");
+    if (isReplica()) {
+      id = ReadReplicas.newId(random);
+    }
     if (world.settings.fileCrashes() && !world.injector.isStopped() && random.nextInt(3) == 0) {
       disk.crashAtCall = disk.calls() + 1 + random.nextInt(200);
     }
@@ -228,6 +258,6 @@ final class SimulatedMember {
 
   @Override
   public String toString() {
-    return "member " + id;
+    return (isReplica() ? "replica " : "member ") + id;
   }
 }

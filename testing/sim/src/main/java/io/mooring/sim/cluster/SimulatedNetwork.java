@@ -135,7 +135,7 @@ final class SimulatedNetwork {
   private void arrive(Link link, Message message) {
     SimulatedMember to = world.member(link.to());
     Incarnation incarnation = to == null ? null : to.incarnation();
-    if (incarnation == null || cutLinks.contains(link) || !accepts.test(link)) {
+    if (incarnation == null || isBlocked(link) || !accepts.test(link)) {
       maybeReportUnreachable(message);
       return;
     }
@@ -148,6 +148,10 @@ final class SimulatedNetwork {
     if (incarnation.raft.receive(List.of(message), message.sizeBytes())) {
       world.invariants.onArrival(message);
     }
+  }
+
+  private boolean isBlocked(Link link) {
+    return cutLinks.contains(link) || world.supervisor.isRejected(link);
   }
 
   private void maybeReportUnreachable(Message message) {
@@ -202,7 +206,7 @@ final class SimulatedNetwork {
       networkLoop.timer(
           1 + random.nextLong(world.settings.delayNs()),
           () -> {
-            if (!cutLinks.contains(link)) {
+            if (!isBlocked(link)) {
               task.run();
             }
           });
@@ -271,7 +275,7 @@ final class SimulatedNetwork {
   void onProcessDied(SimulatedMember member) {
     List.copyOf(transfers).forEach(each -> each.onProcessDied(member));
     if (world.settings.linksKnow()) {
-      for (SimulatedMember other : world.members()) {
+      for (SimulatedMember other : world.servers()) {
         Incarnation incarnation = other.incarnation();
         if (incarnation != null && other != member && !isCut(other.id, member.id)) {
           // About the time that a few connection attempts take.
@@ -308,21 +312,32 @@ final class SimulatedNetwork {
 
   // Faults.
 
-  /** Partitions one member from all others. */
+  /**
+   * Partitions one member from all others. Each read replica ends up on a random side, or can reach
+   * both.
+   */
   void isolate(SimulatedMember member) {
     for (SimulatedMember other : world.members()) {
       if (other != member) {
         cut(member, other, false);
       }
     }
+    for (SimulatedMember replica : world.replicas()) {
+      int side = random.nextInt(3);
+      for (SimulatedMember other : world.members()) {
+        if (side == (other == member ? 0 : 1)) {
+          cut(replica, other, false);
+        }
+      }
+    }
   }
 
   /**
-   * Splits the members into two groups. Sometimes it cuts only one direction, and sometimes only
+   * Splits the servers into two groups. Sometimes it cuts only one direction, and sometimes only
    * one link.
    */
   void partition() {
-    List<SimulatedMember> all = world.members();
+    List<SimulatedMember> all = world.servers();
     boolean oneWay = random.nextInt(3) == 0;
     if (random.nextInt(4) == 0) {
       cut(all.get(random.nextInt(all.size())), all.get(random.nextInt(all.size())), oneWay);

@@ -22,6 +22,7 @@ import io.mooring.snapshot.SnapshotService;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Connects a process's replica to the {@link SimulatedNetwork} and to the invariant checks. Unlike
@@ -68,6 +69,11 @@ final class SimulatedPeers implements Peers, LeaderClient {
   }
 
   @Override
+  public Set<Long> connectedReplicas() {
+    return world.supervisor.connectedTo(member);
+  }
+
+  @Override
   public void send(long to, long term, SnapshotSource source) {
     world.network.startTransfer(incarnation, to, term, new ObservedSource(to, source));
   }
@@ -85,6 +91,8 @@ final class SimulatedPeers implements Peers, LeaderClient {
         .onSuccess(
             installed -> {
               if (installed) {
+                world.count(
+                    "snapshot installed by a " + (member.isReplica() ? "replica" : "member"));
                 world.injector.onSnapshotInstalled(incarnation, snapshot);
               }
             });

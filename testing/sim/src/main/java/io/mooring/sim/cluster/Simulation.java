@@ -113,12 +113,13 @@ public final class Simulation {
     EngineKind engine = result.settings().engine();
     return String.format(
         Locale.ROOT,
-        "seed %d: %.0f s, %d members (%s), %d events (%08x); "
+        "seed %d: %.0f s, %d members (%s), %d replicas, %d events (%08x); "
             + "checked %d calls, %d watch events, %d leases, %d states; %s",
         seed,
         result.simulatedNs() / 1e9,
         result.settings().voters(),
         engine == null ? "mixed" : engine.label(),
+        result.settings().replicas(),
         result.events(),
         result.traceHash() >>> 32,
         report.count("operations"),

@@ -42,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Two in five seeds enable the expiry guard and its grace period, and partition a service from
  * the cluster. After the faults have ended, the service stops, and each of its leases must expire
  * on time or within the guard's limits.
+ *
+ * <p>One in three seeds has read replicas, which serve the same clients and get the same faults as
+ * members. Those runs end with a {@link RecoveryScenario}.
  */
 final class SimulationRun {
 
@@ -92,7 +95,7 @@ final class SimulationRun {
       Path directory,
       BooleanSupplier canceled) {
     SplittableRandom random = new SplittableRandom(seed);
-    Settings settings = Settings.random(random, engine);
+    Settings settings = Settings.random(random, engine).withReplicas(replicaCount(seed));
     String command =
         "./mooring sim --seed %s --seeds 1 --seconds %s%s"
             .formatted(
@@ -104,6 +107,11 @@ final class SimulationRun {
     } catch (AssertionError failed) {
       throw new AssertionError(failed.getMessage() + "\nRepeat it: " + command, failed);
     }
+  }
+
+  /** Returns 1 or 2 for every third seed, starting with seed 1, and 0 for the others. */
+  static int replicaCount(long seed) {
+    return Math.floorMod(seed, 3) == 1 ? 2 - Math.floorMod(seed / 6, 2) : 0;
   }
 
   /** Runs a seed with the given settings. */
@@ -161,6 +169,7 @@ final class SimulationRun {
     world.permissions.start();
     world.operator.start();
     world.injector.start();
+    world.supervisor.start();
     world.run(lengthNs);
     return finish();
   }
@@ -171,6 +180,9 @@ final class SimulationRun {
     checkHistory();
     checkCleanShutdown();
     restartAndCheckDisks();
+    if (world.settings.replicas() > 0) {
+      new RecoveryScenario(world).run();
+    }
     return new Result(
         world.settings,
         world.trace.hash(),
@@ -209,7 +221,7 @@ final class SimulationRun {
     // Time does not advance between this wait and the history check, which reports a watcher that
     // still lags as a P11 violation.
     world.runUntil(CONVERGENCE_TIMEOUT_NS, this::watchersCaughtUp);
-    for (SimulatedMember member : world.members()) {
+    for (SimulatedMember member : world.servers()) {
       Incarnation incarnation = incarnationOf(member);
       world.reference.checkContent(member.id, incarnation.apply.view());
       boolean leads = incarnation.raft.status().leaderId() == member.id;
@@ -228,7 +240,7 @@ final class SimulationRun {
     world.await("members come and go", CONVERGENCE_TIMEOUT_NS, world.operator::isReconciled);
     world.await("leases end", CONVERGENCE_TIMEOUT_NS, world.leases::allEnded);
     world.await("NOSPACE ends", CONVERGENCE_TIMEOUT_NS, this::isWritableOrFull);
-    world.await("members agree", CONVERGENCE_TIMEOUT_NS, this::hasConverged);
+    world.await("members agree", CONVERGENCE_TIMEOUT_NS, world::hasConverged);
   }
 
   /**
@@ -246,17 +258,6 @@ final class SimulationRun {
             && world.reference.hasCompactableHistory()
             && world.reference.liveBytes() < switches.quotaBytes() / 2;
     return switches.quotaBytes() > 0 && !canShrink;
-  }
-
-  private boolean hasConverged() {
-    long last = world.reference.last().index();
-    return world.members().stream()
-        .map(SimulatedMember::incarnation)
-        .allMatch(
-            incarnation ->
-                incarnation != null
-                    && incarnation.serving
-                    && incarnation.apply.view().appliedIndex() == last);
   }
 
   /**
@@ -312,7 +313,7 @@ final class SimulationRun {
     world.watchers.forEach(WatchingClient::stop);
     world.run(Settings.SECOND);
     List<Future<?>> stops = new ArrayList<>();
-    for (SimulatedMember member : world.members()) {
+    for (SimulatedMember member : world.servers()) {
       Incarnation incarnation = incarnationOf(member);
       incarnation.checkNoLeaks();
       stops.add(incarnation.stop(world.transport.loop));
@@ -324,6 +325,7 @@ final class SimulationRun {
   /** Restarts all members and checks that their disks hold the complete and intact state (C9). */
   private void restartAndCheckDisks() {
     long last = world.reference.last().index();
+    world.replicas().forEach(SimulatedMember::cleanUpAfterStop); // their supervisor restarts them
     for (SimulatedMember member : world.members()) {
       member.cleanUpAfterStop();
       BitRot.check(member);

@@ -33,7 +33,7 @@ final class SteadyLeaseHolder {
     if (leases.isEmpty()) {
       world.leases.grant(TTL_SECONDS, leases::add);
     }
-    leases.forEach(lease -> world.members().forEach(lease::renew));
+    leases.forEach(lease -> world.servers().forEach(lease::renew));
     world.transport.loop.timer(RENEWAL_INTERVAL_NS, this::start);
   }
 

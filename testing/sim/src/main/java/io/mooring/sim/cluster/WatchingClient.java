@@ -80,7 +80,7 @@ final class WatchingClient {
       closeStream();
       currentStream = null;
     }
-    SimulatedMember to = world.anyMember();
+    SimulatedMember to = world.anyServer();
     Incarnation incarnation = to.incarnation();
     if (currentStream == null && incarnation != null && incarnation.serving) {
       Stream newStream = new Stream(incarnation);

@@ -24,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The members, network, clients and faults of one simulated run. This class also advances time. */
@@ -51,13 +52,17 @@ final class World implements AutoCloseable {
   final SimulatedInstances registry;
   final PermissionClient permissions;
   final Operator operator;
+  final SimulatedReplicas supervisor = new SimulatedReplicas(this);
   final FaultInjector injector;
   final Map<String, Integer> counts = new TreeMap<>();
   final Map<String, Integer> faults = new TreeMap<>();
+  int recoveries;
   BooleanSupplier canceled = () -> false;
   private final Path root;
   private final TreeMap<Long, SimulatedMember> members = new TreeMap<>();
   private List<SimulatedMember> memberList = List.of();
+  private final List<SimulatedMember> replicas = new ArrayList<>();
+  private List<SimulatedMember> servers = List.of();
 
   /** The members whose process has failed in the current step. */
   private final List<SimulatedMember> exiting = new ArrayList<>();
@@ -174,24 +179,65 @@ final class World implements AutoCloseable {
   }
 
   void attach(SimulatedMember member) {
-    members.put(member.id, member);
+    if (member.isReplica()) {
+      replicas.add(member);
+    } else {
+      members.put(member.id, member);
+    }
+    updateLists();
+  }
+
+  private void updateLists() {
     memberList = List.copyOf(members.values());
+    servers = Stream.concat(memberList.stream(), replicas.stream()).toList();
   }
 
   /** Cuts a member's power, and removes it and its disk until {@link #attach} is called. */
   void detach(SimulatedMember member) {
     crash(member, true);
     members.remove(member.id);
-    memberList = List.copyOf(members.values());
+    updateLists();
   }
 
-  /** Returns a member, or null if it does not exist or no longer exists. */
+  /** Returns a member or read replica, or null if it does not exist or no longer exists. */
   @Nullable SimulatedMember member(long id) {
+    for (SimulatedMember replica : replicas) {
+      if (replica.id == id) {
+        return replica;
+      }
+    }
     return members.get(id);
   }
 
   List<SimulatedMember> members() {
     return memberList;
+  }
+
+  List<SimulatedMember> replicas() {
+    return List.copyOf(replicas);
+  }
+
+  /** Returns the members, followed by the read replicas. */
+  List<SimulatedMember> servers() {
+    return servers;
+  }
+
+  /** Whether a read replica's data is from before a recovery, and so cannot match the reference. */
+  boolean isObsolete(SimulatedMember server) {
+    return server.recoveries < recoveries;
+  }
+
+  /** Whether all servers are serving, and have applied every committed entry. */
+  boolean hasConverged() {
+    long last = reference.last().index();
+    return supervisor.isScaled()
+        && servers.stream()
+            .map(SimulatedMember::incarnation)
+            .allMatch(
+                incarnation ->
+                    incarnation != null
+                        && incarnation.serving
+                        && incarnation.apply.view().appliedIndex() == last);
   }
 
   /** Returns the leader with the highest term, or null if there is none. */
@@ -215,6 +261,10 @@ final class World implements AutoCloseable {
     return memberList.get(random.nextInt(memberList.size()));
   }
 
+  SimulatedMember anyServer() {
+    return servers.get(random.nextInt(servers.size()));
+  }
+
   void start(SimulatedMember member) {
     try {
       member.start();
@@ -232,13 +282,14 @@ final class World implements AutoCloseable {
     }
   }
 
-  /** Permanently deletes a removed member and its disk. */
+  /** Permanently deletes a removed member or a read replica, and its disk. */
   void delete(SimulatedMember member) {
     crash(member, false);
     member.deleted = true;
     member.engines.closeAll();
+    replicas.remove(member);
     members.remove(member.id);
-    memberList = List.copyOf(members.values());
+    updateLists();
   }
 
   void crash(SimulatedMember member, boolean powerLoss) {
@@ -251,10 +302,11 @@ final class World implements AutoCloseable {
   // Called by members.
 
   void onCommitted(Incarnation incarnation, Entry entry) {
-    if (reference.checkAndApply(entry)) {
+    if (!isObsolete(incarnation.member) && reference.checkAndApply(entry)) {
       trace.recordDetail(
           "member %d commits %d of term %d", incarnation.member.id, entry.index(), entry.term());
       corruption.checkAlarmHasCause();
+      invariants.replicas.onCommitted();
     }
     incarnation.member.appliedIndex = Math.max(incarnation.member.appliedIndex, entry.index());
   }
@@ -344,7 +396,7 @@ final class World implements AutoCloseable {
   }
 
   private void onDiskCrash() {
-    for (SimulatedMember member : members()) {
+    for (SimulatedMember member : servers) {
       if (member.disk.calls() >= member.disk.crashAtCall) {
         countFault("crash in a file call");
         crash(member, random.nextInt(3) > 0);
@@ -359,14 +411,14 @@ final class World implements AutoCloseable {
   void onLogFailure(LogException thrown) {
     boolean wasInjected = false;
     // Include the members that have not noticed the failure yet.
-    for (SimulatedMember member : memberList) {
+    for (SimulatedMember member : servers) {
       if (member.disk.syncs() >= member.disk.failAtSync) {
         countFault("sync failed");
         crash(member, true);
         wasInjected = true;
       }
     }
-    for (SimulatedMember member : memberList) {
+    for (SimulatedMember member : servers) {
       if (member.diskFull && member.disk.rejectedWrites > 0) {
         countFault("stopped by a full disk");
         crash(member, false);
@@ -380,7 +432,7 @@ final class World implements AutoCloseable {
 
   private String describeMembers() {
     StringBuilder text = new StringBuilder();
-    for (SimulatedMember member : members()) {
+    for (SimulatedMember member : servers) {
       Incarnation incarnation = member.incarnation();
       text.append(member).append(": ");
       text.append(
@@ -396,7 +448,7 @@ final class World implements AutoCloseable {
 
   @Override
   public void close() {
-    for (SimulatedMember member : members()) {
+    for (SimulatedMember member : servers) {
       Incarnation incarnation = member.incarnation();
       if (incarnation != null) {
         incarnation.kill();

@@ -16,6 +16,7 @@
  *   Incarnation             one process of a member, from the key-value service down to its files
  *   SimulatedStorage, SimulatedPeers, SimulatedCapacity
  *                           the environment of that process's replica
+ *   SimulatedReplicas       starts, restarts and replaces read replicas, which run the same code
  *   RepairProcess           the process of a member that is marked as corrupt
  *   EngineStorage           a member's engine directories
  *   EngineKind              the storage engines; the disk-based ones run on a simulated store
@@ -25,6 +26,7 @@
  *   ClientTransport         delivers client requests to members, and their responses
  *   FaultInjector           injects crashes, power failures, partitions, pauses and disk faults
  *   IdleScenarios           scripted faults around announcements and expiries, after the workload
+ *   RecoveryScenario        recovers a cluster whose read replicas are ahead of the survivor
  *   Trace                   a run's events, which are printed on failure
  *
  *   KvClient                reads and writes keys, and records every request
@@ -43,6 +45,7 @@
  *   AnnouncementInvariants  checks when leaders announce an index and followers commit it
  *   ReadProbe               checks that a leader's reads cover what it has announced
  *   RenewalInvariants       checks the leadership confirmation for forwarded renewals and expiries
+ *   ReplicaInvariants       checks what leaders send to read replicas, and what those can affect
  *   CorruptionInvariants    checks that every corruption marker and CORRUPT alarm has a cause
  * </pre>
  *
@@ -54,6 +57,7 @@
  *
  * <ul>
  *   <li>Members: Kills, power loss, pauses, partitions and replacement
+ *   <li>Read replicas: The same, as well as lost disks and being fed by a deposed leader
  *   <li>Messages: Loss, duplication and delay, and the loss of all appends, acknowledgements or
  *       heartbeat responses for up to 2 s
  *   <li>Raft log disks: Stalls of up to a minute, slowness, running out of space, failures, and

@@ -63,7 +63,13 @@ class ClusterSimTest {
           "doubled",
           "power loss",
           "canceled transfer",
-          "resumed transfer");
+          "resumed transfer",
+          "crash of a replica",
+          "pause of a replica",
+          "replica replaced",
+          "replica restarts with its data",
+          "replica discards an old history",
+          "snapshot installed by a replica");
 
   private static final int MOST_SEEDS = 100;
 
@@ -88,7 +94,7 @@ class ClusterSimTest {
   @Test
   @Covers({
     "C1", "C2", "C3", "C4", "C5", "C6", "C7", "C8", "C9", "C10", "C11", "P1", "P2", "P3", "R8",
-    "R24", "R25", "R26", "R34", "F5", "F11", "F12"
+    "R24", "R25", "R26", "R34", "R35", "R36", "R37", "R38", "R39", "F5", "F11", "F12"
   })
   void promisesHoldWhateverGoesWrong() {
     simulate(FIRST_SEED, SEEDS, List.of());
@@ -152,7 +158,7 @@ class ClusterSimTest {
   @Test
   @Tag("gate")
   void aSeedAlwaysGivesTheSameRun() throws Exception {
-    long first = 101;
+    long first = 100; // has read replicas
     int seeds = Volume.of(1, 3);
     Path file = directory.resolve("hashes");
     List<String> command = new ArrayList<>();

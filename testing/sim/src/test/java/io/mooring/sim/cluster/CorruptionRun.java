@@ -283,6 +283,7 @@ public final class CorruptionRun {
     long retainedBytes = random.nextInt(3) == 0 ? some.retainedBytes() : 1 << 20;
     return new Settings(
         some.voters(),
+        0,
         some.segmentBytes(),
         retainedBytes,
         some.retainedEntries(),

@@ -545,6 +545,7 @@ public final class MembershipRun {
     Settings some = Settings.random(random, EngineKind.MEMORY);
     return new Settings(
         3,
+        0,
         some.segmentBytes(),
         some.retainedBytes(),
         some.retainedEntries(),

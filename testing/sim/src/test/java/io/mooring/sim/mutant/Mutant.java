@@ -215,8 +215,8 @@ enum Mutant {
       "a round of heartbeats confirms reads at the commit index, below an announced index",
       "R13|P1|P3",
       "raft.core.Leader",
-      "reads.beginRound(readIndex(),",
-      "reads.beginRound(log.committedIndex(),"),
+      "reads.beginRound(readIndex(), true)",
+      "reads.beginRound(log.committedIndex(), true)"),
   UNAPPLIED_IGNORES_ANNOUNCEMENT(
       "a leader's unapplied entries omit those that it has only announced",
       "R34|P20|L6",
@@ -229,6 +229,72 @@ enum Mutant {
       "raft.ReadQueue",
       "|| term < view.appliedTerm()",
       ""),
+
+  // Read replicas.
+
+  REPLICA_CONFIRMS_READ(
+      "a replica's request confirms its read, as a follower's does",
+      "R35",
+      "raft.core.Leader",
+      "if (completesQuorum(request.from())) {",
+      """
+      if (completesQuorum(request.from())
+          || hasCommittedInTerm() && ReadReplicas.isReplica(request.from())) {
+      """),
+  REPLICA_KEEPS_LEADER(
+      "a leader that hears only from a replica does not step down",
+      "R35",
+      "raft.core.Leader",
+      "boolean active = raft.quorum().isReached(this::isActive);",
+      """
+      boolean active = raft.quorum().isReached(this::isActive)
+          || replicas.values().stream().anyMatch(Progress::isActive);
+      """),
+  REPLICA_SENT_UNCOMMITTED(
+      "a replica is sent entries that are not committed",
+      "R36",
+      "raft.core.Leader",
+      "return ReadReplicas.isReplica(member) ? log.committedIndex() : log.lastIndex();",
+      "return log.lastIndex();"),
+  REPLICA_READS_LOCALLY(
+      "a replica that has a leader serves reads at its own commit index",
+      "P1|P3",
+      "raft.core.Raft",
+      "send(new Message.ReadIndex(config.memberId(), role.leaderId(), term(), context));",
+      """
+      if (ReadReplicas.isReplica(memberId())) {
+        confirmRead(new ReadState(context, commitIndex(), 0));
+      } else {
+        send(new Message.ReadIndex(config.memberId(), role.leaderId(), term(), context));
+      }
+      """),
+  REPLICA_JOINS_ROUND_IN_FLIGHT(
+      "a replica's read is confirmed by a round that began before it arrived",
+      "R37",
+      "raft.core.ReadIndexQueue",
+      "awaitingRound.add(read);",
+      """
+      boolean joins = ReadReplicas.isReplica(read.memberId) && !rounds.isEmpty();
+      (joins ? rounds.getLast().reads : awaitingRound).add(read);
+      """),
+  REPLICA_OUTLIVES_RECOVERY(
+      "a member accepts a replica whose data is from before a recovery",
+      "R38",
+      "peer.DirectoryGuard",
+      "recoveries(replica).equals(recoveries(member))",
+      "recoveries(member).containsAll(recoveries(replica))"),
+  REPLICA_ALARM_ON_WRITE(
+      "a full replica raises NOSPACE when it rejects a write",
+      "R39",
+      "admission.Admission",
+      "if (ReadReplicas.isReplica(shared.memberId)) {",
+      "if (shared.memberId == 0) {"),
+  REPLICA_ALARM_IN_BACKGROUND(
+      "a replica monitors its space like a member, and raises NOSPACE",
+      "R39",
+      "replica.ReplicaTasks",
+      "if (!ReadReplicas.isReplica(memberId)) {",
+      "if (memberId != 0) {"),
 
   // Members and snapshots.
 
