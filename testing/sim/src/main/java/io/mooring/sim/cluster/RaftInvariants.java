@@ -156,7 +156,7 @@ final class RaftInvariants {
         () -> (toReplica ? "R13, R37 " : "R13 ") + reply + " is stale");
     checkQuorum(
         incarnation,
-        toReplica ? "R13, R35 %s confirms a replica's read" : "R13 %s confirms a read",
+        toReplica ? "R13, R35, R37 %s confirms a read" : "R13 %s confirms a read",
         voter ->
             voter == incarnation.member.id
                 || voter == reply.to()

@@ -42,13 +42,13 @@ final class RecoveryScenario {
     world.crash(survivor, false);
     commitWithoutSurvivor(leader);
     world.members().stream()
-        .filter(member -> member != survivor && member != leader.member)
-        .forEach(world::delete);
+        .filter(member -> member != leader.member)
+        .forEach(member -> world.crash(member, false));
     world.await(
         "a leader with only replicas steps down (R35)",
         3 * Settings.SECOND,
         () -> world.leader() == null);
-    world.delete(leader.member);
+    world.members().stream().filter(member -> member != survivor).forEach(world::delete);
 
     survivor.onOpen = log -> forceNewCluster(survivor, log);
     world.start(survivor);
