@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Volume;
+import io.mooring.base.ReadReplicas;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
  * Clusters of cores under all kinds of faults, which then end. Each seed is another schedule;
- * {@code -Draft.seed=n -Draft.seeds=m} runs others.
+ * {@code -Draft.seed=n -Draft.seeds=m} runs others. Even seeds have two read replicas.
  */
 class RaftSimulationTest {
 
@@ -21,7 +22,7 @@ class RaftSimulationTest {
   @Test
   @Covers({
     "R1", "R2", "R3", "R5", "R7", "R8", "R9", "R10", "R11", "R13", "R18", "R19", "R20", "R24",
-    "R26", "R34"
+    "R26", "R34", "R35", "R36", "R37"
   })
   void safeUnderFaultsAndLiveAfterHealing() {
     long first = Long.getLong("raft.seed", 1);
@@ -52,6 +53,7 @@ class RaftSimulationTest {
             "PROPOSE",
             "refused",
             "read from disk",
+            "replica replaced",
             "lost command"
           }) {
         assertThat(counts.getOrDefault(each, 0)).as(each).isGreaterThan(20);
@@ -62,6 +64,10 @@ class RaftSimulationTest {
   private void schedule(long seed) {
     SimCluster cluster = new SimCluster(seed, 1 + (int) (seed % 5));
     boolean changes = seed % 3 != 0;
+    if (seed % 2 == 0) {
+      cluster.addReplica();
+      cluster.addReplica();
+    }
     cluster.lossPercent = cluster.random.nextInt(15);
     cluster.doublePercent = cluster.random.nextInt(10);
     cluster.maxDelay = 20 + cluster.random.nextInt(400);
@@ -92,6 +98,11 @@ class RaftSimulationTest {
         }
       }
       case 9 -> member.seemsDown(cluster.any().id); // a false sign
+      case 10 -> {
+        if (ReadReplicas.isReplica(member.id) && cluster.random.nextBoolean()) {
+          cluster.replaceReplica(member);
+        }
+      }
       case 8 -> {
         if (member.isLeader()) {
           member.raft.transferLeadership(cluster.any().id);

@@ -1,5 +1,6 @@
 package io.mooring.raft.core;
 
+import io.mooring.base.ReadReplicas;
 import io.mooring.raft.core.SimDisk.MachineState;
 import java.util.Arrays;
 import java.util.Collections;
@@ -127,6 +128,11 @@ final class SimChecker {
       vote(request.from(), request.from(), request.term());
     } else if (message instanceof Message.Appended ack) {
       that(ack.matchIndex() <= disk.lastIndex(), "R11 acknowledged what is not durable " + ack);
+    } else if (message instanceof Message.AppendEntries append
+        && ReadReplicas.isReplica(append.to())) {
+      that(
+          append.entries().isEmpty() || append.last().index() <= committedIndex,
+          "R36 sent a replica an uncommitted entry");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.mooring.raft.core;
 
+import io.mooring.base.ReadReplicas;
 import io.mooring.raft.core.SimDisk.MachineState;
 import io.mooring.simulated.ConfigBuilder;
 import java.util.ArrayList;
@@ -11,6 +12,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * A simulated cluster of cores: a queue of timed events on one thread, with one seed. The network
@@ -209,6 +211,31 @@ final class SimCluster {
     return all.get(random.nextInt(all.size()));
   }
 
+  // Read replicas, which are listed among the members and get the same faults.
+
+  /** Starts an empty replica with the configuration that a random member has applied. */
+  void addReplica() {
+    long id = ReadReplicas.newId(random);
+    MachineState empty = new MachineState(EntryId.ZERO, 0, any().machine.configuration());
+    SimMember replica = member(id, new SimDisk(HardState.NONE, empty));
+    members.put(id, replica);
+    replica.start();
+  }
+
+  void replaceReplica(SimMember replica) {
+    count("replica replaced");
+    replica.up = false;
+    members.remove(replica.id);
+    addReplica();
+  }
+
+  Set<Long> runningReplicas() {
+    return members.values().stream()
+        .filter(each -> each.up && ReadReplicas.isReplica(each.id))
+        .map(each -> each.id)
+        .collect(Collectors.toSet());
+  }
+
   // Membership. A removed member never returns, and its disk is deleted.
 
   /** Proposes a random change to any member; ids of new members are never reused. */
@@ -274,7 +301,7 @@ final class SimCluster {
       }
     }
     for (SimMember member : List.copyOf(members.values())) {
-      if (!configuration.contains(member.id)) {
+      if (!configuration.contains(member.id) && !ReadReplicas.isReplica(member.id)) {
         member.up = false;
         removed.add(member.id);
         members.remove(member.id);

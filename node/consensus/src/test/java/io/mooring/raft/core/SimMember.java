@@ -88,6 +88,7 @@ final class SimMember {
         90 + random.nextInt(21),
         () -> {
           tickLater();
+          raft.reportReplicas(cluster.runningReplicas());
           raft.tick();
         });
   }
