@@ -9,6 +9,7 @@ import io.mooring.check.Linearizability;
 import io.mooring.check.Report;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -24,6 +25,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs three members under load while the test kills, pauses and partitions them. The full form
  * also runs on real etcd to validate the test itself: the faults must take effect, and the checker
  * must find no error in etcd.
+ *
+ * <p>Some of Mooring's clients use a read replica, which stays connected to a partitioned leader.
  *
  * <p>{@code -Dhistory.rounds=…} runs more rounds, and {@code -Dhistory.engines=lmdb,lmdb,lmdb}
  * selects other engines.
@@ -54,11 +57,11 @@ class ClusterHistoryIT {
 
   @ParameterizedTest
   @MethodSource("servers")
-  @Covers({"F1", "F3", "F7", "F9", "F10"})
+  @Covers({"F1", "F3", "F7", "F9", "F10", "R37"})
   @Tag("gate")
   void historyUnderFaultsIsLinearizable(String name, TestReporter reporter) {
     try (ServerCluster cluster = ServerCluster.start(temp, programs(name));
-        Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
+        Workload load = Workload.start(endpoints(cluster, name), seed, CLIENTS)) {
       for (int round = 0; round < ROUNDS; round++) {
         killLeader(cluster, load);
         pauseLeader(cluster, load);
@@ -81,6 +84,16 @@ class ClusterHistoryIT {
     return name.equals("etcd")
         ? Collections.nCopies(MEMBERS, Program.etcd())
         : ENGINES.stream().map(Program::mooring).toList();
+  }
+
+  /** Returns the members' client ports, and for Mooring also that of a new read replica. */
+  private static List<Integer> endpoints(ServerCluster cluster, String name) {
+    List<Integer> ports = new ArrayList<>(cluster.clientPorts());
+    if (!name.equals("etcd")) {
+      // The second endpoint is the first choice of a watcher and of the lease client.
+      ports.add(1, cluster.startReplica(Program.mooring(ENGINES.get(0), "--read-replica")));
+    }
+    return ports;
   }
 
   private void killLeader(ServerCluster cluster, Workload load) {

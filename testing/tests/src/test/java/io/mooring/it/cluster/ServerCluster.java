@@ -1,5 +1,7 @@
 package io.mooring.it.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.Message;
 import io.mooring.api.etcdserverpb.MemberAddRequest;
 import io.mooring.api.etcdserverpb.MemberAddResponse;
@@ -60,9 +62,16 @@ public final class ServerCluster implements AutoCloseable {
   /** The network numbers them after the members. */
   private final List<Member> strangers = new CopyOnWriteArrayList<>();
 
+  /** The network numbers them last, and its faults for whole members spare their links. */
+  private final List<Member> replicas = new CopyOnWriteArrayList<>();
+
   private final PeerNet net =
       new PeerNet(
-          () -> Stream.concat(members.stream(), strangers.stream()).map(Member::pid).toList());
+          () ->
+              Stream.of(members, strangers, replicas)
+                  .flatMap(List::stream)
+                  .map(Member::pid)
+                  .toList());
 
   /** Whether members reach each other through {@link #net}. */
   private final boolean proxied;
@@ -292,6 +301,24 @@ public final class ServerCluster implements AutoCloseable {
     return stranger;
   }
 
+  /**
+   * Starts a read replica, waits until it serves, and returns its client port.
+   *
+   * @param program must include {@code --read-replica}
+   */
+  int startReplica(Program program) {
+    String name = "r" + replicas.size();
+    Member replica = new Member(name, program, directory.resolve(name));
+    replicas.add(replica);
+    replica.start(program.url(replica.peerPort()), initialCluster(), "new");
+    Awaitility.await("a read replica")
+        .atMost(LIMIT)
+        .pollInterval(POLL)
+        .failFast(() -> assertThat(replica.isAlive()).as(replica::output).isTrue())
+        .until(replica::status, Objects::nonNull);
+    return replica.clientPort();
+  }
+
   /** Returns the data directory of a member. */
   public Path dataDir(int member) {
     return members.get(member).dataDir();
@@ -402,7 +429,7 @@ public final class ServerCluster implements AutoCloseable {
   @Override
   public void close() {
     RuntimeException failure = null;
-    for (Member member : members) {
+    for (Member member : Stream.concat(replicas.stream(), members.stream()).toList()) {
       try {
         member.close();
       } catch (RuntimeException e) { // the other members must be closed too
