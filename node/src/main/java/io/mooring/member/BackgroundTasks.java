@@ -18,12 +18,12 @@ import io.mooring.metrics.StoreMetrics;
 import io.mooring.outage.GuardedPrefix;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftStatus;
-import io.mooring.replica.ReplicaTasks;
+import io.mooring.store.StoreTasks;
 import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * The third startup stage: the {@link ReplicaTasks}, plus the tasks that a simulated member doesn't
+ * The third startup stage: the {@link StoreTasks}, plus the tasks that a simulated member doesn't
  * have. All run on the {@link LeaseVerticle}'s event loop.
  *
  * <pre>
@@ -35,7 +35,7 @@ import java.util.function.LongSupplier;
 final class BackgroundTasks implements LeaseVerticle.Tasks {
 
   final VertxLoop loop;
-  final ReplicaTasks replicaTasks;
+  final StoreTasks storeTasks;
 
   private final MemberCore core;
   private final OpenedMember opened;
@@ -76,20 +76,20 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
         new MembershipWarnings(loop, raft, raft.links(), memberId, opened.names, opened.warnings);
     memoryChecks =
         Periodic.of(loop, ClientShares.CHECK_INTERVAL_NS, () -> checkMemory(loop.nowNs()));
-    replicaTasks = core.replica().buildTasks(loop, samples, core.exclusion::onRemoved);
-    StoreMetrics.registerHistory(opened.metrics, replicaTasks.history());
+    storeTasks = core.store().buildTasks(loop, samples, core.exclusion::onRemoved);
+    StoreMetrics.registerHistory(opened.metrics, storeTasks.history());
   }
 
   @Override
   public void start() {
     memoryChecks.start();
     reporter.start();
-    replicaTasks.start();
+    storeTasks.start();
   }
 
   /** Starts the remaining tasks once the member has joined the cluster. Thread-safe. */
   void serve() {
-    replicaTasks.serve();
+    storeTasks.serve();
     reporter.startReportingMembers();
     warnings.start();
   }
@@ -98,7 +98,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
   public void stop() {
     memoryChecks.stop();
     reporter.stop();
-    replicaTasks.stop();
+    storeTasks.stop();
     warnings.stop();
   }
 
@@ -106,7 +106,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     RaftStatus raft = core.raft().status();
     boolean isCaughtUp =
         raft.commitIndex() - raft.appliedIndex() <= Limits.UNAPPLIED_WRITES
-            && !core.replica().snapshots().isReplacingState();
+            && !core.store().snapshots().isReplacingState();
     opened.ledger.reclaim(isCaughtUp, nowNs);
     opened.reclaimer.check(raft.leaderId() != 0);
     opened.shares.check(nowNs);
@@ -125,7 +125,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
       return;
     }
     Dependents dependents = new Dependents(dialects);
-    replicaTasks.enableGuard(
+    storeTasks.enableGuard(
         percent,
         ExpiryGuardSettings.MIN_LEASES,
         prefixes,

@@ -148,14 +148,14 @@ final class ClientApi {
     this.limits =
         new ServiceLimits(
             opened.config.limits().maxRequestBytes(), opened.config.limits().maxTxnOps());
-    this.history = background.replicaTasks.history();
+    this.history = background.storeTasks.history();
     this.catalogue = catalogue;
     this.dns = dns;
     this.vertx = opened.loops.vertx();
     this.member = opened.info;
     this.timing = opened.config.timing();
     this.consensus = core.raft();
-    this.leases = background.replicaTasks.leases();
+    this.leases = background.storeTasks.leases();
     this.readers = opened.readers;
     this.largeRequests =
         new LargeRequestQueue(
@@ -281,7 +281,7 @@ final class ClientApi {
             consensus,
             loopServices.access(),
             readers,
-            core.replica().admission().quotas(),
+            core.store().admission().quotas(),
             this::sharedClusterState);
     for (HttpApi api : HttpApi.values()) {
       if (!api.isEnabled(opened.config)) {
@@ -389,7 +389,7 @@ final class ClientApi {
             core.network().peers().meters(),
             new MemberStats.Storage(
                 administration.capacity(),
-                core.replica().disk(),
+                core.store().disk(),
                 history,
                 storage.log().meter().fsyncNs(),
                 storage.engineEvents().writesNs()),
@@ -425,7 +425,7 @@ final class ClientApi {
             LeaseService.minTtlSeconds(timing.heartbeatMs(), timing.electionTimeoutMs()),
             new SecureRandom()::nextLong),
         new ServiceFactory.Cluster(
-            consensus, core.replica().admission(), core.network().leaderClient(), leases),
+            consensus, core.store().admission(), core.network().leaderClient(), leases),
         new ServiceFactory.Store(apply::view, apply::addEventSink, opened.storage.pins(), readers),
         memory,
         logins.tokens(),
@@ -453,14 +453,14 @@ final class ClientApi {
     Resources resources = opened.host.resources();
     NodeConfig.Rules rules = opened.config.rules();
     return new ServiceFactory.Administration(
-        new StoreCapacity(core.replica().quota(), core.replica().disk()::spareBytes, resources),
+        new StoreCapacity(core.store().quota(), core.store().disk()::spareBytes, resources),
         new StoreScans(
                 resources,
                 opened.ledger.account(MemoryUse.STORE_SCANS),
                 readers,
                 opened.storage.pins(),
                 opened.storage.temporaryDirectory())
-            .withRewrite(new Defragmenter(core.replica(), opened.storage)),
+            .withRewrite(new Defragmenter(core.store(), opened.storage)),
         consensus,
         consensus.links(),
         new ReconfigCheck.Rules(rules.strictReconfigCheck(), rules.maxLearners()),

@@ -8,19 +8,19 @@ import io.mooring.lease.LeaseTiming;
 import io.mooring.raft.DriverConfig;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
-import io.mooring.replica.ReplicaConfig;
+import io.mooring.store.StoreConfig;
 import java.security.SecureRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Derives the replica and Raft driver settings from a member's configuration. */
+/** Derives the store and Raft driver settings from a member's configuration. */
 final class ConsensusSettings {
 
   private ConsensusSettings() {}
 
-  static ReplicaConfig replicaConfig(
+  static StoreConfig storeConfig(
       NodeConfig config, Resources resources, long memberId, SpaceQuota quota) {
     long electionTimeoutNs = config.timing().electionTimeoutNs();
-    return new ReplicaConfig(
+    return new StoreConfig(
         driverConfig(config, resources, memberId),
         electionTimeoutNs,
         LeaseTiming.of(electionTimeoutNs),
@@ -32,11 +32,11 @@ final class ConsensusSettings {
         config.limits().snapshotSendRateBytes());
   }
 
-  private static ReplicaConfig.Retention retention(NodeConfig.Compaction settings) {
+  private static StoreConfig.Retention retention(NodeConfig.Compaction settings) {
     return switch (settings.mode()) {
-      case OFF -> new ReplicaConfig.Retention(0, 0, settings.bySpace());
-      case PERIODIC -> new ReplicaConfig.Retention(settings.retention(), 0, settings.bySpace());
-      case REVISION -> new ReplicaConfig.Retention(0, settings.retention(), settings.bySpace());
+      case OFF -> new StoreConfig.Retention(0, 0, settings.bySpace());
+      case PERIODIC -> new StoreConfig.Retention(settings.retention(), 0, settings.bySpace());
+      case REVISION -> new StoreConfig.Retention(0, settings.retention(), settings.bySpace());
     };
   }
 

@@ -9,7 +9,7 @@ import io.mooring.eventloop.Periodic;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.KnownClusterFile;
 import io.mooring.metrics.CorruptionMetrics;
-import io.mooring.replica.Replica;
+import io.mooring.store.ReplicatedStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,7 +36,7 @@ final class CorruptionReporter extends Periodic {
   static final String HASH_MISMATCH = "disputed-state";
 
   private final OpenedMember opened;
-  private final Replica replica;
+  private final ReplicatedStore store;
   private final DataDirectory directory;
   private final long lastCorruptionUnixMs;
   private final HealthWarnings.HealthWarning corruptMember;
@@ -53,14 +53,14 @@ final class CorruptionReporter extends Periodic {
   CorruptionReporter(MemberCore core) {
     super(core.opened.loops.files(), CHECK_INTERVAL_NS);
     this.opened = core.opened;
-    this.replica = core.replica();
+    this.store = core.store();
     this.directory = opened.storage.directory();
     lastCorruptionUnixMs = directory.repairs().lastCorruptionUnixMs();
     hasPreservedFiles = true; // assumed until the first check
     CorruptionMetrics.register(
         opened.metrics,
-        replica.scrubber()::lastCompletedUnixMs,
-        replica.repairs()::corruptMembers,
+        store.scrubber()::lastCompletedUnixMs,
+        store.repairs()::corruptMembers,
         lastCorruptionUnixMs);
     HealthWarnings warnings = opened.warnings;
     corruptMember = warnings.declare("damaged-member", "Another member has corrupted data");
@@ -101,7 +101,7 @@ final class CorruptionReporter extends Periodic {
   }
 
   private void checkHashMismatch() {
-    HashMismatch mismatch = replica.comparison().reportedMismatch();
+    HashMismatch mismatch = store.comparison().reportedMismatch();
     if (mismatch.isUnresolved()) {
       String names =
           mismatch.dissenters().keySet().stream()
@@ -119,7 +119,7 @@ final class CorruptionReporter extends Periodic {
   }
 
   private void checkOtherMembers() {
-    Set<Long> corrupt = replica.corruptMembers();
+    Set<Long> corrupt = store.corruptMembers();
     if (corrupt.isEmpty()) {
       corruptMember.clear();
     } else {
@@ -131,7 +131,7 @@ final class CorruptionReporter extends Periodic {
 
   private void recordPeers() throws IOException {
     List<String> peers =
-        replica.apply().view().members().list().stream()
+        store.apply().view().members().list().stream()
             .filter(member -> member.getID() != opened.info.memberId())
             .flatMap(member -> member.getPeerURLsList().stream())
             .toList();

@@ -2,8 +2,8 @@ package io.mooring.member;
 
 import io.mooring.backup.StoreScans;
 import io.mooring.eventloop.Loop;
-import io.mooring.replica.Replica;
 import io.mooring.snapshot.StoreRewriter;
+import io.mooring.store.ReplicatedStore;
 import io.vertx.core.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,14 +13,14 @@ import org.slf4j.LoggerFactory;
  * switches to the copy. It does so unconditionally, because an engine cannot tell how full its
  * pages are.
  */
-record Defragmenter(Replica replica, MemberStorage storage) implements StoreScans.Rewrite {
+record Defragmenter(ReplicatedStore store, MemberStorage storage) implements StoreScans.Rewrite {
 
   private static final Logger LOG = LoggerFactory.getLogger(Defragmenter.class);
 
   @Override
   public Future<Void> run(Loop loop, long bytesBefore) {
     if (storage.shrinksFiles()) {
-      long bytesAfter = replica.apply().view().engine().stats().diskBytes();
+      long bytesAfter = store.apply().view().engine().stats().diskBytes();
       LOG.info(
           "defragmented the store from {} to {} bytes{}",
           bytesBefore,
@@ -28,7 +28,7 @@ record Defragmenter(Replica replica, MemberStorage storage) implements StoreScan
           bytesAfter < bytesBefore ? "" : "; this engine frees unused space automatically");
       return Future.succeededFuture();
     }
-    StoreRewriter rewriter = replica.snapshots().rewriter();
+    StoreRewriter rewriter = store.snapshots().rewriter();
     return rewriter.rewrite(loop).compose(switched -> rewriter.awaitRetiredDeletion(loop));
   }
 }

@@ -14,8 +14,8 @@ import io.mooring.net.vertx.VerticleLoops;
 import io.mooring.net.vertx.VertxContext;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.read.ReaderPool;
-import io.mooring.replica.Environment;
 import io.mooring.snapshot.SnapshotService;
+import io.mooring.store.Environment;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import io.vertx.core.transport.Transport;
@@ -220,8 +220,8 @@ public final class Loops {
     }
   }
 
-  /** Returns the threads on which the replica runs. */
-  Environment.Threads replicaThreads(ReaderPool.Reporting readers) {
+  /** Returns the threads on which the store runs. */
+  Environment.Threads storeThreads(ReaderPool.Reporting readers) {
     return new Environment.Threads(this::loopOf, prefetch, rangeReaders, readers);
   }
 

@@ -22,14 +22,14 @@ import io.mooring.peer.DirectoryGuard;
 import io.mooring.peer.PeerNetwork;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
-import io.mooring.replica.Replica;
+import io.mooring.store.ReplicatedStore;
 import io.vertx.core.Future;
 import java.util.List;
 
 /**
- * The second startup stage, which is a member without its client services: the {@link Replica},
- * connected to the real peer network. It is constructed on the Raft event loop. {@link #start} and
- * {@link #close} are called by the thread that starts and stops the member.
+ * The second startup stage, which is a member without its client services: the {@link
+ * ReplicatedStore}, connected to the real peer network. It is constructed on the Raft event loop.
+ * {@link #start} and {@link #close} are called by the thread that starts and stops the member.
  */
 public final class MemberCore implements RaftVerticle.Components {
 
@@ -38,7 +38,7 @@ public final class MemberCore implements RaftVerticle.Components {
 
   private final VertxLoop raftLoop;
   private final ClusterNetwork network;
-  private final Replica replica;
+  private final ReplicatedStore store;
 
   MemberCore(OpenedMember opened, VertxLoop raftLoop, VertxLoop linkLoop) {
     this.opened = opened;
@@ -61,7 +61,7 @@ public final class MemberCore implements RaftVerticle.Components {
                 exclusion::onRejectedAsDuplicate),
             linkLoop,
             opened.loops.peer());
-    replica = opened.restored.buildReplica(raftLoop, network);
+    store = opened.restored.buildStore(raftLoop, network);
     opened.host.hooks().onNetworkBuilt(network);
   }
 
@@ -71,16 +71,15 @@ public final class MemberCore implements RaftVerticle.Components {
    */
   void start() {
     Bootstrap bootstrap = opened.storage.bootstrap();
-    replica.start(bootstrap.bootstrapEntry() == null ? List.of() : bootstrap.members());
+    store.start(bootstrap.bootstrapEntry() == null ? List.of() : bootstrap.members());
     opened.storage.dropEngineReference();
-    opened.storage.verifier().startScrubber(replica.scrubber());
+    opened.storage.verifier().startScrubber(store.scrubber());
     PeerNetwork peers = network.peers();
     peers.serve(
         PeerMethods.COMPARE,
-        (request, call) -> Future.succeededFuture(replica.comparison().respond(request)));
+        (request, call) -> Future.succeededFuture(store.comparison().respond(request)));
     peers.serve(
-        PeerMethods.REPAIR,
-        (request, call) -> replica.repairs().respond(request, call.deadlineNs()));
+        PeerMethods.REPAIR, (request, call) -> store.repairs().respond(request, call.deadlineNs()));
     registerMetrics(opened.metrics);
   }
 
@@ -97,8 +96,8 @@ public final class MemberCore implements RaftVerticle.Components {
         storage.log().meter(),
         storage.engineEvents().writesNs(),
         storage.pins());
-    StoreMetrics.registerDisk(metrics, replica.disk());
-    QuotaMetrics.register(metrics, replica.admission().quotas());
+    StoreMetrics.registerDisk(metrics, store.disk());
+    QuotaMetrics.register(metrics, store.admission().quotas());
     MemoryMetrics.register(metrics, opened.ledger);
     MemoryMetrics.registerShares(metrics, opened.shares);
     ApplyMetrics.register(metrics, apply());
@@ -107,7 +106,7 @@ public final class MemberCore implements RaftVerticle.Components {
     ReadReplicaMetrics.register(
         metrics, opened.config.cluster().isReadReplica(), network::replicas);
     PeerMetrics.register(metrics, memberId, apply()::view, network.peers().meters());
-    SnapshotMetrics.register(metrics, replica.snapshots().meter());
+    SnapshotMetrics.register(metrics, store.snapshots().meter());
   }
 
   /** A joining member is a learner even before it receives the member table that says so. */
@@ -130,16 +129,16 @@ public final class MemberCore implements RaftVerticle.Components {
     opened.abort();
   }
 
-  /** Stops the replica, and closes its engines and Raft log. */
+  /** Stops the store, and closes its engines and Raft log. */
   void close(CloseSequence closing, Runnable undeployRaft) {
-    replica.cancelMaintenance();
+    store.cancelMaintenance();
     opened.loops.verify().close();
     closing
         .then("stopping Raft", undeployRaft)
         // Only after Raft has stopped, when every linearizable read has been completed.
         .then("closing the readers", opened.readers::close);
     if (!opened.fatal.hasFailed()) {
-      for (Replica.StopStep step : replica.closingSteps(opened.loops.caller())) {
+      for (ReplicatedStore.StopStep step : store.closingSteps(opened.loops.caller())) {
         closing.then(step.action(), () -> await(step));
       }
     }
@@ -148,12 +147,12 @@ public final class MemberCore implements RaftVerticle.Components {
       // failed.
       closing
           .then("stopping the Raft log and storage engine threads", opened.loops::closeWriters)
-          .then("closing the engines", replica.snapshots()::abandon)
+          .then("closing the engines", store.snapshots()::abandon)
           .then("closing the Raft log", () -> opened.storage.log().close(false));
     }
   }
 
-  private void await(Replica.StopStep step) {
+  private void await(ReplicatedStore.StopStep step) {
     Future<?> done = opened.fatal.failOnFatalError(step.begin().get());
     if (step.mayTakeLong()) {
       BlockingFutures.awaitWithoutTimeout(done, step.action());
@@ -162,8 +161,8 @@ public final class MemberCore implements RaftVerticle.Components {
     }
   }
 
-  public Replica replica() {
-    return replica;
+  public ReplicatedStore store() {
+    return store;
   }
 
   public Loops loops() {
@@ -172,12 +171,12 @@ public final class MemberCore implements RaftVerticle.Components {
 
   @Override
   public RaftDriver raft() {
-    return replica.raft();
+    return store.raft();
   }
 
   @Override
   public ApplyDriver apply() {
-    return replica.apply();
+    return store.apply();
   }
 
   @Override

@@ -212,12 +212,12 @@ final class MemberStartup {
       }
       clientPorts = listenForClients(api);
     }
-    background.replicaTasks.leases().onClientPortsOpened();
+    background.storeTasks.leases().onClientPortsOpened();
     corruption.start();
     RegistryVerticle registry = api.registry().verticle();
     deploy(registry, "health checks");
     return new RunningMember(
-        core, components, background.replicaTasks, registry, dns, clientPorts, api.httpPaths());
+        core, components, background.storeTasks, registry, dns, clientPorts, api.httpPaths());
   }
 
   private void deploy(VerticleBase verticle, String name) {
@@ -305,12 +305,11 @@ final class MemberStartup {
     BlockingFutures.awaitWithoutTimeout(
         opened.fatal.failOnFatalError(opened.storage.directoryFileWriter().flush(loops.caller())),
         "saving the data directory IDs");
-    background.replicaTasks.leases().startTtlsWhen(this::anyMemberServes);
+    background.storeTasks.leases().startTtlsWhen(this::anyMemberServes);
     background.serve();
     core.network()
         .leaderRequests()
-        .open(
-            core.raft(), background.replicaTasks.leases(), api.clusterService(), api.joinService());
+        .open(core.raft(), background.storeTasks.leases(), api.clusterService(), api.joinService());
     core.network().peers().serve(PeerMethods.INQUIRE, api::handlePeerQuery);
   }
 

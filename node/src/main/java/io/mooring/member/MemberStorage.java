@@ -15,9 +15,9 @@ import io.mooring.member.datadir.DataFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.core.Configuration;
-import io.mooring.replica.Environment;
 import io.mooring.snapshot.EngineDirectories;
 import io.mooring.snapshot.StandbySpace;
+import io.mooring.store.Environment;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +40,7 @@ public final class MemberStorage implements Environment.Storage {
   private final boolean emptyAtStartup;
   private final long replayIndex;
 
-  /** Null once the replica is running, because the replica may replace the engine. */
+  /** Null once the store is running, because the store may replace the engine. */
   private volatile @Nullable MvccEngine engine;
 
   MemberStorage(
@@ -129,12 +129,10 @@ public final class MemberStorage implements Environment.Storage {
 
   @Override
   public MvccEngine engine() {
-    return Check.present(engine, "the engine has already been passed to the replica");
+    return Check.present(engine, "the engine has already been passed to the store");
   }
 
-  /**
-   * Drops the reference to the engine, so that its memory is freed when the replica replaces it.
-   */
+  /** Drops the reference to the engine, so that its memory is freed when the store replaces it. */
   void dropEngineReference() {
     engine = null;
   }

@@ -3,11 +3,11 @@ package io.mooring.member;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.HealthWarnings;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
-import io.mooring.base.ReadReplicas;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.UnknownSetting;
@@ -31,8 +31,8 @@ import io.mooring.net.dial.SrvResolver;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.read.ReaderThreads;
-import io.mooring.replica.Environment;
-import io.mooring.replica.RestoredReplica;
+import io.mooring.store.Environment;
+import io.mooring.store.RestoredStore;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerRequest;
 import java.security.SecureRandom;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The first startup stage: the member has its threads, files and restored state, but doesn't
- * communicate with peers yet. It provides the replica's real {@link Environment}, and all later
+ * communicate with peers yet. It provides the store's real {@link Environment}, and all later
  * stages share its fields.
  *
  * <p>Except for {@link #abort}, everything here runs on the thread that starts and stops the
@@ -62,7 +62,7 @@ final class OpenedMember {
   final ClientShares shares;
   final MemoryReclaimer reclaimer;
   final ReaderThreads readers;
-  final RestoredReplica restored;
+  final RestoredStore restored;
   final MemberNames names;
   final MetricsRegistrar metrics = new MetricsRegistrar();
   final HealthWarnings warnings = new HealthWarnings();
@@ -152,7 +152,7 @@ final class OpenedMember {
         new MemberInfo(
             identity.clusterId(),
             config.cluster().isReadReplica()
-                ? ReadReplicas.newId(new SecureRandom())
+                ? ReplicaIds.newId(new SecureRandom())
                 : identity.memberId(),
             Version.ETCD,
             Version.ETCD_CLUSTER,
@@ -194,10 +194,10 @@ final class OpenedMember {
         "starting the metrics listeners");
   }
 
-  private RestoredReplica restore() {
+  private RestoredStore restore() {
     Environment environment =
         new Environment(
-            loops.replicaThreads(readers),
+            loops.storeThreads(readers),
             clock,
             new Environment.Memory(
                 ledger,
@@ -208,15 +208,15 @@ final class OpenedMember {
             warnings,
             fatal);
     SpaceQuota quota = storage.quota(config.limits().quotaBytes()).withBorrowers(shares);
-    RestoredReplica replica =
-        new RestoredReplica(
+    RestoredStore store =
+        new RestoredStore(
             environment,
-            ConsensusSettings.replicaConfig(config, host.resources(), info.memberId(), quota));
-    storage.engineEvents().bind(replica.apply(), reclaimer::makeRoom);
+            ConsensusSettings.storeConfig(config, host.resources(), info.memberId(), quota));
+    storage.engineEvents().bind(store.apply(), reclaimer::makeRoom);
     storage
         .memory()
-        .lendIdleStore(replica.apply()::view, replica::standbyHeapBytes, reclaimer::batchBytes);
-    return replica;
+        .lendIdleStore(store.apply()::view, store::standbyHeapBytes, reclaimer::batchBytes);
+    return store;
   }
 
   private long tableBytes() {

@@ -132,7 +132,7 @@ final class RegistryComponents {
   private RegistryVerticle.GuardComponents guardParts(ReaderPool readers) {
     return new RegistryVerticle.GuardComponents(
         opened.config.limits().guardedPrefixes(),
-        core.replica().outages(),
+        core.store().outages(),
         new Dependents(Dialect.formats()),
         readers,
         () -> core.apply().view().engine());
@@ -263,7 +263,7 @@ final class RegistryComponents {
         new RegistryAccess.Shared(
             opened.clock,
             core.raft(),
-            core.replica().outages(),
+            core.store().outages(),
             catalogue,
             probePolicy,
             undrainers,

@@ -8,7 +8,7 @@ import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
 import io.mooring.health.RegistryVerticle;
 import io.mooring.registry.dns.DnsServer;
-import io.mooring.replica.ReplicaTasks;
+import io.mooring.store.StoreTasks;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Consumer;
@@ -27,7 +27,7 @@ public final class RunningMember implements AutoCloseable {
 
   private final MemberCore core;
   private final StartedComponents components;
-  private final ReplicaTasks tasks;
+  private final StoreTasks tasks;
   private final RegistryVerticle registry;
   private final @Nullable DnsServer dns;
   private final List<Integer> clientPorts;
@@ -38,7 +38,7 @@ public final class RunningMember implements AutoCloseable {
   RunningMember(
       MemberCore core,
       StartedComponents components,
-      ReplicaTasks tasks,
+      StoreTasks tasks,
       RegistryVerticle registry,
       @Nullable DnsServer dns,
       List<Integer> clientPorts,
@@ -107,7 +107,7 @@ public final class RunningMember implements AutoCloseable {
     return registry.runProbeRound(core.loops().caller());
   }
 
-  /** Like {@link ReplicaTasks#awaitSettled}, but also waits for health checks. */
+  /** Like {@link StoreTasks#awaitSettled}, but also waits for health checks. */
   public Future<Boolean> whenSettled() {
     Loop caller = core.loops().caller();
     return registry
@@ -161,8 +161,7 @@ public final class RunningMember implements AutoCloseable {
     OpenedMember opened = core.opened;
     try {
       BlockingFutures.await(
-              opened.fatal.failOnFatalError(
-                  core.replica().transferLeadership(opened.loops.caller())),
+              opened.fatal.failOnFatalError(core.store().transferLeadership(opened.loops.caller())),
               "transferring leadership")
           .ifPresent(id -> LOG.info("leadership transferred to {}", opened.names.of(id)));
     } catch (EtcdException e) {

@@ -2,7 +2,7 @@
  * Assembles a complete member: its threads, its components, and its startup and shutdown.
  *
  * <p>Start with {@link io.mooring.member.MemberStartup}, which runs the startup stages, each
- * wrapping a stage from {@link io.mooring.replica}, and produces a {@link
+ * wrapping a stage from {@link io.mooring.store}, and produces a {@link
  * io.mooring.member.RunningMember}. {@link io.mooring.member.EmbeddedMember} adds what a member
  * needs inside an application: free ports, a temporary directory, and threads for startup and
  * shutdown.

@@ -1,6 +1,6 @@
 package io.mooring.metrics;
 
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.FailureTolerance;
 import io.mooring.raft.MemberLinks;
@@ -33,7 +33,7 @@ public final class RaftMetrics {
         "1 if this member is a learner, otherwise 0.",
         () -> isLearner.getAsBoolean() ? 1 : 0);
     // A read replica's own disconnection would look like a loss of quorum.
-    if (!ReadReplicas.isReplica(memberId)) {
+    if (!ReplicaIds.isReplica(memberId)) {
       metrics.gauge(
           "mooring_failure_tolerance",
           "Number of additional voting members that can fail without loss of quorum, as seen by"

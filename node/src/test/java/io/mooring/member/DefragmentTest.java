@@ -388,7 +388,7 @@ class DefragmentTest {
     }
     assertThat(cluster.keys("a")).hasSize(101);
     Future<Void> second =
-        member().core().replica().snapshots().rewriter().rewrite(member().core().loops().caller());
+        member().core().store().snapshots().rewriter().rewrite(member().core().loops().caller());
     resumed.complete(null);
     until(second::isComplete);
     assertThat(second.cause()).hasMessageContaining("is replacing its store");

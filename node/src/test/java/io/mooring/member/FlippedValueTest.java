@@ -44,7 +44,7 @@ class FlippedValueTest {
   void theDailyPassFindsIt() {
     flipAfterFounding(a);
 
-    a.core().replica().scrubber().verifySoon();
+    a.core().store().scrubber().verifySoon();
 
     assertEndsAndStartsWithTheRightValue();
   }

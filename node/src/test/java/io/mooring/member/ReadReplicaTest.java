@@ -217,11 +217,11 @@ class ReadReplicaTest {
     ControlledMember replica = cluster.startReplica("r", "a");
     until(() -> states(member).equals(List.of(State.SERVING)));
     until(() -> states(replica).equals(List.of(State.SERVING)));
-    int outages = member.core().replica().outages().recent().size();
+    int outages = member.core().store().outages().recent().size();
 
     replica.partitionFrom(Set.of(member.memberId()));
     until(() -> states(member).equals(List.of(State.LOST)));
-    until(() -> member.core().replica().outages().recent().size() > outages);
+    until(() -> member.core().store().outages().recent().size() > outages);
     cluster.kill(replica);
     cluster.startReplica("r", "a");
     until(() -> states(member).equals(List.of(State.SERVING)));

@@ -85,7 +85,7 @@ class SlowStartupTest {
       cluster.lead(cluster.leader().memberId() == cluster.id("a") ? "b" : "a");
       MemberCore leader = cluster.leader().core();
       long slowId = cluster.id("c");
-      BooleanSupplier ongoing = () -> leader.replica().outages().sinceClientsBackNs(0) == 0;
+      BooleanSupplier ongoing = () -> leader.store().outages().sinceClientsBackNs(0) == 0;
       until(() -> !ongoing.getAsBoolean());
 
       CompletableFuture<Void> stopped;

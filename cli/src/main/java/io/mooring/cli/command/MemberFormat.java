@@ -1,6 +1,6 @@
 package io.mooring.cli.command;
 
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.client.MemberStatus;
 import java.util.Locale;
 
@@ -18,7 +18,7 @@ public final class MemberFormat {
 
   /** Like {@link #role(MemberStatus)}, for when no {@link MemberStatus} is available. */
   public static String role(long id, boolean learner, long leaderId) {
-    if (ReadReplicas.isReplica(id)) {
+    if (ReplicaIds.isReplica(id)) {
       return "replica";
     }
     if (learner) {

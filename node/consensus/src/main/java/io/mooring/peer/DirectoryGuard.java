@@ -1,7 +1,7 @@
 package io.mooring.peer;
 
 import io.mooring.api.internalpb.DirectoryIds;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -84,7 +84,7 @@ public final class DirectoryGuard {
 
   /** Records that this member has applied an entry from a leader. */
   public void markServed() {
-    if (ids.getOwn() != 0 && !ReadReplicas.isReplica(memberId)) {
+    if (ids.getOwn() != 0 && !ReplicaIds.isReplica(memberId)) {
       addBindings(Map.of(memberId, ids.getOwn()));
     }
   }
@@ -140,7 +140,7 @@ public final class DirectoryGuard {
     DirectoryIds.Builder merged = ids.toBuilder();
     bindings.forEach(
         (member, directory) -> {
-          boolean ignored = member.equals(directory) && ReadReplicas.isReplica(memberId);
+          boolean ignored = member.equals(directory) && ReplicaIds.isReplica(memberId);
           if (member != 0 && directory != 0 && !ignored && merged.getServedCount() < MAX_BINDINGS) {
             merged.putServed(member, directory);
           }

@@ -6,7 +6,7 @@ import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.RenewalRequest;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Future;
@@ -282,7 +282,7 @@ final class OutgoingStream implements FrameChannel.Listener {
       frame.setDirectories(sentDirectoryIds);
     }
     network.events().addToPing(frame);
-    if (ReadReplicas.isReplica(memberId)) {
+    if (ReplicaIds.isReplica(memberId)) {
       frame.addAllReplicas(network.replicas());
     }
     channel.write(frame.build());

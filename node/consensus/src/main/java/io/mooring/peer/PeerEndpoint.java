@@ -9,8 +9,8 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferResponse;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
-import io.mooring.base.ReadReplicas;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.dial.ConnectFailure;
@@ -225,7 +225,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
       if (method.access() == Access.MUTUAL_TLS && !isAuthenticated(greeting.getFrom(), call)) {
         return Future.failedFuture("only for members, over mutual TLS");
       }
-      if (ReadReplicas.isReplica(greeting.getFrom()) && !network.isAcceptedReplica(greeting)) {
+      if (ReplicaIds.isReplica(greeting.getFrom()) && !network.isAcceptedReplica(greeting)) {
         return Future.failedFuture("this read replica is not connected");
       }
       GreetingResponse welcome = network.checkGreeting(greeting);
@@ -250,7 +250,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   private boolean isAuthenticated(long memberId, GrpcServerRequest<?, ?> call) {
     return call.connection().isSsl()
         && network.self().tls().isMutual()
-        && (network.addresses().urls().containsKey(memberId) || ReadReplicas.isReplica(memberId));
+        && (network.addresses().urls().containsKey(memberId) || ReplicaIds.isReplica(memberId));
   }
 
   /** Treats a missing or malformed greeting as an empty one, which is then rejected. */

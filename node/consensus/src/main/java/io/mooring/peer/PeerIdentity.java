@@ -6,8 +6,8 @@ import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.ReplicaCredentials;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.MemberUrl;
-import io.mooring.base.ReadReplicas;
 import io.mooring.base.Version;
 import io.mooring.net.dial.Connector;
 import io.mooring.net.tls.TlsSupport;
@@ -54,7 +54,7 @@ public record PeerIdentity(
   }
 
   boolean isReplica() {
-    return ReadReplicas.isReplica(memberId);
+    return ReplicaIds.isReplica(memberId);
   }
 
   /** Creates the greeting that opens each stream to another member. */

@@ -10,8 +10,8 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.internalpb.ReplicaStatus;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.MemberUrl;
-import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.VertxLoop;
@@ -268,7 +268,7 @@ public final class PeerNetwork {
 
   private <Q extends MessageLite, A extends MessageLite> Future<A> callOnCallerLoop(
       Loop caller, long memberId, PeerMethod<Q, A> method, Q request, long timeoutNs) {
-    if (ReadReplicas.isReplica(memberId)) {
+    if (ReplicaIds.isReplica(memberId)) {
       RenewalRequest.Builder call =
           RenewalRequest.newBuilder()
               .setMethod(method.name())
@@ -554,7 +554,7 @@ public final class PeerNetwork {
 
   /** Returns whether a greeting comes from a read replica whose Raft stream has been accepted. */
   boolean isAcceptedReplica(PeerGreeting greeting) {
-    return ReadReplicas.isReplica(greeting.getFrom())
+    return ReplicaIds.isReplica(greeting.getFrom())
         && sessions.isCurrent(greeting.getFrom(), greeting.getProcess());
   }
 

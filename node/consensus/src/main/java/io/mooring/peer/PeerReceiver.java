@@ -9,7 +9,7 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.internalpb.RenewalResponse;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
 import java.net.URI;
@@ -203,7 +203,7 @@ final class PeerReceiver implements FrameChannel.Listener {
   private void handlePing(PeerFrame frame) {
     pingReceived = true;
     lastPing = frame;
-    if (ReadReplicas.isReplica(memberId)) {
+    if (ReplicaIds.isReplica(memberId)) {
       if (frame.getReplicasCount() == 1 && greeted) {
         network.onReplicaPing(frame.getReplicas(0).toBuilder().setId(memberId).build());
       }

@@ -4,8 +4,8 @@ import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.MemberUrl;
-import io.mooring.base.ReadReplicas;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +77,7 @@ final class PeerSessions {
    */
   GreetingResponse accept(PeerGreeting greeting, PeerReceiver stream) {
     GreetingResponse welcome = network.checkGreeting(greeting);
-    if (ReadReplicas.isReplica(greeting.getFrom())) {
+    if (ReplicaIds.isReplica(greeting.getFrom())) {
       return welcome.getRejection() == Rejection.NONE
           ? acceptReplica(greeting, stream, welcome)
           : welcome;
@@ -119,7 +119,7 @@ final class PeerSessions {
 
   /** Returns the read replicas that have a stream to this member. Thread-safe. */
   Set<Long> replicaIds() {
-    return sessions.keySet().stream().filter(ReadReplicas::isReplica).collect(Collectors.toSet());
+    return sessions.keySet().stream().filter(ReplicaIds::isReplica).collect(Collectors.toSet());
   }
 
   /**
@@ -168,7 +168,7 @@ final class PeerSessions {
     List<PeerReceiver> rest = old.streams.stream().filter(each -> each != stream).toList();
     if (rest.isEmpty()) {
       sessions.remove(memberId);
-      if (ReadReplicas.isReplica(memberId)) {
+      if (ReplicaIds.isReplica(memberId)) {
         network.raftLoop().execute(network::updateLinks);
       }
     } else {

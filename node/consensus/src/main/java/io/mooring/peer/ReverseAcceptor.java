@@ -4,7 +4,7 @@ import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +57,7 @@ final class ReverseAcceptor implements FrameChannel.Listener {
     if (!network.sessions().isCurrent(greeting.getFrom(), greeting.getProcess())) {
       return "a different process is already connected as this member";
     }
-    if (ReadReplicas.isReplica(greeting.getFrom())) {
+    if (ReplicaIds.isReplica(greeting.getFrom())) {
       return null; // it has no URLs, and only the process that was accepted knows its nonce
     }
     return network.self().isAuthenticatedFor(channel.tlsSession(), link.urls())

@@ -6,7 +6,7 @@ import io.mooring.api.internalpb.TransferEnd;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
 import io.mooring.api.internalpb.TransferResponse;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.dial.ConnectFailure;
 import io.mooring.net.vertx.NettyChannel;
@@ -70,7 +70,7 @@ final class SnapshotSender {
   private record Request(
       long memberId, long term, List<URI> urls, SnapshotSource source, Runnable onFinished) {
     boolean isForReplica() {
-      return ReadReplicas.isReplica(memberId);
+      return ReplicaIds.isReplica(memberId);
     }
   }
 
@@ -83,7 +83,7 @@ final class SnapshotSender {
 
   /** Starts or queues a transfer; see {@link PeerNetwork#sendSnapshot}. */
   void send(long memberId, long term, SnapshotSource source, Runnable onFinished) {
-    List<URI> urls = ReadReplicas.isReplica(memberId) ? List.of() : network.callUrls(memberId);
+    List<URI> urls = ReplicaIds.isReplica(memberId) ? List.of() : network.callUrls(memberId);
     if (closed || urls == null) {
       onFinished.run();
       return;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.CapturedLog;
 import io.mooring.base.Check;
-import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.http.Http2Bytes;
 import io.mooring.peer.PeerCluster.Peer;
@@ -90,7 +90,7 @@ class SnapshotStreamTest {
   @Test
   @Covers("R39")
   void aReadReplicaYieldsToAMemberAndThenStartsOver() {
-    Peer replica = cluster.member(ReadReplicas.newId(new Random(1)));
+    Peer replica = cluster.member(ReplicaIds.newId(new Random(1)));
     StuckSink replicaSink = new StuckSink(0);
     replica.network.setSnapshotSink(replicaSink);
     replica.stopListening();

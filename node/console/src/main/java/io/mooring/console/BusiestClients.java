@@ -5,7 +5,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ReplicaStatus;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.eventloop.ClientTraffic;
 import io.mooring.eventloop.ClientTraffic.Client;
 import io.mooring.eventloop.Loop;
@@ -212,7 +212,7 @@ public final class BusiestClients {
     String name = source.name.isEmpty() ? Long.toHexString(source.id) : source.name;
     return JsonObject.of(
         "member",
-        ReadReplicas.isReplica(source.id) ? name + " (read replica)" : name,
+        ReplicaIds.isReplica(source.id) ? name + " (read replica)" : name,
         "reason",
         reason);
   }

@@ -4,7 +4,7 @@ import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ReplicaStatus;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.diagnostics.ReplicaJson;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
@@ -241,7 +241,7 @@ final class MemberRoutes {
 
   private JsonObject toJson(FailureTolerance tolerance) {
     boolean unknown =
-        ReadReplicas.isReplica(dependencies.member().memberId())
+        ReplicaIds.isReplica(dependencies.member().memberId())
             && tolerance.votersUp() < tolerance.quorum();
     return new JsonObject()
         .put("voters", tolerance.voters())

@@ -4,9 +4,9 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.HealthWarnings;
 import io.mooring.base.OpenFiles;
-import io.mooring.base.ReadReplicas;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.Probe;
@@ -109,7 +109,7 @@ public final class RegistryVerticle extends VerticleBase {
             prober,
             new MemberSurvey(
                 loop, components.cluster, components.settings, settingsMismatchWarning));
-    if (ReadReplicas.isReplica(components.cluster.memberId())) {
+    if (ReplicaIds.isReplica(components.cluster.memberId())) {
       tasks.reconciler.leaveToMembers();
     }
     tasks.reconciler.start();

@@ -4,8 +4,8 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.MemberUrl;
-import io.mooring.base.ReadReplicas;
 import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.NodeConfig.Cluster;
@@ -120,7 +120,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   /** Returns the bootstrap for a read replica with an empty data directory. */
   public static Bootstrap ofReplica(NodeConfig config, ClusterDescription leader) {
     validateDescription(config, new RunningCluster(leader.getClusterId(), leader.getMembersList()));
-    Identity identity = new Identity(leader.getClusterId(), ReadReplicas.newId(new SecureRandom()));
+    Identity identity = new Identity(leader.getClusterId(), ReplicaIds.newId(new SecureRandom()));
     return new Bootstrap(identity, leader.getMembersList(), null);
   }
 

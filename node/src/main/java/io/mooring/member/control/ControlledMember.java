@@ -269,7 +269,7 @@ public final class ControlledMember implements AutoCloseable {
     RunningMember running = member.running();
     if (running != null) {
       Loop files = running.core().loops().files();
-      files.execute(running.core().replica().disk()::tick);
+      files.execute(running.core().store().disk()::tick);
       runOnAll(List.of(files::execute), () -> {});
     }
   }

@@ -1,6 +1,6 @@
 package io.mooring.member.datadir;
 
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.StartupException;
 import io.mooring.base.Version;
 import java.io.IOException;
@@ -59,7 +59,7 @@ public record FormatFile(
   }
 
   private static int unmarked(Identity owner) {
-    return ReadReplicas.isReplica(owner.memberId()) ? REPLICA_FORMAT : FORMAT;
+    return ReplicaIds.isReplica(owner.memberId()) ? REPLICA_FORMAT : FORMAT;
   }
 
   /**
@@ -68,7 +68,7 @@ public record FormatFile(
    * @throws StartupException with the remedy
    */
   public void checkRole(boolean asReplica, Path root) {
-    boolean isReplica = ReadReplicas.isReplica(identity.memberId());
+    boolean isReplica = ReplicaIds.isReplica(identity.memberId());
     if (asReplica && !isReplica) {
       throw DataDirectory.error(
           root,

@@ -13,11 +13,11 @@ import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.ReplicaCredentials;
 import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.api.internalpb.ReplicaVerdict;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemoryUse;
-import io.mooring.base.ReadReplicas;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Loop;
@@ -44,9 +44,9 @@ import io.mooring.raft.InitialEntries;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.raft.core.Message;
-import io.mooring.replica.Peers;
 import io.mooring.service.call.CredentialCache;
 import io.mooring.service.leader.LeaderClient;
+import io.mooring.store.Peers;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
 import java.net.URI;
@@ -307,7 +307,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
 
   @Override
   public void onCapacityReported(long memberId, MemberCapacity capacity) {
-    if (!ReadReplicas.isReplica(memberId)) {
+    if (!ReplicaIds.isReplica(memberId)) {
       self.capacity().recordReport(memberId, capacity);
     }
   }
@@ -415,7 +415,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   /** Sends a peer query for {@code PeerQueries}. Thread-safe. */
   public Future<String> query(Loop caller, long memberId, String query, long timeoutNs) {
     long via =
-        isReplica() && ReadReplicas.isReplica(memberId) ? raft().status().leaderId() : memberId;
+        isReplica() && ReplicaIds.isReplica(memberId) ? raft().status().leaderId() : memberId;
     return network
         .call(caller, via, PeerMethods.INQUIRE, StringValue.of(query), timeoutNs)
         .map(StringValue::getValue);

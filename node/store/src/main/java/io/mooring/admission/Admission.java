@@ -12,10 +12,10 @@ import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
-import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.CommandFootprint;
@@ -174,7 +174,7 @@ public final class Admission implements Proposals {
     /** Whether this is a read replica that is out of space while the members are not. */
     public boolean isReplicaFull() {
       View view = consensus.view();
-      return ReadReplicas.isReplica(memberId)
+      return ReplicaIds.isReplica(memberId)
           && !view.alarms().noSpace()
           && (diskFull.getAsBoolean()
               || (quota.bytes() != 0 && quota.usedBytes(view) >= quota.bytes()));
@@ -215,7 +215,7 @@ public final class Admission implements Proposals {
       shared.noSpaceBypass.refillUnlessFull();
       return null;
     }
-    if (ReadReplicas.isReplica(shared.memberId)) { // it raises no alarm (R39)
+    if (ReplicaIds.isReplica(shared.memberId)) { // it raises no alarm (R39)
       if (shared.isReplicaFull()) {
         return REPLICA_FULL;
       }

@@ -1,7 +1,7 @@
 package io.mooring.background;
 
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import io.mooring.machine.cluster.MemberNames;
@@ -104,7 +104,7 @@ public final class ClusterReporter extends Periodic {
           reportedMembers = current;
           LOG.info(
               "this is {} {}; {}: {}",
-              ReadReplicas.isReplica(memberId) ? "read replica" : "member",
+              ReplicaIds.isReplica(memberId) ? "read replica" : "member",
               names.of(memberId),
               describeVoterCount(current),
               formatMembers(current.list()));

@@ -1,7 +1,7 @@
 package io.mooring.background;
 
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.HealthWarnings;
-import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import io.mooring.machine.cluster.MemberNames;
@@ -70,7 +70,7 @@ public final class MembershipWarnings extends Periodic {
   @Override
   protected void tick() {
     MemberTable members = consensus.view().members();
-    if (!ReadReplicas.isReplica(memberId)) { // its connections say nothing about the membership
+    if (!ReplicaIds.isReplica(memberId)) { // its connections say nothing about the membership
       checkTolerance(members, loop.nowNs());
       checkLearners(members.learners(), loop.nowNs());
     }

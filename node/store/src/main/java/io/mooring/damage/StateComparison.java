@@ -6,7 +6,7 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.CompareResponse;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.damage.ComparisonDecision.Cluster;
 import io.mooring.damage.ComparisonDecision.Conclusion;
 import io.mooring.damage.ComparisonDecision.Verdict;
@@ -184,7 +184,7 @@ public final class StateComparison extends Periodic {
       return CompareResponse.getDefaultInstance();
     }
     long requesterId = request.getGreeting().getFrom();
-    if (ReadReplicas.isReplica(requesterId)) {
+    if (ReplicaIds.isReplica(requesterId)) {
       return vote(localCheckpoint);
     }
     boolean dissents = request.getHash() != localCheckpoint.hash();
@@ -271,7 +271,7 @@ public final class StateComparison extends Periodic {
   }
 
   private void conclude(Checkpoint localCheckpoint, Map<Long, CompareResponse> hashes) {
-    if (ReadReplicas.isReplica(memberId)) {
+    if (ReplicaIds.isReplica(memberId)) {
       concludeAsReplica(localCheckpoint, hashes);
       return;
     }

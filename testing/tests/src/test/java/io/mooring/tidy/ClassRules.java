@@ -95,7 +95,7 @@ final class ClassRules {
           new Rule(
               "what the simulator runs has no sockets, and no loop but a Loop",
               ".raft.. .log .apply.. .read .watch .lease .snapshot .background .backup.. .service.."
-                  + " .diagnostics .catalogue.control .auth .replica .sim.. .simulated",
+                  + " .diagnostics .catalogue.control .auth .store .sim.. .simulated",
               ".raft.RaftVerticle .lease.LeaseVerticle",
               "io.vertx.core.Vertx io.vertx.core.Context io.vertx.core.http.. io.vertx.core.net.."
                   + " io.vertx.ext.web.. io.vertx.grpc..",

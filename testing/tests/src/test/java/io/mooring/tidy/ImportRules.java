@@ -84,7 +84,7 @@ final class ImportRules {
       config.catalogue
 
       # node/store
-      replica
+      store
       background   damage
       snapshot
       admission   backup   membership   watch

@@ -1,7 +1,7 @@
 package io.mooring.raft.core;
 
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
-import io.mooring.base.ReadReplicas;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -473,7 +473,7 @@ final class Leader implements Role {
   }
 
   private @Nullable Progress memberOrReplica(long id) {
-    return (ReadReplicas.isReplica(id) ? replicas : progress).get(id);
+    return (ReplicaIds.isReplica(id) ? replicas : progress).get(id);
   }
 
   void onUnreachable(long memberId) {
@@ -667,7 +667,7 @@ final class Leader implements Role {
   }
 
   private long lastIndexFor(long member) {
-    return ReadReplicas.isReplica(member) ? log.committedIndex() : log.lastIndex();
+    return ReplicaIds.isReplica(member) ? log.committedIndex() : log.lastIndex();
   }
 
   private boolean hasMoreFor(long member, Progress to) {

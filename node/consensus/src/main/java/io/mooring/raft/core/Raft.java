@@ -1,7 +1,7 @@
 package io.mooring.raft.core;
 
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
-import io.mooring.base.ReadReplicas;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -98,7 +98,7 @@ public final class Raft {
         || !message.isWellFormed()) {
       return; // R17, B90
     }
-    if (ReadReplicas.isReplica(message.from())) {
+    if (ReplicaIds.isReplica(message.from())) {
       stepFromReplica(message);
       return;
     }

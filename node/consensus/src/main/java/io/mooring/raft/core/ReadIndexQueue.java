@@ -1,7 +1,7 @@
 package io.mooring.raft.core;
 
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
-import io.mooring.base.ReadReplicas;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +59,7 @@ final class ReadIndexQueue {
     }
     waitingCount++;
     awaitingRound.add(read);
-    memberIsWaiting |= !ReadReplicas.isReplica(read.memberId);
+    memberIsWaiting |= !ReplicaIds.isReplica(read.memberId);
     return true;
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Volume;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -99,7 +99,7 @@ class RaftSimulationTest {
       }
       case 9 -> member.seemsDown(cluster.any().id); // a false sign
       case 10 -> {
-        if (ReadReplicas.isReplica(member.id) && cluster.random.nextBoolean()) {
+        if (ReplicaIds.isReplica(member.id) && cluster.random.nextBoolean()) {
           cluster.replaceReplica(member);
         }
       }

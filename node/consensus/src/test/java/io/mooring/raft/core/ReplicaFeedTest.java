@@ -3,7 +3,7 @@ package io.mooring.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** A leader feeds a read replica and confirms its reads, but never depends on it. */
 class ReplicaFeedTest {
 
-  private static final long REPLICA = ReadReplicas.newId(new SplittableRandom(1));
+  private static final long REPLICA = ReplicaIds.newId(new SplittableRandom(1));
   private static final int ELECTION_TICKS = 10;
 
   private final PaperCluster c = new PaperCluster(1, 2, 3).lead(1);
@@ -125,7 +125,7 @@ class ReplicaFeedTest {
     c.forgetLeader(2);
     c.forgetLeader(3);
     c.lead(1);
-    long empty = ReadReplicas.newId(new SplittableRandom(2));
+    long empty = ReplicaIds.newId(new SplittableRandom(2));
     c.raft(1).reportReplicas(Set.of(empty));
     c.work(1);
     c.raft(1).step(new Message.AppendRejected(empty, 1, c.term(1), 2, EntryId.ZERO));

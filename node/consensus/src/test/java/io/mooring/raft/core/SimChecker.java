@@ -1,6 +1,6 @@
 package io.mooring.raft.core;
 
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.raft.core.SimDisk.MachineState;
 import java.util.Arrays;
 import java.util.Collections;
@@ -129,7 +129,7 @@ final class SimChecker {
     } else if (message instanceof Message.Appended ack) {
       that(ack.matchIndex() <= disk.lastIndex(), "R11 acknowledged what is not durable " + ack);
     } else if (message instanceof Message.AppendEntries append
-        && ReadReplicas.isReplica(append.to())) {
+        && ReplicaIds.isReplica(append.to())) {
       that(
           append.entries().isEmpty() || append.last().index() <= committedIndex,
           "R36 sent a replica an uncommitted entry");

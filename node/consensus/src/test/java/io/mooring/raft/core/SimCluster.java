@@ -1,6 +1,6 @@
 package io.mooring.raft.core;
 
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.raft.core.SimDisk.MachineState;
 import io.mooring.simulated.ConfigBuilder;
 import java.util.ArrayList;
@@ -215,7 +215,7 @@ final class SimCluster {
 
   /** Starts an empty replica with the configuration that a random member has applied. */
   void addReplica() {
-    long id = ReadReplicas.newId(random);
+    long id = ReplicaIds.newId(random);
     MachineState empty = new MachineState(EntryId.ZERO, 0, any().machine.configuration());
     SimMember replica = member(id, new SimDisk(HardState.NONE, empty));
     members.put(id, replica);
@@ -231,7 +231,7 @@ final class SimCluster {
 
   Set<Long> runningReplicas() {
     return members.values().stream()
-        .filter(each -> each.up && ReadReplicas.isReplica(each.id))
+        .filter(each -> each.up && ReplicaIds.isReplica(each.id))
         .map(each -> each.id)
         .collect(Collectors.toSet());
   }
@@ -301,7 +301,7 @@ final class SimCluster {
       }
     }
     for (SimMember member : List.copyOf(members.values())) {
-      if (!configuration.contains(member.id) && !ReadReplicas.isReplica(member.id)) {
+      if (!configuration.contains(member.id) && !ReplicaIds.isReplica(member.id)) {
         member.up = false;
         removed.add(member.id);
         members.remove(member.id);

@@ -1,6 +1,6 @@
 package io.mooring.registry.leader;
 
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.raft.RaftStatus;
 import java.util.Map;
 import java.util.Set;
@@ -67,7 +67,7 @@ public final class TaskAssignment {
     if (leaderOffers == null
         || leaderOffers.contains(job)
         || !offered.contains(job)
-        || ReadReplicas.isReplica(memberId)) {
+        || ReplicaIds.isReplica(memberId)) {
       return false;
     }
     return others.entrySet().stream()

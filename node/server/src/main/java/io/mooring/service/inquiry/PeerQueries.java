@@ -4,8 +4,8 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
-import io.mooring.base.ReadReplicas;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Access.Privilege;
@@ -135,7 +135,7 @@ public final class PeerQueries {
         .compose(
             request -> {
               long to = request.getLong("to", memberId);
-              if (ReadReplicas.isReplica(to) && !ReadReplicas.isReplica(memberId)) {
+              if (ReplicaIds.isReplica(to) && !ReplicaIds.isReplica(memberId)) {
                 return send(
                     new CallContext(loop, deadlineNs, Credentials.NONE, false), to, request);
               }

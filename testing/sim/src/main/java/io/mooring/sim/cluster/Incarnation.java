@@ -40,11 +40,6 @@ import io.mooring.raft.Recovery;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
-import io.mooring.replica.Environment;
-import io.mooring.replica.Replica;
-import io.mooring.replica.ReplicaConfig;
-import io.mooring.replica.ReplicaTasks;
-import io.mooring.replica.RestoredReplica;
 import io.mooring.service.KvService;
 import io.mooring.service.LeaseService;
 import io.mooring.service.Proposer;
@@ -54,6 +49,11 @@ import io.mooring.service.WatchService;
 import io.mooring.service.leader.LeaderClient;
 import io.mooring.simulated.ConfigBuilder;
 import io.mooring.simulated.SimScheduler.SimLoop;
+import io.mooring.store.Environment;
+import io.mooring.store.ReplicatedStore;
+import io.mooring.store.RestoredStore;
+import io.mooring.store.StoreConfig;
+import io.mooring.store.StoreTasks;
 import io.mooring.verify.StoreVerifier;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
@@ -67,8 +67,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process of a member: the production {@link Replica} in a simulated {@link Environment}, and
- * the services above it. {@link ReferenceStore} checks the outcomes of its entries.
+ * One process of a member: the production {@link ReplicatedStore} in a simulated {@link
+ * Environment}, and the services above it. {@link ReferenceStore} checks the outcomes of its
+ * entries.
  */
 @SuppressWarnings("NullAway.Init") // open() sets the fields
 final class Incarnation {
@@ -111,9 +112,9 @@ final class Incarnation {
   private final SimulatedReaders readers;
 
   SegmentLog log;
-  RestoredReplica restored;
-  Replica replica;
-  private ReplicaTasks tasks;
+  RestoredStore restored;
+  ReplicatedStore store;
+  private StoreTasks tasks;
   ApplyDriver apply;
   RaftDriver raft;
   LeaseExpiry leaseExpiry;
@@ -168,7 +169,7 @@ final class Incarnation {
     world.trace.recordEvent("member %d starts", member.id);
     resetDiskLatency();
     MvccEngine engine = openStores();
-    restored = new RestoredReplica(environment(engine), config());
+    restored = new RestoredStore(environment(engine), config());
     apply = restored.apply();
     deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
     // Lets writes, compactions and Raft snapshots interleave with the steps of a verification.
@@ -179,17 +180,17 @@ final class Incarnation {
     }
 
     SimulatedPeers peers = new SimulatedPeers(this);
-    replica = restored.buildReplica(raftLoop, peers);
-    raft = replica.raft();
+    store = restored.buildStore(raftLoop, peers);
+    raft = store.raft();
 
-    tasks = replica.buildTasks(backgroundLoop, null, () -> world.operator.onRemovalDetected(this));
+    tasks = store.buildTasks(backgroundLoop, null, () -> world.operator.onRemovalDetected(this));
     leaseExpiry = tasks.leases();
     enableGuard();
     createServices(peers);
 
     tasks.start();
     raft.start(clientLoop, this::onCommitted).onSuccess(this::startServing);
-    replica.start(initialMembers);
+    store.start(initialMembers);
     scheduleSync();
     scheduleEngineWrite();
   }
@@ -220,7 +221,7 @@ final class Incarnation {
     };
   }
 
-  private ReplicaConfig config() {
+  private StoreConfig config() {
     Switches switches = world.settings.switches();
     LeaseTiming leaseTiming =
         ConfigBuilder.from(LeaseTiming.of(Settings.SECOND))
@@ -228,12 +229,12 @@ final class Incarnation {
             .with(LeaseTiming::minCheckpointTtlSeconds, 3) // simulated leases are short
             .build();
     int largeDeleteKeys = member.random.nextInt(3) == 0 ? 2 : 1;
-    return new ReplicaConfig(
+    return new StoreConfig(
         driverConfig(),
         Settings.SECOND,
         leaseTiming,
         new SpaceQuota(switches.quotaBytes(), 0),
-        new ReplicaConfig.Retention(switches.retentionNs(), 0, switches.compactionBySpace()),
+        new StoreConfig.Retention(switches.retentionNs(), 0, switches.compactionBySpace()),
         Limits.REQUEST_BYTES,
         100 * Settings.MS,
         largeDeleteKeys,
@@ -347,7 +348,7 @@ final class Incarnation {
         new ServiceFactory(
             new ServiceFactory.Settings(
                 info(), ServiceLimits.DEFAULT, Settings.SECOND, 2, member.random::nextLong),
-            new ServiceFactory.Cluster(raft, replica.admission(), otherLeader, leaseExpiry),
+            new ServiceFactory.Cluster(raft, store.admission(), otherLeader, leaseExpiry),
             new ServiceFactory.Store(apply::view, apply::addEventSink, pins, readers),
             new ServiceFactory.Memory(
                 replyMemory,
@@ -412,7 +413,7 @@ final class Incarnation {
     hub = services.startHub(clientLoop);
     tasks.serve();
     capacity.startReporting();
-    replica.scrubber().start(verified, () -> world.count("store verified"));
+    store.scrubber().start(verified, () -> world.count("store verified"));
     scheduleScrub();
     world.injector.onServing(this);
   }
@@ -423,7 +424,7 @@ final class Incarnation {
         member.random.nextLong(MAX_SCRUB_INTERVAL_NS),
         () -> {
           if (!world.injector.isStopped()) {
-            replica.scrubber().verifySoon();
+            store.scrubber().verifySoon();
             scheduleScrub();
           }
         });
@@ -581,15 +582,15 @@ final class Incarnation {
     serving = false;
     tasks.stop();
     Future<?> stopped =
-        replica
+        store
             .transferLeadership(caller)
             .onSuccess(successor -> successor.ifPresent(id -> world.count("hand-over at a stop")))
             .transform(
                 ended -> {
-                  replica.cancelMaintenance();
+                  store.cancelMaintenance();
                   return raft.stop(caller, 0);
                 });
-    for (Replica.StopStep step : replica.closingSteps(caller)) {
+    for (ReplicatedStore.StopStep step : store.closingSteps(caller)) {
       stopped = stopped.compose(done -> step.begin().get());
     }
     return stopped;

@@ -2,7 +2,7 @@ package io.mooring.sim.cluster;
 
 import static io.mooring.sim.cluster.ReferenceStore.that;
 
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.log.LogReader;
 import io.mooring.raft.RaftStatus;
 import io.mooring.raft.core.Entry;
@@ -150,7 +150,7 @@ final class RaftInvariants {
     Round request = new Round(reply.to(), reply.term(), reply.context());
     Long arrivedNs = readArrivalNs.get(request);
     that(arrivedNs != null, () -> "R13 " + reply + " has no request");
-    boolean toReplica = ReadReplicas.isReplica(reply.to());
+    boolean toReplica = ReplicaIds.isReplica(reply.to());
     that(
         reply.index() >= visibleAtRequest.getOrDefault(request, 0L),
         () -> (toReplica ? "R13, R37 " : "R13 ") + reply + " is stale");

@@ -132,6 +132,6 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
         peerLoop,
         to,
         timeoutNs,
-        other -> other.replica.repairs().respond(withGreeting, other.peerLoop.nowNs() + timeoutNs));
+        other -> other.store.repairs().respond(withGreeting, other.peerLoop.nowNs() + timeoutNs));
   }
 }

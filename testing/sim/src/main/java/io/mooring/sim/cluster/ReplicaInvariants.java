@@ -2,7 +2,7 @@ package io.mooring.sim.cluster;
 
 import static io.mooring.sim.cluster.ReferenceStore.that;
 
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.raft.core.Message;
 
 /**
@@ -24,9 +24,9 @@ final class ReplicaInvariants {
             || message instanceof Message.VoteReply
             || message instanceof Message.TimeoutNow;
     that(
-        !isElection || !(sender.member.isReplica() || ReadReplicas.isReplica(message.to())),
+        !isElection || !(sender.member.isReplica() || ReplicaIds.isReplica(message.to())),
         () -> "R35 a replica takes part in an election: " + message);
-    if (!ReadReplicas.isReplica(message.to())) {
+    if (!ReplicaIds.isReplica(message.to())) {
       return;
     }
     if (message instanceof Message.AppendEntries append) {
@@ -53,7 +53,7 @@ final class ReplicaInvariants {
   void onCommitted() {
     that(
         world.settings.replicas() == 0
-            || world.reference.alarmedMembers().noneMatch(ReadReplicas::isReplica),
+            || world.reference.alarmedMembers().noneMatch(ReplicaIds::isReplica),
         "R39 a replica has raised an alarm");
   }
 }

@@ -3,7 +3,7 @@ package io.mooring.sim.cluster;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.damage.Corruption;
 import io.mooring.log.LogConfig;
 import io.mooring.log.SegmentLog;
@@ -167,7 +167,7 @@ final class SimulatedMember {
   }
 
   boolean isReplica() {
-    return ReadReplicas.isReplica(id);
+    return ReplicaIds.isReplica(id);
   }
 
   boolean isUp() {
@@ -194,14 +194,14 @@ final class SimulatedMember {
     return incarnation == null || term == SimulatedTransfer.REPAIR_TERM
         ? null
         : new SimulatedTransfer.Receiver(
-            this, incarnation.peerLoop, incarnation.replica.snapshots().sink());
+            this, incarnation.peerLoop, incarnation.store.snapshots().sink());
   }
 
   /** Starts a process from the current contents of the disk. */
   void start() {
     ReferenceStore.that(!isUp() && !deleted, "started twice");
     if (isReplica()) {
-      id = ReadReplicas.newId(random);
+      id = ReplicaIds.newId(random);
     }
     if (world.settings.fileCrashes() && !world.injector.isStopped() && random.nextInt(3) == 0) {
       disk.crashAtCall = disk.calls() + 1 + random.nextInt(200);

@@ -15,17 +15,17 @@ import io.mooring.raft.RaftDriver;
 import io.mooring.raft.SnapshotTransport;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
-import io.mooring.replica.Peers;
 import io.mooring.service.leader.LeaderClient;
 import io.mooring.service.leader.LeaderRouter;
 import io.mooring.snapshot.SnapshotService;
+import io.mooring.store.Peers;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Set;
 
 /**
- * Connects a process's replica to the {@link SimulatedNetwork} and to the invariant checks. Unlike
+ * Connects a process's store to the {@link SimulatedNetwork} and to the invariant checks. Unlike
  * Raft's links, those from {@link #links} always know whether a process is running at the other
  * end.
  */
@@ -106,7 +106,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
         incarnation.peerLoop,
         to,
         timeoutNs,
-        other -> Future.succeededFuture(other.replica.comparison().respond(withGreeting)));
+        other -> Future.succeededFuture(other.store.comparison().respond(withGreeting)));
   }
 
   @Override
@@ -196,7 +196,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
     @Override
     public Future<Outgoing> open(Loop caller) {
       Future<Outgoing> opened = source.open(caller);
-      if (incarnation.replica.comparison().hasMismatch()) {
+      if (incarnation.store.comparison().hasMismatch()) {
         ReferenceStore.that(
             opened.failed(), member + " sends a Raft snapshot despite a state hash mismatch");
         world.count("snapshot refused in a dispute");

@@ -1,6 +1,6 @@
 package io.mooring.sim.cluster;
 
-import io.mooring.base.ReadReplicas;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.machine.Membership;
 import io.mooring.peer.DirectoryGuard;
 import io.mooring.raft.core.Configuration;
@@ -74,7 +74,7 @@ final class SimulatedReplicas {
     Membership members = leader.running().apply.view().membership();
     SimulatedMember replica =
         world.add(
-            ReadReplicas.newId(world.random),
+            ReplicaIds.newId(world.random),
             new Configuration(members.voters(), List.of(), members.learners()));
     replica.directoryIds = leader.directoryIds;
     replica.recoveries = leader.recoveries;
@@ -100,9 +100,9 @@ final class SimulatedReplicas {
 
   /** Whether a link connects a replica to a member that rejects its handshake. */
   boolean isRejected(SimulatedNetwork.Link link) {
-    return ReadReplicas.isReplica(link.from())
+    return ReplicaIds.isReplica(link.from())
         ? !accepts(world.member(link.to()), world.member(link.from()))
-        : ReadReplicas.isReplica(link.to())
+        : ReplicaIds.isReplica(link.to())
             && !accepts(world.member(link.from()), world.member(link.to()));
   }
 

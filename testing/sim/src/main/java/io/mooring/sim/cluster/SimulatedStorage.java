@@ -8,8 +8,8 @@ import io.mooring.damage.HashMismatch;
 import io.mooring.damage.StateComparison;
 import io.mooring.log.SegmentLog;
 import io.mooring.raft.core.Configuration;
-import io.mooring.replica.Environment;
 import io.mooring.snapshot.EngineDirectories;
+import io.mooring.store.Environment;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

@@ -15,7 +15,7 @@
  *   SimulatedMember         the state that survives a crash: disk, engine directories, votes
  *   Incarnation             one process of a member, from the key-value service down to its files
  *   SimulatedStorage, SimulatedPeers, SimulatedCapacity
- *                           the environment of that process's replica
+ *                           the environment of that process's store
  *   SimulatedReplicas       starts, restarts and replaces read replicas, which run the same code
  *   RepairProcess           the process of a member that is marked as corrupt
  *   EngineStorage           a member's engine directories

@@ -176,7 +176,7 @@ public final class CorruptionRun {
       // Later writes or a Raft snapshot may have undone the corruption. If so, a restart ends the
       // process's exemption from the checks.
       incarnation
-          .replica
+          .store
           .scrubber()
           .verifyNow(incarnation.peerLoop)
           .onSuccess(passed -> loop.execute(() -> restartUnlessDiverged(incarnation)));

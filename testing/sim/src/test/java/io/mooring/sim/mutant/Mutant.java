@@ -239,7 +239,7 @@ enum Mutant {
       "if (completesQuorum(request.from())) {",
       """
       if (completesQuorum(request.from())
-          || hasCommittedInTerm() && ReadReplicas.isReplica(request.from())) {
+          || hasCommittedInTerm() && ReplicaIds.isReplica(request.from())) {
       """),
   REPLICA_KEEPS_LEADER(
       "a leader that hears only from a replica does not step down",
@@ -254,7 +254,7 @@ enum Mutant {
       "a replica is sent entries that are not committed",
       "R36",
       "raft.core.Leader",
-      "return ReadReplicas.isReplica(member) ? log.committedIndex() : log.lastIndex();",
+      "return ReplicaIds.isReplica(member) ? log.committedIndex() : log.lastIndex();",
       "return log.lastIndex();"),
   REPLICA_READS_LOCALLY(
       "a replica that has a leader serves reads at its own commit index",
@@ -262,7 +262,7 @@ enum Mutant {
       "raft.core.Raft",
       "send(new Message.ReadIndex(config.memberId(), role.leaderId(), term(), context));",
       """
-      if (ReadReplicas.isReplica(memberId())) {
+      if (ReplicaIds.isReplica(memberId())) {
         confirmRead(new ReadState(context, commitIndex(), 0));
       } else {
         send(new Message.ReadIndex(config.memberId(), role.leaderId(), term(), context));
@@ -274,7 +274,7 @@ enum Mutant {
       "raft.core.ReadIndexQueue",
       "awaitingRound.add(read);",
       """
-      boolean joins = ReadReplicas.isReplica(read.memberId) && !rounds.isEmpty();
+      boolean joins = ReplicaIds.isReplica(read.memberId) && !rounds.isEmpty();
       (joins ? rounds.getLast().reads : awaitingRound).add(read);
       """),
   REPLICA_OUTLIVES_RECOVERY(
@@ -287,13 +287,13 @@ enum Mutant {
       "a full replica raises NOSPACE when it rejects a write",
       "R39",
       "admission.Admission",
-      "if (ReadReplicas.isReplica(shared.memberId)) {",
+      "if (ReplicaIds.isReplica(shared.memberId)) {",
       "if (shared.memberId == 0) {"),
   REPLICA_ALARM_IN_BACKGROUND(
       "a replica monitors its space like a member, and raises NOSPACE",
       "R39",
-      "replica.ReplicaTasks",
-      "if (!ReadReplicas.isReplica(memberId)) {",
+      "replica.StoreTasks",
+      "if (!ReplicaIds.isReplica(memberId)) {",
       "if (memberId != 0) {"),
 
   // Members and snapshots.

@@ -1,4 +1,4 @@
-package io.mooring.replica;
+package io.mooring.store;
 
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpaceMonitor;
@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * The only voter of a cluster, on simulated loops, up to the stage before its tasks. It takes no
  * snapshots. Clusters are tested in {@code sim.cluster}.
  */
-final class ReplicaFixture implements AutoCloseable {
+final class StoreFixture implements AutoCloseable {
 
   static final long SECOND_NS = 1_000_000_000;
 
@@ -67,12 +67,12 @@ final class ReplicaFixture implements AutoCloseable {
   /** The views that the network was told to follow. */
   final List<View> followed = new ArrayList<>();
 
-  final Replica replica;
+  final ReplicatedStore store;
   private final Loop client = scheduler.loop("client");
   private final MvccEngine engine;
 
-  /** Returns when the replica leads. */
-  ReplicaFixture(Path directory) throws IOException {
+  /** Returns when the store leads. */
+  StoreFixture(Path directory) throws IOException {
     PinRegistry pins = new PinRegistry();
     engine =
         new MemoryEngineProvider()
@@ -85,15 +85,14 @@ final class ReplicaFixture implements AutoCloseable {
             threads);
     InitialEntries.bootstrap(log, Commands.found(MEMBER));
     Environment environment = environment(threads, new Storage(engine, log, pins));
-    replica =
-        new RestoredReplica(environment, config())
-            .buildReplica(scheduler.loop("raft"), new Alone());
-    await(replica.raft().start(client, replica.apply()));
+    store =
+        new RestoredStore(environment, config()).buildStore(scheduler.loop("raft"), new Alone());
+    await(store.raft().start(client, store.apply()));
   }
 
   /** Runs the loops until the command is applied. */
   void apply(Command command) {
-    await(replica.raft().propose(client, command, Long.MAX_VALUE));
+    await(store.raft().propose(client, command, Long.MAX_VALUE));
   }
 
   @Override
@@ -122,14 +121,14 @@ final class ReplicaFixture implements AutoCloseable {
         });
   }
 
-  private static ReplicaConfig config() {
+  private static StoreConfig config() {
     RaftConfig core = new RaftConfig(MEMBER, 10, 1, true, RaftLimits.DEFAULT);
-    return new ReplicaConfig(
+    return new StoreConfig(
         DriverConfig.of(Resources.PROCESS, core, 1, 1 << 20, SECOND_NS / 10, SECOND_NS),
         SECOND_NS,
         LeaseTiming.of(SECOND_NS),
         new SpaceQuota(1L << 30, 0),
-        new ReplicaConfig.Retention(0, 0, false),
+        new StoreConfig.Retention(0, 0, false),
         Limits.REQUEST_BYTES,
         SECOND_NS,
         Limits.LARGE_DELETE_KEYS,

@@ -1,6 +1,6 @@
-package io.mooring.replica;
+package io.mooring.store;
 
-import static io.mooring.replica.ReplicaFixture.SECOND_NS;
+import static io.mooring.store.StoreFixture.SECOND_NS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.eventloop.Loop;
@@ -15,20 +15,20 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The wiring between the parts of a replica. */
-class ReplicaTest {
+/** The wiring between the parts of a store. */
+class ReplicatedStoreTest {
 
   private static final long TTL_SECONDS = 5;
 
-  private ReplicaFixture member;
+  private StoreFixture member;
   private LeaseLoop leaseLoop;
-  private ReplicaTasks tasks;
+  private StoreTasks tasks;
 
   @BeforeEach
   void start(@TempDir Path directory) throws IOException {
-    member = new ReplicaFixture(directory);
+    member = new StoreFixture(directory);
     leaseLoop = new LeaseLoop(member.scheduler.loop("lease"));
-    tasks = member.replica.buildTasks(leaseLoop, null, () -> {});
+    tasks = member.store.buildTasks(leaseLoop, null, () -> {});
     tasks.start();
   }
 
@@ -71,13 +71,13 @@ class ReplicaTest {
 
     tasks.serve();
 
-    assertThat(member.replica.raft().view().leases().size()).isOne();
+    assertThat(member.store.raft().view().leases().size()).isOne();
     assertThat(leasesAfterTheirTtl()).isZero();
   }
 
   private long leasesAfterTheirTtl() {
     member.scheduler.advance(2 * TTL_SECONDS * SECOND_NS);
-    return member.replica.raft().view().leases().size();
+    return member.store.raft().view().leases().size();
   }
 
   /** Can hold up the thread that submits a task, while the member goes on. */

@@ -1,4 +1,4 @@
-package io.mooring.replica;
+package io.mooring.store;
 
 import io.mooring.admission.Admission;
 import io.mooring.admission.DiskSpaceMonitor;
@@ -17,8 +17,8 @@ import io.mooring.outage.OutageHistory;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.Recovery;
-import io.mooring.replica.Environment.LoopRole;
 import io.mooring.snapshot.SnapshotService;
+import io.mooring.store.Environment.LoopRole;
 import io.mooring.verify.Scrubber;
 import io.vertx.core.Future;
 import java.util.Comparator;
@@ -29,14 +29,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The second stage of a replica. It connects Raft to the log, the state machine and the other
+ * The second stage of a store. It connects Raft to the log, the state machine and the other
  * members, and adds snapshots, admission control, state comparison and repair. The owner of the
  * Raft event loop starts and stops Raft itself. Any thread.
  */
-public final class Replica {
+public final class ReplicatedStore {
 
-  private final RestoredReplica restored;
-  private final ReplicaConfig config;
+  private final RestoredStore restored;
+  private final StoreConfig config;
   private final Loop raftLoop;
   private final Peers peers;
   private final SnapshotService snapshots;
@@ -54,7 +54,7 @@ public final class Replica {
    */
   public record StopStep(String action, boolean mayTakeLong, Supplier<Future<?>> begin) {}
 
-  Replica(RestoredReplica restored, Loop raftLoop, Peers peers) {
+  ReplicatedStore(RestoredStore restored, Loop raftLoop, Peers peers) {
     this.restored = restored;
     this.config = restored.config;
     this.raftLoop = raftLoop;
@@ -153,15 +153,15 @@ public final class Replica {
   }
 
   /**
-   * Builds the replica's last stage, which contains its background tasks.
+   * Builds the store's last stage, which contains its background tasks.
    *
    * @param samples persists the history's age across restarts; null to disable persistence
    * @param onRemoved called once, on {@code leaseLoop}, when this member has been removed from the
    *     cluster
    */
-  public ReplicaTasks buildTasks(
+  public StoreTasks buildTasks(
       Loop leaseLoop, @Nullable CompactionSampleFile samples, Runnable onRemoved) {
-    return new ReplicaTasks(restored, this, leaseLoop, samples, onRemoved);
+    return new StoreTasks(restored, this, leaseLoop, samples, onRemoved);
   }
 
   /** Receives the view after each commit, on the apply thread. */

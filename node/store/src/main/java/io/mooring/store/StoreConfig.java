@@ -1,4 +1,4 @@
-package io.mooring.replica;
+package io.mooring.store;
 
 import io.mooring.admission.SpaceQuota;
 import io.mooring.background.AutoCompaction;
@@ -6,14 +6,14 @@ import io.mooring.lease.LeaseTiming;
 import io.mooring.raft.DriverConfig;
 
 /**
- * A replica's settings.
+ * A store's settings.
  *
  * @param maxRequestBytes the maximum size of a client request
  * @param slowApplyNs a command that takes longer than this to apply is logged
  * @param largeDeleteKeys a delete of at least this many keys runs on the delete thread
  * @param snapshotBytesPerSecond the combined rate limit for all outgoing Raft snapshots
  */
-public record ReplicaConfig(
+public record StoreConfig(
     DriverConfig driver,
     long electionTimeoutNs,
     LeaseTiming leases,

@@ -1,4 +1,4 @@
-package io.mooring.replica;
+package io.mooring.store;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.eventloop.Loop;
@@ -47,7 +47,7 @@ final class FirstElection {
    * started.
    */
   static void campaignEarly(
-      RaftDriver raft, Loop loop, List<Member> initialMembers, ReplicaConfig config) {
+      RaftDriver raft, Loop loop, List<Member> initialMembers, StoreConfig config) {
     if (initialMembers.size() > 1
         && initialMembers.get(0).getID() == config.memberId()
         && config.driver().core().preVote()) {

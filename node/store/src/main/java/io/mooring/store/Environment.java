@@ -1,4 +1,4 @@
-package io.mooring.replica;
+package io.mooring.store;
 
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpaceMonitor;
@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads, clock, memory and storage that a replica runs on, either real or simulated.
+ * The threads, clock, memory and storage that a store runs on, either real or simulated.
  *
  * @param comparisonRecords persists what the state comparison must remember across a restart
  * @param warnings receives health warnings
@@ -97,8 +97,7 @@ public record Environment(
     MvccEngine engine();
 
     /**
-     * The Raft log. The log thread owns it once {@link RestoredReplica#buildReplica} has been
-     * called.
+     * The Raft log. The log thread owns it once {@link RestoredStore#buildStore} has been called.
      */
     SegmentLog log();
 

@@ -1,4 +1,4 @@
-package io.mooring.replica;
+package io.mooring.store;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.damage.StateComparison;
@@ -12,7 +12,7 @@ import io.mooring.raft.SnapshotTransport;
 import io.mooring.snapshot.SnapshotService;
 import java.util.List;
 
-/** The network between a replica and the other members. */
+/** The network between a store and the other members. */
 public interface Peers
     extends RaftTransport, SnapshotService.RaftConnector, StateComparison.CompareRpcs {
 

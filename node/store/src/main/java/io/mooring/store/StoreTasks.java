@@ -1,10 +1,11 @@
-package io.mooring.replica;
+package io.mooring.store;
 
 import io.mooring.admission.Admission;
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.admission.SpaceAlarms;
 import io.mooring.admission.SpaceQuota;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.background.AutoCompaction;
 import io.mooring.background.CompactionSampleFile;
@@ -14,7 +15,6 @@ import io.mooring.background.HistoryBudget;
 import io.mooring.background.HistoryStats;
 import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalDetector;
-import io.mooring.base.ReadReplicas;
 import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
@@ -33,7 +33,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last stage of a replica: its periodic background tasks, nearly all of which run on one loop.
+ * The last stage of a store: its periodic background tasks, nearly all of which run on one loop.
  *
  * <pre>
  *   always         {@link DiskSpaceMonitor}    monitors free space, on a thread that may block
@@ -48,11 +48,11 @@ import org.jspecify.annotations.Nullable;
  *                  {@link StateComparison}     compares state with other members (peer loop)
  * </pre>
  */
-public final class ReplicaTasks implements LeaseVerticle.Tasks {
+public final class StoreTasks implements LeaseVerticle.Tasks {
 
   private record Task(Runnable start, Runnable stop) {}
 
-  private final Replica replica;
+  private final ReplicatedStore store;
   private final Loop loop;
   private final ReaderPool readers;
   private final LeaseExpiry leases;
@@ -61,30 +61,30 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
   private final Quotas.Tracker quotas;
   private final List<Task> whileServing = new ArrayList<>();
 
-  ReplicaTasks(
-      RestoredReplica restored,
-      Replica replica,
+  StoreTasks(
+      RestoredStore restored,
+      ReplicatedStore store,
       Loop loop,
       @Nullable CompactionSampleFile samples,
       Runnable onRemoved) {
-    this.replica = replica;
+    this.store = store;
     this.loop = loop;
     this.readers = restored.environment.threads().readers();
-    ReplicaConfig config = restored.config;
+    StoreConfig config = restored.config;
     long memberId = config.memberId();
     Clock clock = restored.environment.clock();
     ClusterCapacity capacity = restored.capacity();
-    RaftDriver raft = replica.raft();
-    ApplyDriver apply = replica.apply();
-    DiskSpaceMonitor disk = replica.disk();
-    Admission admission = new Admission(replica.admission(), 0);
+    RaftDriver raft = store.raft();
+    ApplyDriver apply = store.apply();
+    DiskSpaceMonitor disk = store.disk();
+    Admission admission = new Admission(store.admission(), 0);
 
     leases =
         new LeaseExpiry(
             loop, clock, raft, admission, memberId, config.leases(), apply.meter()::totalExpiryNs);
     whileServing.add(new Task(leases::start, leases::stop));
 
-    ReplicaConfig.Retention retention = config.retention();
+    StoreConfig.Retention retention = config.retention();
     HistoryAge historyAge =
         new HistoryAge(loop, clock, raft::view, restored.environment.warnings());
     HistoryBudget budget =
@@ -118,7 +118,7 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
     whileServing.add(new Task(pins::start, pins::stop));
 
     quotas =
-        replica
+        store
             .admission()
             .quotas()
             .newTracker(
@@ -140,14 +140,14 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
             quota.bytes(),
             () -> quota.usedBytes(apply.view()),
             disk::isFull,
-            replica.snapshots()::isReplacingState);
+            store.snapshots()::isReplacingState);
     RemovalDetector removal =
         new RemovalDetector(loop, raft, memberId, config.electionTimeoutNs(), onRemoved);
-    if (!ReadReplicas.isReplica(memberId)) { // its lack of space must not block the cluster (R39)
+    if (!ReplicaIds.isReplica(memberId)) { // its lack of space must not block the cluster (R39)
       whileServing.add(new Task(alarms::start, alarms::stop));
     }
     whileServing.add(new Task(removal::start, removal::stop));
-    whileServing.add(new Task(replica.comparison()::start, replica.comparison()::stop));
+    whileServing.add(new Task(store.comparison()::start, store.comparison()::stop));
   }
 
   /**
@@ -159,26 +159,26 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
       int minLeases,
       List<GuardedPrefix> prefixes,
       LeaseKeysReader.KeyClassifier classifier) {
-    LeaseKeys keys = new LeaseKeysReader(loop, readers, replica.raft()::view, prefixes, classifier);
-    leases.enableGuard(new ExpiryGuardSettings(percent, minLeases, keys, replica.outages()));
+    LeaseKeys keys = new LeaseKeysReader(loop, readers, store.raft()::view, prefixes, classifier);
+    leases.enableGuard(new ExpiryGuardSettings(percent, minLeases, keys, store.outages()));
   }
 
   @Override
   public void start() {
-    replica.disk().start(); // so that the free space is known before the first delete
+    store.disk().start(); // so that the free space is known before the first delete
   }
 
   /** Starts lease expiry and the other tasks that run while the member is serving. Any thread. */
   public void serve() {
     // Register before lease expiry loads a view, or it could miss a grant in between.
-    replica.apply().addLeaseSink(leases);
-    replica.apply().addEventSink(quotas);
+    store.apply().addLeaseSink(leases);
+    store.apply().addEventSink(quotas);
     whileServing.forEach(task -> task.start.run());
   }
 
   @Override
   public void stop() {
-    replica.disk().stop();
+    store.disk().stop();
     whileServing.forEach(task -> task.stop.run());
   }
 

@@ -1,4 +1,4 @@
-package io.mooring.replica;
+package io.mooring.store;
 
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpaceMonitor;
@@ -11,17 +11,15 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.Membership;
 import io.mooring.machine.View;
 import io.mooring.raft.AppliedListener;
-import io.mooring.replica.Environment.LoopRole;
+import io.mooring.store.Environment.LoopRole;
 import io.mooring.verify.Scrubber;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The first stage of a replica: the state machine as restored from the engine. Nothing runs yet.
- */
-public final class RestoredReplica {
+/** The first stage of a store: the state machine as restored from the engine. Nothing runs yet. */
+public final class RestoredStore {
 
   final Environment environment;
-  final ReplicaConfig config;
+  final StoreConfig config;
   final Scrubber scrubber;
   final DiskSpaceMonitor disk;
   private final ApplyDriver apply;
@@ -31,10 +29,10 @@ public final class RestoredReplica {
    * The only reference from an earlier stage to a later one. It is needed because Raft starts from
    * the restored state, and the state machine then reports to Raft.
    */
-  private volatile @Nullable Replica nextStage;
+  private volatile @Nullable ReplicatedStore nextStage;
 
   /** Restores the state machine. Blocks. */
-  public RestoredReplica(Environment environment, ReplicaConfig config) {
+  public RestoredStore(Environment environment, StoreConfig config) {
     this.environment = environment;
     this.config = config;
     Environment.Threads threads = environment.threads();
@@ -79,10 +77,10 @@ public final class RestoredReplica {
   /**
    * Builds the next stage, which owns the log and the engine from now on. Call once; never blocks.
    */
-  public Replica buildReplica(Loop raftLoop, Peers peers) {
-    Replica replica = new Replica(this, raftLoop, peers);
-    nextStage = replica;
-    return replica;
+  public ReplicatedStore buildStore(Loop raftLoop, Peers peers) {
+    ReplicatedStore store = new ReplicatedStore(this, raftLoop, peers);
+    nextStage = store;
+    return store;
   }
 
   public ApplyDriver apply() {
@@ -98,22 +96,22 @@ public final class RestoredReplica {
    * received. Any thread.
    */
   public long standbyHeapBytes() {
-    Replica replica = nextStage;
-    return replica == null ? 0 : replica.snapshots().standbyHeapBytes();
+    ReplicatedStore store = nextStage;
+    return store == null ? 0 : store.snapshots().standbyHeapBytes();
   }
 
   private final class ApplyProgress implements AppliedListener {
     @Override
     public void onConfigChangeApplied(long index, boolean accepted, Membership membership) {
-      replica().raft().onConfigChangeApplied(index, accepted, membership);
+      store().raft().onConfigChangeApplied(index, accepted, membership);
     }
 
     @Override
     public void onApplied(View view) {
-      replica().onApplied(view);
+      store().onApplied(view);
     }
 
-    private Replica replica() {
+    private ReplicatedStore store() {
       return Check.present(nextStage, "an entry was applied before Raft was created");
     }
   }
@@ -146,8 +144,8 @@ public final class RestoredReplica {
 
     @Override
     public boolean isReplacingState() {
-      Replica replica = nextStage;
-      return replica != null && replica.snapshots().isReplacingState();
+      ReplicatedStore store = nextStage;
+      return store != null && store.snapshots().isReplacingState();
     }
 
     @Override
