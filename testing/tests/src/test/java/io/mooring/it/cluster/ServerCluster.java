@@ -57,7 +57,7 @@ public final class ServerCluster implements AutoCloseable {
   private final Set<Integer> joining = new HashSet<>();
 
   /** Read replicas, which are numbered like members. */
-  private final Set<Integer> replicas = new HashSet<>();
+  private final Set<Integer> replicaNumbers = new HashSet<>();
 
   /** The network numbers them after the members. */
   private final List<Member> strangers = new CopyOnWriteArrayList<>();
@@ -389,7 +389,7 @@ public final class ServerCluster implements AutoCloseable {
    */
   public int addReplica(Program program) {
     int number = prepare(program);
-    replicas.add(number);
+    replicaNumbers.add(number);
     restart(number);
     return number;
   }
@@ -453,7 +453,7 @@ public final class ServerCluster implements AutoCloseable {
 
   private String initialCluster() {
     return IntStream.range(0, members.size())
-        .filter(i -> !replicas.contains(i))
+        .filter(i -> !replicaNumbers.contains(i))
         .mapToObj(i -> members.get(i).name() + "=" + peerUrls.get(i))
         .collect(Collectors.joining(","));
   }
