@@ -48,7 +48,10 @@ final class ConnectedReplicas {
   }
 
   void onPing(ReplicaStatus status) {
-    if (status.getState() == State.SERVING) {
+    Entry previous = entries.get(status.getId());
+    boolean wasServing = previous != null && previous.status.getState() == State.SERVING;
+    // Replicas that already serve may share a name and a load balancer's URL with a lost one.
+    if (status.getState() == State.SERVING && !wasServing) {
       entries.values().removeIf(entry -> isPredecessor(entry.status, status));
     }
     entries.put(status.getId(), new Entry(status, loop.nowNs()));
