@@ -1,5 +1,6 @@
 package io.mooring.peer;
 
+import java.util.stream.Stream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.TransferEnd;
@@ -117,7 +118,14 @@ final class SnapshotSender {
     removed.addAll(failed.keySet());
     removed.removeAll(members);
     backoffs.keySet().retainAll(members);
-    removed.forEach(memberId -> cancel(memberId, "the member was removed"));
+    // Raft forgets a removed member, but may not notice that a read replica has reconnected.
+    List<Request> ofReplicas =
+        Stream.of(running.values().stream().map(it -> it.request), waiting.stream(), failed.values().stream())
+            .flatMap(requests -> requests)
+            .filter(request -> request.isForReplica() && removed.contains(request.memberId))
+            .toList();
+    removed.forEach(memberId -> cancel(memberId, "it has left the cluster"));
+    ofReplicas.forEach(request -> request.onFinished.run());
     startQueuedTransfers();
   }
 

@@ -98,7 +98,8 @@ class SnapshotStreamTest {
     connect(one, two.url());
     replica.network.update(new PeerAddresses(Map.of(1L, List.of(one.url())), Set.of()));
     await().until(() -> one.network.connectedForNs(replica.id) >= 0);
-    one.network.sendSnapshot(replica.id, 3, new Endless(), () -> {});
+    AtomicInteger ended = new AtomicInteger();
+    one.network.sendSnapshot(replica.id, 3, new Endless(), ended::incrementAndGet);
     await().until(() -> replicaSink.chunks.get() > 0);
 
     one.network.sendSnapshot(2, 3, new Endless(), () -> {});
@@ -107,6 +108,9 @@ class SnapshotStreamTest {
     assertThat(replicaSink.begun).hasValue(1);
     one.network.update(new PeerAddresses(Map.of(), Set.of(2L)));
     await().until(() -> replicaSink.begun.get() == 2);
+    assertThat(ended).hasValue(0);
+    replica.close();
+    await().until(() -> ended.get() == 1);
   }
 
   @Test
