@@ -138,9 +138,11 @@ public final class DirectoryGuard {
 
   private void addBindings(Map<Long, Long> bindings) {
     DirectoryIds.Builder merged = ids.toBuilder();
+    // Only a new member inherits recoveries. One that has data belongs to the history before them.
+    boolean hasHistory = ids.containsServed(memberId) || ReplicaIds.isReplica(memberId);
     bindings.forEach(
         (member, directory) -> {
-          boolean ignored = member.equals(directory) && ReplicaIds.isReplica(memberId);
+          boolean ignored = member.equals(directory) && hasHistory;
           if (member != 0 && directory != 0 && !ignored && merged.getServedCount() < MAX_BINDINGS) {
             merged.putServed(member, directory);
           }
