@@ -208,7 +208,9 @@ class QuotaCommandTest {
     terminal.output("quota set -n pay " + limits);
     store.put(PAY + "large", "y".repeat(200_000)); // uses up the write rate for minutes
 
+    int leases = leaseCount();
     registrations.forEach((api, call) -> reject(api, call.get(0), call.get(1).replace("ID", "b")));
+    await().atMost(PATIENCE).untilAsserted(() -> assertThat(leaseCount()).isEqualTo(leases));
     String name = "{'name':'%s','lease':%s}".formatted(JsonClient.base64(PAY + "new"), lease);
     reject(http, "POST /v3/lock/lock", name);
     reject(http, "POST /v3/election/campaign", name);
@@ -238,6 +240,10 @@ class QuotaCommandTest {
     accept(consul, "DELETE /v1/kv/lock", "");
     accept(consul, "PUT /v1/agent/service/deregister/a", "");
     store.delete(PAY + "large");
+  }
+
+  private int leaseCount() {
+    return http.rpc("lease/leases", "{}").getJsonArray("leases").size();
   }
 
   private static String accept(JsonClient api, String request, String body) {

@@ -3,6 +3,7 @@ package io.mooring.catalogue.control;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.admission.QuotaAdmission;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
@@ -272,8 +273,8 @@ public final class InstanceRegistrar {
     }
 
     /**
-     * Runs the edit. The final revocation is skipped on failure, because a write that timed out may
-     * still need its leases.
+     * Runs the edit. If it fails, its leases are revoked only after a quota rejection, because a
+     * write that timed out may still need them.
      *
      * @param probablyNew whether to assume that the keys are absent instead of reading them locally
      */
@@ -281,7 +282,12 @@ public final class InstanceRegistrar {
       return (mayBeOptimistic(probablyNew) ? editOptimistically(probablyNew) : editSequentially())
           .andThen(done -> releaseGrantWhenIndexed())
           .onSuccess(existed -> requester.markCaughtUp())
-          .compose(existed -> revokeUnused(requester, leasesToRevoke).map(existed));
+          .compose(
+              existed -> revokeUnused(requester, leasesToRevoke).map(existed),
+              cause ->
+                  revokeUnused(
+                          requester, QuotaAdmission.isRejection(cause) ? grantedLeases : Set.of())
+                      .compose(revoked -> Future.failedFuture(cause)));
     }
 
     /**
