@@ -316,6 +316,12 @@ class QuotaCommandTest {
       assertThat(repeatUntilRejected(100, i -> write.accept(100 + i)))
           .hasMessageContaining("too little space in the store for namespace " + noisy);
     }
+    // A new account would be unlimited until the next scan, and would count from zero.
+    for (String command : List.of("quota set -n first --keys 1000", "quota delete -n first")) {
+      terminal.output(command);
+      assertThat(MetricsPage.get(node.clientPort(), "/metrics"))
+          .contains("mooring_quota_rejections_total{quota=\"namespace first\"} 1.0");
+    }
     store.put("/namespaces/small/config", "1");
     assertThat(terminal.output("alarm list")).isEmpty();
   }

@@ -86,8 +86,13 @@ public final class QuotaTable {
     }
   }
 
-  /** Returns the table for the quotas in a snapshot. Blocks. */
+  /**
+   * Returns the table for the quotas in a snapshot. A namespace keeps its account when it gains or
+   * loses a quota, so its fair share still applies during the next scan. Blocks.
+   */
   QuotaTable reload(Snapshot snapshot, boolean withShares, long nowNs) {
+    Map<QuotaScope, QuotaAccount> known = new ConcurrentHashMap<>();
+    accounts().forEach(account -> known.put(account.scope(), account));
     Map<QuotaScope, QuotaAccount> loaded = new LinkedHashMap<>();
     Map<String, String> ignored = new LinkedHashMap<>();
     for (KeyRange range : QuotaScope.QUOTA_KEYS) {
@@ -100,7 +105,7 @@ public final class QuotaTable {
             QuotaLimits limits =
                 QuotaLimits.parse(KeyValueCodec.value(Buffers.toArray(cursor.payload())));
             requireRoom(loaded.size());
-            QuotaAccount account = quotas.get(scope);
+            QuotaAccount account = known.remove(scope);
             account = account == null ? new QuotaAccount(scope, nowNs) : account;
             account.setLimits(limits, nowNs);
             loaded.put(scope, account);
@@ -114,15 +119,12 @@ public final class QuotaTable {
         }
       }
     }
+    known.keySet().removeIf(scope -> !scope.isNamespace());
+    known.values().forEach(account -> account.setLimits(QuotaLimits.NONE, nowNs));
     if (withShares == hasShares() && loaded.keySet().equals(quotas.keySet())) {
       return new QuotaTable(loaded, ignored, namespaces, layout);
     }
-    Map<QuotaScope, QuotaAccount> kept = withShares ? new ConcurrentHashMap<>() : null;
-    if (kept != null && namespaces != null) {
-      kept.putAll(namespaces);
-      kept.keySet().removeAll(loaded.keySet());
-    }
-    return new QuotaTable(loaded, ignored, kept, new Object());
+    return new QuotaTable(loaded, ignored, withShares ? known : null, new Object());
   }
 
   /** Throws {@link IllegalArgumentException} unless a put would store a valid quota. */
