@@ -57,7 +57,7 @@ public final class QuotaCommand extends ClientCommand {
     if (isJsonOutput()) {
       quotas.forEach(quota -> invocation.out().println(SafeText.json(quota)));
     } else if (quotas.isEmpty()) {
-      invocation.printError("no quotas; create one with mooring quota set");
+      invocation.printError("no quotas on your keys; root can create one with mooring quota set");
     } else {
       TextTable table = new TextTable("QUOTA", "USED", "BYTES", "KEYS", "WRITES/S", "FAIR SHARE");
       quotas.forEach(quota -> table.add(row(quota)));
