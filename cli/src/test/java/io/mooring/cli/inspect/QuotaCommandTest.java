@@ -232,6 +232,10 @@ class QuotaCommandTest {
       String serving = PAY + "services/" + service + "/a";
       terminal.output("drain -n pay " + service + " a");
       await().atMost(PATIENCE).until(() -> store.get(serving).isEmpty());
+      // This is how the Java client finds out that a member has moved its key.
+      String standby = PAY + "mooring/registry/standby/" + service + "/a";
+      Txn probe = Txn.when(Compare.absent(standby)).then(Put.of(serving, "{}"));
+      assertThat(store.execute(probe).succeeded()).isFalse();
       terminal.output("undrain -n pay " + service + " a");
       await().atMost(PATIENCE).until(() -> store.get(serving).isPresent());
     }

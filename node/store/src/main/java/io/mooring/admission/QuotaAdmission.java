@@ -67,7 +67,7 @@ public final class QuotaAdmission {
 
   private static final int MAX_INSTANCE_KEY_BYTES = 1_024;
   private static final Pattern INSTANCE_KEY =
-      Pattern.compile("(/namespaces/[^/]+)?/(services|mooring/registry/standby)/[^/]+/[^/]+");
+      Pattern.compile("(/namespaces/[^/]+)?/(?:services|mooring/registry/standby)(/[^/]+/[^/]+)");
   private static final Pattern TTL_CHECK_KEY =
       Pattern.compile("(/namespaces/[^/]+)?/mooring/registry/alive/.+");
 
@@ -287,10 +287,25 @@ public final class QuotaAdmission {
         }
       }
       ByteString instanceKey = instanceKeyOf(command);
-      return instanceKey != null
-          && snapshot.get(instanceKey.toByteArray(), Long.MAX_VALUE, false) != null
-          && charges.stream().allMatch(it -> it.keys == 0 && it.bytes <= MAX_UPDATE_GROWTH_BYTES);
+      if (instanceKey == null) {
+        return false;
+      }
+      // After a member moves an instance, the Java client puts the key that it last knew. It finds
+      // out about the move only if that transaction runs and its compares fail.
+      long movedBytes = sizeOf(otherKeyOf(instanceKey), snapshot);
+      long maxKeys = Long.signum(movedBytes);
+      long maxBytes = movedBytes + MAX_UPDATE_GROWTH_BYTES;
+      return (movedBytes > 0 || sizeOf(instanceKey, snapshot) > 0)
+          && charges.stream().allMatch(it -> it.keys <= maxKeys && it.bytes <= maxBytes);
     }
+  }
+
+  /** Returns the standby key for an instance's serving key, and vice versa. */
+  private static ByteString otherKeyOf(ByteString instanceKey) {
+    String key = instanceKey.toStringUtf8();
+    String serving = INSTANCE_KEY.matcher(key).replaceFirst("$1/services$2");
+    String standby = INSTANCE_KEY.matcher(key).replaceFirst("$1/mooring/registry/standby$2");
+    return ByteString.copyFromUtf8(key.equals(serving) ? standby : serving);
   }
 
   /**
