@@ -145,6 +145,7 @@ final class PeerClient {
         .setTcpNoDelay(true)
         .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
         .setConnectTimeout((int) TimeUnit.NANOSECONDS.toMillis(connectTimeoutNs));
+    options.setHttp2ConnectionWindowSize(WINDOW_BYTES);
     options.getInitialSettings().setInitialWindowSize(WINDOW_BYTES);
     return secure ? tls.enableTls(options) : options;
   }

@@ -1,6 +1,5 @@
 package io.mooring.peer;
 
-import java.util.stream.Stream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.TransferEnd;
@@ -24,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -120,7 +120,10 @@ final class SnapshotSender {
     backoffs.keySet().retainAll(members);
     // Raft forgets a removed member, but may not notice that a read replica has reconnected.
     List<Request> ofReplicas =
-        Stream.of(running.values().stream().map(it -> it.request), waiting.stream(), failed.values().stream())
+        Stream.of(
+                running.values().stream().map(it -> it.request),
+                waiting.stream(),
+                failed.values().stream())
             .flatMap(requests -> requests)
             .filter(request -> request.isForReplica() && removed.contains(request.memberId))
             .toList();
