@@ -7,6 +7,7 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.transfer.HeapLimit;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.machine.View;
 import io.mooring.raft.Consensus;
 import io.mooring.read.StoreStats;
@@ -411,6 +412,10 @@ public final class ClusterCapacity {
     }
     Kind kind = isOnHeap(capacity) ? Kind.HEAP : Kind.QUOTA;
     return new StoreLimit(capacity.getQuotaLimitBytes(), id, kind);
+  }
+
+  boolean isReadReplica() {
+    return ReplicaIds.isReplica(memberId);
   }
 
   /** Records how many read replicas admit writes, not counting this process. */

@@ -269,9 +269,11 @@ public final class DiskSpaceMonitor extends Periodic {
         nearlyFull && !needsAlarm ? ClusterCapacity.UNLIMITED : maxDeleteBytes, needsAlarm, index);
     if (needsAlarm && !full) {
       LOG.warn(
-          "{}; raising the NOSPACE alarm, so all members reject writes that need space. Delete keys"
-              + " and compact, or add capacity",
-          describeShortage(atLimit, limit));
+          "{}; {}. Delete keys and compact, or add capacity",
+          describeShortage(atLimit, limit),
+          capacity.isReadReplica()
+              ? "this read replica raises no alarm, and stops if it runs out of space"
+              : "raising the NOSPACE alarm, so all members reject writes that need space");
     } else if (nearlyFull && !wasNearlyFull) {
       LOG.warn(
           "{}; not raising an alarm while this member {}",

@@ -42,8 +42,9 @@ public record ReplicaAdmission(
           .formatted(MIN_SECRET_LENGTH);
     }
     if (replica.getHeapBytes() < HEAP_TOLERANCE * smallestHeapBytes) {
-      return ("its usable heap of %s MiB is too small to apply the largest delete that the members accept;"
-              + " it needs at least %s MiB, so give it the same -Xmx as the smallest member")
+      return ("its usable heap of %s MiB is too small to apply the largest delete that the"
+              + " members accept; it needs at least %s MiB, so give it the same -Xmx as the"
+              + " smallest member")
           .formatted(replica.getHeapBytes() >> 20, (smallestHeapBytes + (1 << 19)) >> 20);
     }
     if (replicaCount >= Limits.READ_REPLICAS) {
