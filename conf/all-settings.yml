@@ -369,7 +369,7 @@
 # etcd feature gates as Name=true or Name=false. The names are validated but have no effect.
 #feature-gates:
 
-# Serve the etcd API as JSON under /v3/. Also enables mooring top and du.
+# Serve the etcd API as JSON under /v3/. Also enables mooring top, du and quota.
 #enable-grpc-gateway: true
 
 # Serve the web console at /console/. Requires enable-grpc-gateway.

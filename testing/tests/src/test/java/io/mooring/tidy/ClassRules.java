@@ -50,7 +50,7 @@ final class ClassRules {
               "java.io.ObjectInputStream java.beans.XMLDecoder"
                   + " com.fasterxml.jackson.databind.. com.google.gson.."),
           Rule.reserved("XML is read without entities", "javax.xml..", ".dialect.eureka.XmlReader"),
-          Rule.only("consensus is plain Java", ".raft.core", ".base"),
+          Rule.only("consensus is plain Java", ".raft.core .api.util.ReplicaIds", ".base"),
           Rule.never(
               "consensus is deterministic",
               ".raft.core",
