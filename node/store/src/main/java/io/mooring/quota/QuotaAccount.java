@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,16 @@ public final class QuotaAccount {
   private static final long MIN_RESERVE_BYTES = 1 << 20;
   private static final long RESERVE_UNUSED = -1;
 
+  // Positions in the counters. The apply thread is the only one to update the first four.
+  private static final int CHANGES = 0;
+  private static final int PUTS = 1;
+  private static final int PUT_BYTES = 2;
+  private static final int WRITES_APPLIED = 3;
+  private static final int REFILLED_AT_NS = 4;
+  private static final int BYTES_IN_FLIGHT = 5;
+  private static final int KEYS_IN_FLIGHT = 6;
+  private static final int WRITES_IN_FLIGHT = 7;
+
   /** The running totals of applied changes. */
   record Applied(long changes, long puts, long putBytes) {}
 
@@ -64,16 +75,9 @@ public final class QuotaAccount {
   private volatile QuotaLimits limits = QuotaLimits.NONE;
   private volatile @Nullable Measured measured;
 
-  // Written only by the apply thread.
-  private final AtomicLong changes = new AtomicLong();
-  private final AtomicLong puts = new AtomicLong();
-  private final AtomicLong putBytes = new AtomicLong();
-  private final AtomicLong writes = new AtomicLong();
-  private final AtomicLong refilledAtNs;
+  /** One array, because with many accounts each separate object costs a put a cache miss. */
+  private final AtomicLongArray counters = new AtomicLongArray(WRITES_IN_FLIGHT + 1);
 
-  private final AtomicLong bytesInFlight = new AtomicLong();
-  private final AtomicLong keysInFlight = new AtomicLong();
-  private final AtomicLong writesInFlight = new AtomicLong();
   private final AtomicLong exemptRefilledAtNs;
   private final AtomicLong rejections = new AtomicLong();
 
@@ -87,7 +91,7 @@ public final class QuotaAccount {
   QuotaAccount(QuotaScope scope, long nowNs) {
     this.scope = scope;
     this.namespace = QuotaScope.namespaceOf(scope.prefix().getBytes(UTF_8));
-    this.refilledAtNs = new AtomicLong(nowNs);
+    counters.set(REFILLED_AT_NS, nowNs);
     this.exemptRefilledAtNs = new AtomicLong(nowNs);
   }
 
@@ -107,7 +111,7 @@ public final class QuotaAccount {
   void setLimits(QuotaLimits changed, long nowNs) {
     if (!changed.equals(limits)) {
       limits = changed;
-      refilledAtNs.set(nowNs);
+      counters.set(REFILLED_AT_NS, nowNs);
       reserveBaseBytes = RESERVE_UNUSED;
     }
   }
@@ -115,7 +119,7 @@ public final class QuotaAccount {
   // Applied changes.
 
   void recordChange() {
-    changes.setRelease(changes.getPlain() + 1);
+    counters.setRelease(CHANGES, counters.getPlain(CHANGES) + 1);
   }
 
   /**
@@ -125,21 +129,22 @@ public final class QuotaAccount {
    *     that catches up applies old writes in a burst, and must not then reject new ones for long
    */
   void recordPut(long storedBytes, long cost, long revisionCost, long nowNs) {
-    puts.setRelease(puts.getPlain() + 1);
-    putBytes.setRelease(putBytes.getPlain() + storedBytes);
-    writes.setRelease(writes.getPlain() + cost);
+    counters.setRelease(PUTS, counters.getPlain(PUTS) + 1);
+    counters.setRelease(PUT_BYTES, counters.getPlain(PUT_BYTES) + storedBytes);
+    counters.setRelease(WRITES_APPLIED, counters.getPlain(WRITES_APPLIED) + cost);
     recordChange();
     long rate = limits.writes();
     if (rate > 0) {
-      long backlogNs = Math.max(0, refilledAtNs.get() - nowNs);
+      long backlogNs = Math.max(0, counters.get(REFILLED_AT_NS) - nowNs);
       long maxBacklogNs =
           Math.max(backlogNs, BURST_NS + revisionCost * SECOND_NS / rate + SECOND_NS);
-      refilledAtNs.setRelease(nowNs + Math.min(backlogNs + cost * SECOND_NS / rate, maxBacklogNs));
+      counters.setRelease(
+          REFILLED_AT_NS, nowNs + Math.min(backlogNs + cost * SECOND_NS / rate, maxBacklogNs));
     }
   }
 
   Applied applied() {
-    return new Applied(changes.get(), puts.get(), putBytes.get());
+    return new Applied(counters.get(CHANGES), counters.get(PUTS), counters.get(PUT_BYTES));
   }
 
   // Measurements.
@@ -150,7 +155,7 @@ public final class QuotaAccount {
 
   /** Updates the reported write rate, which is a moving average over about five samples. */
   void sampleWriteRate(long elapsedNs) {
-    long total = writes.get();
+    long total = counters.get(WRITES_APPLIED);
     double rate = (double) (total - sampledWrites) * SECOND_NS / elapsedNs;
     sampledWrites = total;
     writesPerSecond = 0.8 * writesPerSecond + 0.2 * rate;
@@ -163,7 +168,7 @@ public final class QuotaAccount {
   /** Returns whether the measurement includes every applied change. */
   public boolean isUpToDate() {
     Measured last = measured;
-    return last != null && last.covers.changes == changes.get();
+    return last != null && last.covers.changes == counters.get(CHANGES);
   }
 
   /** Returns the current usage of a resource, which is 0 before the first measurement. */
@@ -206,8 +211,8 @@ public final class QuotaAccount {
     if (last == null) {
       return false;
     }
-    long addedBytes = bytes + putBytes.get() - last.covers.putBytes;
-    long addedKeys = keys + puts.get() - last.covers.puts;
+    long addedBytes = bytes + counters.get(PUT_BYTES) - last.covers.putBytes;
+    long addedKeys = keys + counters.get(PUTS) - last.covers.puts;
     return exceededSize(addedBytes, addedKeys, addedBytes) == null;
   }
 
@@ -219,24 +224,25 @@ public final class QuotaAccount {
     if (!isMeasured()) {
       return null;
     }
-    if (exceeds(Resource.BYTES, bytes, bytesInFlight)) {
+    if (exceeds(Resource.BYTES, bytes, BYTES_IN_FLIGHT)) {
       return Resource.BYTES;
     }
-    if (exceeds(Resource.KEYS, keys, keysInFlight)) {
+    if (exceeds(Resource.KEYS, keys, KEYS_IN_FLIGHT)) {
       return Resource.KEYS;
     }
-    return exceeds(Resource.SHARE, shareBytes, bytesInFlight) ? Resource.SHARE : null;
+    return exceeds(Resource.SHARE, shareBytes, BYTES_IN_FLIGHT) ? Resource.SHARE : null;
   }
 
-  private boolean exceeds(Resource resource, long growth, AtomicLong inFlight) {
+  private boolean exceeds(Resource resource, long growth, int inFlight) {
     long limit = limit(resource);
-    return limit > 0 && growth > 0 && used(resource) + inFlight.get() + growth > limit;
+    return limit > 0 && growth > 0 && used(resource) + counters.get(inFlight) + growth > limit;
   }
 
   public boolean exceedsRate(long nowNs) {
     long rate = limits.writes();
     return rate > 0
-        && Math.max(0, refilledAtNs.get() - nowNs) + writesInFlight.get() * SECOND_NS / rate
+        && Math.max(0, counters.get(REFILLED_AT_NS) - nowNs)
+                + counters.get(WRITES_IN_FLIGHT) * SECOND_NS / rate
             >= BURST_NS;
   }
 
@@ -254,7 +260,8 @@ public final class QuotaAccount {
     }
     long reserveBytes = Math.max(MIN_RESERVE_BYTES, baseBytes / RESERVE_DIVISOR);
     return bytes <= 0
-        || usedBytes + bytesInFlight.get() + bytes - baseBytes <= reserveBytes / (whole ? 1 : 2);
+        || usedBytes + counters.get(BYTES_IN_FLIGHT) + bytes - baseBytes
+            <= reserveBytes / (whole ? 1 : 2);
   }
 
   /** Makes the whole reserve available again, because growth fits within the limits. */
@@ -280,9 +287,9 @@ public final class QuotaAccount {
 
   /** Adds an admitted write, or removes a completed one if the amounts are negative. */
   public void addInFlight(long bytes, long keys, long cost) {
-    bytesInFlight.addAndGet(bytes);
-    keysInFlight.addAndGet(keys);
-    writesInFlight.addAndGet(cost);
+    counters.addAndGet(BYTES_IN_FLIGHT, bytes);
+    counters.addAndGet(KEYS_IN_FLIGHT, keys);
+    counters.addAndGet(WRITES_IN_FLIGHT, cost);
   }
 
   public void recordRejection() {

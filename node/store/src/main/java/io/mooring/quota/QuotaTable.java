@@ -10,9 +10,7 @@ import io.mooring.base.Limits;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,26 +39,12 @@ public final class QuotaTable {
    */
   private static final byte[] CONSUL_RECORDS = "/mooring/consul/".getBytes(UTF_8);
 
-  private static final class Prefix {
-    final byte[] bytes;
-    final QuotaAccount account;
-
-    /** The longest other prefix that this one starts with. */
-    @Nullable Prefix parent;
-
-    Prefix(QuotaAccount account) {
-      this.bytes = account.scope().prefix().getBytes(UTF_8);
-      this.account = account;
-    }
-  }
-
   private final Map<QuotaScope, QuotaAccount> quotas;
   private final Map<String, String> invalid;
   private final @Nullable Map<QuotaScope, QuotaAccount> namespaces;
   private final @Nullable QuotaAccount defaultQuota;
 
-  /** In key order. */
-  private final Prefix[] prefixes;
+  private final PrefixIndex prefixes;
 
   /** Tables that assign every key to the same account have the same object here. */
   final Object layout;
@@ -76,14 +60,8 @@ public final class QuotaTable {
     this.layout = layout;
     defaultQuota = quotas.get(QuotaScope.DEFAULT);
     prefixes =
-        quotas.values().stream()
-            .filter(account -> !account.scope().equals(QuotaScope.DEFAULT))
-            .map(Prefix::new)
-            .sorted(Comparator.comparing(prefix -> prefix.bytes, Arrays::compareUnsigned))
-            .toArray(Prefix[]::new);
-    for (int i = 1; i < prefixes.length; i++) {
-      prefixes[i].parent = longestMatch(prefixes[i - 1], prefixes[i].bytes);
-    }
+        new PrefixIndex(
+            quotas.values().stream().filter(it -> !it.scope().equals(QuotaScope.DEFAULT)).toList());
   }
 
   /**
@@ -168,9 +146,9 @@ public final class QuotaTable {
     if (isUnowned(key)) {
       return null;
     }
-    Prefix prefix = longestMatch(floor(key), key);
-    if (prefix != null) {
-      return prefix.account;
+    QuotaAccount match = prefixes.longestMatch(key);
+    if (match != null) {
+      return match;
     }
     if (defaultQuota == null && namespaces == null) {
       return null;
@@ -208,39 +186,12 @@ public final class QuotaTable {
     return QuotaScope.isQuotaKey(key) || QuotaScope.startsWith(key, CONSUL_RECORDS);
   }
 
-  /** Returns the last prefix that does not sort after a key. */
-  private @Nullable Prefix floor(byte[] key) {
-    int low = 0;
-    int high = prefixes.length;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (Arrays.compareUnsigned(prefixes[middle].bytes, key) <= 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low == 0 ? null : prefixes[low - 1];
-  }
-
-  /** Every prefix of a key is the key's floor or one of the floor's ancestors. */
-  private static @Nullable Prefix longestMatch(@Nullable Prefix floor, byte[] key) {
-    Prefix prefix = floor;
-    while (prefix != null && !QuotaScope.startsWith(key, prefix.bytes)) {
-      prefix = prefix.parent;
-    }
-    return prefix;
-  }
-
   /** Returns disjoint ranges, in key order, that contain every key that has an account. */
   List<KeyRange> ranges() {
     if (defaultQuota != null || namespaces != null) {
       return List.of(KeyRange.ofPrefix(ByteString.EMPTY));
     }
-    return Arrays.stream(prefixes)
-        .filter(prefix -> prefix.parent == null)
-        .map(prefix -> KeyRange.ofPrefix(ByteString.copyFrom(prefix.bytes)))
-        .toList();
+    return prefixes.ranges();
   }
 
   Collection<QuotaAccount> accounts() {

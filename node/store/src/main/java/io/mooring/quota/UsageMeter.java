@@ -13,8 +13,7 @@ import io.mooring.quota.QuotaAccount.Measured;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.IdentityHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +50,7 @@ final class UsageMeter {
 
   private final PinRegistry pins;
   private final boolean countsHistory;
-  private final Map<QuotaAccount, Tally> tallies = new HashMap<>();
+  private final IdentityHashMap<QuotaAccount, Tally> tallies = new IdentityHashMap<>();
 
   /** The ranges that remain to be scanned, in key order. */
   private final ArrayDeque<KeyRange> unscanned = new ArrayDeque<>();
