@@ -35,6 +35,7 @@ import io.mooring.raft.core.LagLimit;
 import io.mooring.read.ReaderPool;
 import io.mooring.read.ReplyBuffer;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -424,8 +425,8 @@ public final class Admission implements Proposals {
       EngineState state = view.engine().base().state();
       long maxHeapBytes = limits.maxDeleteHeapBytes() / 2;
       long maxDiskBytes = limits.maxDiskBytes() / 2;
-      // With a single voter, a linearizable read needs no round trip.
-      if (view.members().voters().size() == 1
+      // On a sole voter, a linearizable read needs no round trip.
+      if (view.members().voters().equals(List.of(shared.memberId))
           || usesReserve()
           || CostEstimate.worstCaseDiskBytes(state) > maxDiskBytes) {
         return checkLinearizableView();

@@ -67,15 +67,19 @@ abstract class AdmissionFixture implements FakeConsensus {
   }
 
   void open(MvccEngine opened, long revisionBytes) {
+    open(opened, revisionBytes, MEMBER, Commands.found(MEMBER, OTHER_MEMBER));
+  }
+
+  void open(MvccEngine opened, long revisionBytes, long selfId, Command bootstrap) {
     engine = opened;
     machine = Machine.restore(engine);
-    apply(Commands.found(MEMBER, OTHER_MEMBER));
+    apply(bootstrap);
     capacity =
-        new ClusterCapacity(MEMBER, revisionBytes, () -> unlentBytes, SpaceQuota.NONE, this::view);
+        new ClusterCapacity(selfId, revisionBytes, () -> unlentBytes, SpaceQuota.NONE, this::view);
     admission =
         new Admission(
             new Admission.Shared(
-                MEMBER,
+                selfId,
                 this,
                 this::measure,
                 capacity,
