@@ -51,16 +51,24 @@ final class ReplicaMonitor extends Periodic {
     searching = false;
     ClusterDescription leader = found.leader();
     if (found.supersedes(opened.info.clusterId(), opened.storage.directoryFileWriter().ids())) {
-      opened.fatal.fatal(
-          "peers",
-          new ExclusionHandler.ExcludedException(
-              "the cluster was recovered, restored or replaced, so this read replica's data is"
-                  + " obsolete; restart the replica to copy the new data"));
+      // The next startup must not serve this data, even if its search for the leader times out.
+      DirectoryFileWriter writer = opened.storage.directoryFileWriter();
+      writer.markRejectedAsCopy();
+      stop();
+      writer.flush(core.loops().peer()).onComplete(flushed -> exitAsObsolete());
     } else if (leader != null && found.problem().isEmpty()) {
       core.network().connectTo(leader.getMembersList());
     } else if (!found.problem().equals(loggedProblem)) {
       loggedProblem = found.problem();
       LOG.warn("this read replica is waiting for the leader: {}", loggedProblem);
     }
+  }
+
+  private void exitAsObsolete() {
+    opened.fatal.fatal(
+        "peers",
+        new ExclusionHandler.ExcludedException(
+            "the cluster was recovered, restored or replaced, so this read replica's data is"
+                + " obsolete; restart the replica to copy the new data"));
   }
 }

@@ -79,7 +79,7 @@ final class ReplicaStartup {
       return startFromNothing("it is incomplete", opener);
     }
     LeaderSearch.Result found = searchOnce();
-    if (found.supersedes(stored.identity().clusterId(), file.ids())) {
+    if (file.rejectedAsCopy() || found.supersedes(stored.identity().clusterId(), file.ids())) {
       return startFromNothing(
           "it is from another cluster, or from before a recovery or restore", opener);
     }

@@ -13,6 +13,7 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.api.internalpb.ReplicaStatus.State;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.CapturedLog;
 import io.mooring.member.control.ControlledMember;
 import io.mooring.member.datadir.DataFile;
 import io.mooring.net.http.MemberFixture;
@@ -138,7 +139,13 @@ class ReadReplicaTest {
     cluster.put("c", "new");
 
     assertThat(cluster.awaitEnd(replica)).contains("recovered");
-    cluster.startReplica("r", "a", "b", "c");
+    cluster.stop("c");
+    try (CapturedLog log = CapturedLog.of(ReplicaStartup.class)) {
+      replica = cluster.launchReplica("r", "a", "b", "c");
+      until(() -> log.take().stream().anyMatch(line -> line.contains("waiting for the leader")));
+    }
+    cluster.start("c");
+    replica.serving().join();
     assertThat(retry(() -> currentKeys("r"))).containsExactly("kept", "new");
   }
 

@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  *     quorum has depended on such a member, so it may start over if the leader removes it. For a
  *     read replica, whether it has never caught up
  * @param location the name and peer URLs at the previous startup or restore; null if not recorded
- * @param rejectedAsCopy whether a peer rejected that startup in favor of the original
+ * @param rejectedAsCopy whether a peer rejected that startup in favor of the original. For a read
+ *     replica, whether it has found a leader with another history
  */
 public record DirectoryFile(
     DirectoryIds ids,
