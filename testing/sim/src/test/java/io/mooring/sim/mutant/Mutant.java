@@ -292,7 +292,7 @@ enum Mutant {
   REPLICA_ALARM_IN_BACKGROUND(
       "a replica monitors its space like a member, and raises NOSPACE",
       "R39",
-      "replica.StoreTasks",
+      "store.StoreTasks",
       "if (!ReplicaIds.isReplica(memberId)) {",
       "if (memberId != 0) {"),
 
