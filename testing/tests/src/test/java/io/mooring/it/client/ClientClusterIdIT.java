@@ -88,12 +88,14 @@ class ClientClusterIdIT {
   void aNameWithAnAddressOfADifferentClusterLeadsToTheNextAddress() {
     try (MooringCluster own = MooringCluster.start()) {
       int port = own.member(0).clientUrl().getPort();
+      // Other tests connect from 127.0.0.2, and may hold the same ephemeral port there.
+      String otherHost = "127.0.77.2";
       ClientBuilder builder = builder("http://members.test:" + port);
       Internals.settings(builder).resolver =
-          name -> List.of(InetAddress.getByName("127.0.0.2"), InetAddress.getByName("127.0.0.1"));
+          name -> List.of(InetAddress.getByName(otherHost), InetAddress.getByName("127.0.0.1"));
       try (MooringClient client = builder.build()) {
         get(client.lock("/lock").acquire());
-        serve("other", "http://127.0.0.2:" + port);
+        serve("other", "http://" + otherHost + ":" + port);
         own.dropConnections();
         until(() -> Internals.transport(client).stats.connections.sum() > 1);
 
