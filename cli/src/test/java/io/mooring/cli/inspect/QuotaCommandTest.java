@@ -331,6 +331,25 @@ class QuotaCommandTest {
   }
 
   @Test
+  void historyThatIsCompactedOnDemandDoesNotKeepTheMeterRunning() {
+    start("memory", "--quota-backend-bytes=32MiB", "--auto-compaction-by-space");
+    String value = "x".repeat(100_000);
+    store.put("/namespaces/small/config", "1");
+    IntConsumer overwrite = i -> store.put(PAY + "hot", value);
+    assertThat(repeatUntilRejected(180, overwrite)).isNull();
+    terminal.output("quota"); // waits for a measurement, which pins a revision
+    await()
+        .atMost(PATIENCE)
+        .until(() -> MetricsPage.get(node.clientPort(), "/metrics").contains("mooring_pins 0.0"));
+
+    terminal.output("compact --physical " + store.put(PAY + "hot", "").revision());
+    assertThat(repeatUntilRejected(180, i -> store.put(PAY + i, value))).isNull();
+    await().atMost(PATIENCE).until(() -> terminal.output("quota").contains("namespace pay"));
+    assertThat(repeatUntilRejected(200, i -> store.put(PAY + "more/" + i, value)))
+        .hasMessageContaining("too little space in the store for namespace pay");
+  }
+
+  @Test
   void oneNamespaceCanFillTheStoreAndStillGetAQuota() {
     start("memory", "--quota-backend-bytes=4MiB");
     terminal.output("quota set -n pay /jobs/ --keys 10");

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -41,12 +42,17 @@ public final class Quotas {
   private static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long SAMPLE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  // Fair shares are measured once the store is half full, and until it falls below a third.
+  // Fair shares are measured once the store may be half full, and until it is below a third.
+  // History
+  // that is compacted on demand doesn't count, or a busy store would always be measured.
   private static final int SHARES_START_DIVISOR = 2;
   private static final int SHARES_STOP_DIVISOR = 3;
 
   private final AtomicReference<QuotaTable> table = new AtomicReference<>(QuotaTable.EMPTY);
   private volatile @Nullable Tracker tracker;
+
+  /** The size of the live keys. Adding all later puts gives an upper bound. */
+  private record LiveSize(long bytes, long atPutBytes) {}
 
   /** Returns the current quotas. Never blocks. */
   public QuotaTable table() {
@@ -122,6 +128,12 @@ public final class Quotas {
     /** Whether the apply thread failed to load a change to the quotas. */
     private volatile boolean outdated;
 
+    /** The stored size of all puts so far. Written by the apply thread. */
+    private final AtomicLong putBytes = new AtomicLong();
+
+    /** Null until this engine's whole store has been measured. */
+    private volatile @Nullable LiveSize lastLiveSize;
+
     private volatile boolean scanning;
     private volatile boolean closed;
 
@@ -169,11 +181,13 @@ public final class Quotas {
     public boolean offer(EventBatch batch) {
       QuotaTable current = table();
       boolean quotasChanged = false;
+      long batchBytes = 0;
       long nowNs = current.isEmpty() ? 0 : loop.nowNs();
       for (RevisionEvents revision : batch.revisions()) {
         long revisionCost = 0;
         for (ChangeEvent event : revision.events()) {
           byte[] key = event.key();
+          batchBytes += event.delete() ? 0 : key.length + event.kv().length;
           QuotaAccount account = current.isEmpty() ? null : current.accountOf(key);
           if (account == null) {
             quotasChanged |= QuotaScope.isQuotaKey(key);
@@ -187,6 +201,9 @@ public final class Quotas {
         }
       }
       KeyRange unlisted = batch.unlisted();
+      // An unlisted batch may have filled the store.
+      putBytes.addAndGet(
+          unlisted == null ? batchBytes : batch.view().engine().state().logicalBytes());
       if (unlisted != null) {
         current.accounts().forEach(QuotaAccount::recordChange);
         quotasChanged |= QuotaScope.QUOTA_KEYS.stream().anyMatch(unlisted::overlaps);
@@ -265,11 +282,19 @@ public final class Quotas {
 
     private boolean isFillingUp(MvccEngine engine) {
       int divisor = table().hasShares() ? SHARES_STOP_DIVISOR : SHARES_START_DIVISOR;
-      return engine.state().logicalBytes() >= limitBytes.getAsLong() / divisor;
+      long usedBytes = engine.state().logicalBytes();
+      LiveSize last = lastLiveSize;
+      if (last != null) {
+        usedBytes = Math.min(usedBytes, last.bytes + putBytes.get() - last.atPutBytes);
+      }
+      return usedBytes >= limitBytes.getAsLong() / divisor;
     }
 
     /** Runs on a reader thread, and returns whether the usage is up to date. */
     private boolean update(MvccEngine engine) {
+      if (!engine.equals(loadedFrom)) {
+        lastLiveSize = null;
+      }
       boolean hadShares = table().hasShares();
       boolean withShares = isFillingUp(engine) && (hadShares || hasNamespaces(engine));
       if (withShares != hadShares || mustLoad(engine)) {
@@ -278,7 +303,13 @@ public final class Quotas {
         reload(old -> withShares);
         loadedFrom = engine;
       }
-      return meter.step(table(), engine, limitBytes.getAsLong(), loop.nowNs());
+      QuotaTable current = table();
+      long atPutBytes = putBytes.get();
+      boolean complete = meter.step(current, engine, limitBytes.getAsLong(), loop.nowNs());
+      if (complete && current.hasShares() && !countsHistory) {
+        lastLiveSize = new LiveSize(meter.liveBytes(), atPutBytes);
+      }
+      return complete;
     }
 
     private static boolean hasNamespaces(MvccEngine engine) {

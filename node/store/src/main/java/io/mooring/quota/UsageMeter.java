@@ -59,6 +59,7 @@ final class UsageMeter {
   private Revision nextChange = new Revision(0, 0);
   private PinRegistry.@Nullable Pin pin;
   private long nowNs;
+  private long liveBytes;
 
   /** Creates a meter; {@code countsHistory} is whether history counts toward fair shares. */
   UsageMeter(PinRegistry pins, boolean countsHistory) {
@@ -103,6 +104,11 @@ final class UsageMeter {
       reset(); // the tallies may include part of this step
       throw e;
     }
+  }
+
+  /** Returns the size of all accounts' live keys, as of the last complete step. */
+  long liveBytes() {
+    return liveBytes;
   }
 
   /** Releases the pin and discards all progress. */
@@ -214,7 +220,7 @@ final class UsageMeter {
 
   private void publish(long storeBytes, long limitBytes) {
     Collection<Tally> all = tallies.values();
-    long liveBytes = all.stream().mapToLong(tally -> tally.bytes).sum();
+    liveBytes = all.stream().mapToLong(tally -> tally.bytes).sum();
     // Attributing a compaction exactly would mean reading the history again, so assume that it
     // removed the same fraction of every account's history.
     long historyBytes = all.stream().mapToLong(tally -> tally.historyBytes).sum();
