@@ -105,6 +105,8 @@ class WarmUpIT {
 
   private ServerProcess start(Path temporary, String run, String... flags) {
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
+    // An AOT cache loads all of its classes at startup, whether or not they are used.
+    command.removeIf(flag -> flag.startsWith("-XX:AOTCache="));
     command.addAll(
         command.indexOf("-jar"),
         List.of(
