@@ -12,7 +12,7 @@
 
   <artifactId>mooring-api</artifactId>
   <name>Mooring API</name>
-  <description>The messages of etcd's v3 API, its errors, and the SPI of storage engines</description>
+  <description>The messages of etcd's v3 API, its errors, the registry's stored format, and the SPI of storage engines</description>
 
   <properties>
     <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
@@ -22,6 +22,12 @@
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
+    </dependency>
+    <dependency>
+      <!-- JSON for api.registry. Its users have Vert.x themselves, and engines don't need it. -->
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-core</artifactId>
+      <optional>true</optional>
     </dependency>
   </dependencies>
 

@@ -28,12 +28,6 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <!-- The keys and values of the registry; and a new cluster may find its members in another one. -->
-      <groupId>io.mooring</groupId>
-      <artifactId>mooring-client</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
     </dependency>

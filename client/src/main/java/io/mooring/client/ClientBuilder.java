@@ -1,8 +1,8 @@
 package io.mooring.client;
 
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.client.internal.ClientSettings;
 import io.mooring.client.internal.Endpoint;
-import io.mooring.client.internal.NamespaceKeys;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Arrays;

@@ -1,9 +1,9 @@
 package io.mooring.client;
 
+import io.mooring.api.registry.NamespaceKeys;
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.RegistryFormat.StoredInstance;
-import io.mooring.client.internal.NamespaceKeys;
-import io.mooring.client.internal.OverrideValue;
 import io.mooring.client.internal.Transport;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.mooring.client;
 
+import io.mooring.api.registry.InstanceRecord;
+import io.mooring.api.registry.NamespaceKeys;
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.ServiceInstance.Status;
-import io.mooring.client.internal.InstanceRecord;
-import io.mooring.client.internal.NamespaceKeys;
-import io.mooring.client.internal.OverrideValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -2,11 +2,11 @@ package io.mooring.client;
 
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.mvccpb.Event;
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.client.internal.Call;
 import io.mooring.client.internal.ClientSettings;
 import io.mooring.client.internal.ExactlyOnce;
 import io.mooring.client.internal.LeaseKeeper;
-import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.client.internal.Rpc;
 import io.mooring.client.internal.Subscription;
 import io.mooring.client.internal.Transport;

@@ -1,8 +1,8 @@
 package io.mooring.client;
 
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.internal.LeaseKeeper;
-import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.client.internal.RegistrationObserver;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -1,9 +1,9 @@
 package io.mooring.client;
 
+import io.mooring.api.registry.InstanceRecord;
+import io.mooring.api.registry.NamespaceKeys;
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.client.ServiceInstance.Status;
-import io.mooring.client.internal.InstanceRecord;
-import io.mooring.client.internal.NamespaceKeys;
-import io.mooring.client.internal.OverrideValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

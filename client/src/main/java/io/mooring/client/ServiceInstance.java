@@ -1,7 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.api.error.Secrets;
-import io.mooring.client.internal.OverrideValue;
+import io.mooring.api.registry.OverrideValue;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;

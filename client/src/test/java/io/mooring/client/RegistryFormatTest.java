@@ -3,8 +3,8 @@ package io.mooring.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.client.ServiceInstance.Status;
-import io.mooring.client.internal.NamespaceKeys;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -1,5 +1,6 @@
 package io.mooring.cli.auth;
 
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.catalogue.Namespace;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.ConnectionOptions;
@@ -8,7 +9,6 @@ import io.mooring.cli.command.OptionValues;
 import io.mooring.client.Auth;
 import io.mooring.client.KeyRange;
 import io.mooring.client.Permission;
-import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,6 +4,7 @@ import static io.mooring.client.BlockingClient.await;
 import static io.mooring.client.Permission.Access.READ;
 import static io.mooring.client.Permission.Access.READ_WRITE;
 
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.base.StartupException;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
@@ -16,7 +17,6 @@ import io.mooring.cli.command.UsageException;
 import io.mooring.client.Auth;
 import io.mooring.client.KeyRange;
 import io.mooring.client.Permission;
-import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

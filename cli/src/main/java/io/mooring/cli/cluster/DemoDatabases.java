@@ -1,11 +1,11 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.client.internal.OverrideValue;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,5 +1,6 @@
 package io.mooring.cli.registry;
 
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.base.StartupException;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Instance;
@@ -12,7 +13,6 @@ import io.mooring.client.Get;
 import io.mooring.client.KeyValue;
 import io.mooring.client.Put;
 import io.mooring.client.Txn;
-import io.mooring.client.internal.OverrideValue;
 import io.mooring.config.catalogue.Source;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.registry.api.CatalogueJson;

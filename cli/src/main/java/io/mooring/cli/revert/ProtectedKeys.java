@@ -1,11 +1,11 @@
 package io.mooring.cli.revert;
 
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.cli.revert.KeyDifference.Action;
 import io.mooring.cli.revert.KeyDifference.Version;
 import io.mooring.client.Bytes;
 import io.mooring.client.KeyRange;
 import io.mooring.client.MooringException;
-import io.mooring.client.internal.NamespaceKeys;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;

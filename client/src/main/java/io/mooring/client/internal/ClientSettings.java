@@ -1,6 +1,7 @@
 package io.mooring.client.internal;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.registry.NamespaceKeys;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.control.CatalogueService;
-import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.Loop;

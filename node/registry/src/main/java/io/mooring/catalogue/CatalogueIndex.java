@@ -2,6 +2,7 @@ package io.mooring.catalogue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.api.registry.InstanceRecord;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
@@ -9,7 +10,6 @@ import io.mooring.api.storage.tree.TreeReader;
 import io.mooring.apply.DeleteCause;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Instance.Decoded;
-import io.mooring.client.internal.InstanceRecord;
 import io.mooring.config.catalogue.Source;
 import java.util.ArrayList;
 import java.util.HashMap;

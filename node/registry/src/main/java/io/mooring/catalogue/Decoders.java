@@ -1,16 +1,16 @@
 package io.mooring.catalogue;
 
+import static io.mooring.api.registry.JsonFields.field;
+import static io.mooring.api.registry.JsonFields.strings;
+import static io.mooring.api.registry.JsonFields.text;
 import static io.mooring.catalogue.FrameworkFields.intAtLeast;
 import static io.mooring.catalogue.FrameworkFields.required;
 import static io.mooring.catalogue.Instance.DEFAULT_WEIGHT;
-import static io.mooring.client.internal.JsonFields.field;
-import static io.mooring.client.internal.JsonFields.strings;
-import static io.mooring.client.internal.JsonFields.text;
 
+import io.mooring.api.registry.InstanceRecord;
+import io.mooring.api.registry.JsonText;
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.catalogue.Instance.Decoded;
-import io.mooring.client.internal.InstanceRecord;
-import io.mooring.client.internal.JsonText;
-import io.mooring.client.internal.OverrideValue;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import io.vertx.core.json.DecodeException;

@@ -1,10 +1,10 @@
 package io.mooring.catalogue;
 
+import io.mooring.api.registry.InstanceRecord;
+import io.mooring.api.registry.JsonFields;
 import io.mooring.apply.DeleteCause;
 import io.mooring.base.Check;
 import io.mooring.catalogue.Instance.Decoded;
-import io.mooring.client.internal.InstanceRecord;
-import io.mooring.client.internal.JsonFields;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import io.vertx.core.json.JsonArray;

@@ -3,11 +3,11 @@ package io.mooring.catalogue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.registry.JsonText;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
-import io.mooring.client.internal.JsonText;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
 import io.mooring.outage.DeferralPolicy;

@@ -1,12 +1,12 @@
 package io.mooring.catalogue;
 
+import static io.mooring.api.registry.JsonFields.field;
 import static io.mooring.catalogue.FrameworkFields.intAtLeast;
-import static io.mooring.client.internal.JsonFields.field;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.api.registry.JsonFields;
+import io.mooring.api.registry.JsonText;
 import io.mooring.catalogue.Instance.Decoded;
-import io.mooring.client.internal.JsonFields;
-import io.mooring.client.internal.JsonText;
 import io.mooring.config.catalogue.Layout;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;

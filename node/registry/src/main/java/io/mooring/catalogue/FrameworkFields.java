@@ -1,7 +1,7 @@
 package io.mooring.catalogue;
 
-import static io.mooring.client.internal.JsonFields.field;
-import static io.mooring.client.internal.JsonFields.text;
+import static io.mooring.api.registry.JsonFields.field;
+import static io.mooring.api.registry.JsonFields.text;
 
 import io.vertx.core.json.JsonObject;
 import org.jspecify.annotations.Nullable;

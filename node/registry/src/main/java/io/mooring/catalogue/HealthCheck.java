@@ -1,8 +1,8 @@
 package io.mooring.catalogue;
 
+import io.mooring.api.registry.InstanceRecord;
+import io.mooring.api.registry.JsonFields;
 import io.mooring.base.Limits;
-import io.mooring.client.internal.InstanceRecord;
-import io.mooring.client.internal.JsonFields;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.mooring.catalogue;
 
+import io.mooring.api.registry.InstanceRecord;
 import io.mooring.base.Check;
-import io.mooring.client.internal.InstanceRecord;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import java.util.Arrays;

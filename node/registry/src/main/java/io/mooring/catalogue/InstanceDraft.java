@@ -2,9 +2,9 @@ package io.mooring.catalogue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.api.registry.InstanceRecord;
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.base.Limits;
-import io.mooring.client.internal.InstanceRecord;
-import io.mooring.client.internal.OverrideValue;
 import io.vertx.core.json.JsonObject;
 import java.util.Collection;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package io.mooring.catalogue;
 
-import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.config.catalogue.Source;
 
 /** Identifies an instance in the Java client's layout, and derives its keys. */

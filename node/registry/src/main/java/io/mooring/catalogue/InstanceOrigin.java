@@ -2,8 +2,8 @@ package io.mooring.catalogue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mooring.client.internal.InstanceRecord;
-import io.mooring.client.internal.JsonText;
+import io.mooring.api.registry.InstanceRecord;
+import io.mooring.api.registry.JsonText;
 import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
 import java.util.function.Function;

@@ -1,6 +1,6 @@
 package io.mooring.catalogue;
 
-import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.api.registry.NamespaceKeys;
 
 /**
  * A separate registry, typically for one team. It consists of services, their overrides, and

@@ -1,7 +1,7 @@
 package io.mooring.catalogue;
 
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.api.storage.tree.PersistentTree;
-import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.mooring.catalogue;
 
+import io.mooring.api.registry.JsonFields;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
-import io.mooring.client.internal.JsonFields;
 import io.vertx.core.json.JsonObject;
 import java.util.Locale;
 import java.util.Map;

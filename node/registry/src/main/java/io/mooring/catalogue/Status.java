@@ -1,6 +1,6 @@
 package io.mooring.catalogue;
 
-import io.mooring.client.internal.InstanceRecord;
+import io.mooring.api.registry.InstanceRecord;
 
 /**
  * The status of an instance, with the same names as in the Java client. Only {@link #UP} instances

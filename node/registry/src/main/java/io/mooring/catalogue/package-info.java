@@ -11,7 +11,7 @@
  *
  * <ul>
  *   <li>The stored value, and the precedence of reported status, checks and overrides: {@code
- *       client/internal/InstanceRecord}
+ *       api/registry/InstanceRecord}
  *   <li>Which API may replace, remove or change an instance: {@code
  *       catalogue/control/InstanceOwnership}
  *   <li>How much of the catalog a namespace may use: {@code catalogue/NamespaceShares}

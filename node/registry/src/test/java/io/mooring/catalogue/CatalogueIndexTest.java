@@ -6,9 +6,9 @@ import static io.mooring.catalogue.Keys.instances;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Limits;
-import io.mooring.client.internal.OverrideValue;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import io.mooring.machine.mvcc.KeyRange;

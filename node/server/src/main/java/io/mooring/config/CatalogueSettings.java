@@ -1,8 +1,8 @@
 package io.mooring.config;
 
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
-import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.mooring.config;
 
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.base.Check;
 import io.mooring.base.MemberUrl;
-import io.mooring.client.internal.NamespaceKeys;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.ArrayList;

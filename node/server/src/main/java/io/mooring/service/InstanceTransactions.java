@@ -7,8 +7,8 @@ import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.base.Limits;
-import io.mooring.client.internal.NamespaceKeys;
 
 /**
  * Recognizes the transactions that change an instance's status or deregister it. The Java client

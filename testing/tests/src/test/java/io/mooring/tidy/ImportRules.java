@@ -10,8 +10,9 @@ import java.util.regex.Pattern;
 
 /**
  * The rules for imports that the compiler does not enforce. It keeps the order of the modules; this
- * class keeps the order of the packages inside each, and keeps the dialects to the registry's
- * module although Maven also gives them the layers below it.
+ * class keeps the order of the packages inside each, keeps the dialects to the registry's module
+ * although Maven also gives them the layers below it, and keeps the server out of the client's
+ * internals.
  */
 final class ImportRules {
 
@@ -122,12 +123,22 @@ final class ImportRules {
 
       # api
       api.storage.transfer
-      api.storage   api.error   api.os
+      api.storage   api.error   api.os   api.registry
       api.util
       """;
 
   /** A dialect uses the registry, and etcd's errors and messages. */
   private static final Set<String> FOR_DIALECTS = Set.of("node/registry", "api");
+
+  /**
+   * The only server class that may use the client's internals. It is itself a client: token
+   * discovery and the CLI reach another cluster through it.
+   */
+  private static final String REMOTE_CLUSTER =
+      "node/src/main/java/io/mooring/member/bootstrap/RemoteCluster.java";
+
+  /** These run with the shaded client, which relocates the classes in {@code api}. */
+  private static final Set<String> SHADED_CLIENT_USERS = Set.of("client/grpc", "client/spring");
 
   private static final Pattern PACKAGE = Pattern.compile("(?m)^package io\\.mooring([\\w.]*);");
   private static final Pattern CLASS =
@@ -181,7 +192,13 @@ final class ImportRules {
       String to = relative(used.group(1));
       // Packages without sources are generated from the messages in api.
       String usedModule = moduleOfPackage.getOrDefault(to, "api");
-      if (!usedModule.equals(module)) {
+      if (covers("client.internal..", to)
+          && module.startsWith("node")
+          && !file.equals(REMOTE_CLUSTER)) {
+        faults.add(file + " uses " + used.group() + ", which is internal to the client");
+      } else if (usedModule.equals("api") && SHADED_CLIENT_USERS.contains(module)) {
+        faults.add(file + " uses " + used.group() + ", which the shaded client relocates");
+      } else if (!usedModule.equals(module)) {
         if (module.startsWith("node/dialect-") && !FOR_DIALECTS.contains(usedModule)) {
           faults.add(file + " uses " + used.group() + ", which is not in the registry's module");
         }

@@ -107,6 +107,24 @@ class TidyTest {
             "node/dialect-x/src/F uses io.mooring.top.X, which is not in the registry's module");
   }
 
+  @Test
+  void theLayerCheckerKeepsTheServerOutOfTheClientsInternals() {
+    String internal = "import io.mooring.client.internal.X;";
+    assertThat(importFaults("node", "own", internal))
+        .containsExactly(
+            "node/src/F uses io.mooring.client.internal.X, which is internal to the client");
+    assertThat(importFaults("node/registry", "own", internal)).hasSize(1);
+    assertThat(importFaults("node", "own", "import io.mooring.client.X;")).isEmpty();
+    assertThat(importFaults("cli", "own", internal)).isEmpty();
+  }
+
+  @Test
+  void theLayerCheckerKeepsAdaptersAwayFromRelocatedClasses() {
+    assertThat(importFaults("client/grpc", "own", "import io.mooring.api.registry.X;"))
+        .containsExactly(
+            "client/grpc/src/F uses io.mooring.api.registry.X, which the shaded client relocates");
+  }
+
   private static Set<String> layerFaults(String from, String text) {
     return importFaults("m", from, text);
   }

@@ -1,7 +1,7 @@
 package io.mooring.client.spring;
 
 import io.mooring.client.KeyValue;
-import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.AdapterFormat;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -51,7 +51,7 @@ record ConfigLayout(
         .bind("spring.config.name", Bindable.listOf(String.class))
         .ifBound(fileNames::addAll);
     return new ConfigLayout(
-        new NamespaceKeys(settings.properties().namespace()).config(),
+        AdapterFormat.configPrefix(settings.properties().namespace()),
         settings.name(),
         fileNames,
         request.profiles().getAccepted(),

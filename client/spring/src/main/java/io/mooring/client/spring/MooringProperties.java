@@ -3,8 +3,7 @@ package io.mooring.client.spring;
 import io.mooring.client.ClientBuilder;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Tls;
-import io.mooring.client.internal.NamespaceKeys;
-import io.mooring.client.internal.OverrideValue;
+import io.mooring.client.internal.AdapterFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -106,7 +105,7 @@ record MooringProperties(
      */
     Instance {
       String effective = weight != null ? weight.toString() : metadata.get("weight");
-      if (enabled && effective != null && OverrideValue.parseWeight(effective) == 0) {
+      if (enabled && effective != null && !AdapterFormat.isWeight(effective)) {
         throw new ConfigRejection("mooring.registration.weight must be an integer of at least 1");
       }
     }
@@ -135,8 +134,7 @@ record MooringProperties(
             .failoverTimeout(failoverTimeout)
             .sessionTtl(sessionTtl);
     if (service != null) {
-      builder.exactlyOncePrefix(
-          NamespaceKeys.prefix(new NamespaceKeys(namespace).clients(), service));
+      builder.exactlyOncePrefix(AdapterFormat.markerPrefix(namespace, service));
     }
     if (username != null && password != null) {
       builder.user(username, password);

@@ -8,7 +8,7 @@ import io.mooring.client.MooringException.Reason;
 import io.mooring.client.Registry;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
-import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.AdapterFormat;
 import io.mooring.client.internal.RegistrationObserver;
 import java.lang.System.Logger.Level;
 import java.util.HashMap;
@@ -227,13 +227,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     if (!(cause instanceof MooringException error)) {
       return String.valueOf(cause);
     }
-    NamespaceKeys keys = new NamespaceKeys(registry.namespace());
-    String access =
-        "read and write %s and %s, and to read %s"
-            .formatted(
-                NamespaceKeys.prefix(keys.serving(), service),
-                NamespaceKeys.prefix(keys.standby(), service),
-                NamespaceKeys.prefix(keys.overrides(), service));
+    String access = AdapterFormat.describeRegistrationAccess(registry.namespace(), service);
     return Diagnosis.of(error, properties, access);
   }
 

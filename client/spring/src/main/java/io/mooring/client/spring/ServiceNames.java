@@ -8,7 +8,7 @@ import io.mooring.client.WatchEvent;
 import io.mooring.client.WatchListener;
 import io.mooring.client.WatchUpdate;
 import io.mooring.client.Watcher;
-import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.AdapterFormat;
 import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -54,8 +54,10 @@ final class ServiceNames implements AutoCloseable {
   ServiceNames(MooringClient client, Runnable onChange) {
     this.client = client;
     this.onChange = onChange;
-    NamespaceKeys keys = new NamespaceKeys(client.registry().namespace());
-    this.directories = List.of(new Directory(keys.serving()), new Directory(keys.standby()));
+    this.directories =
+        AdapterFormat.instancePrefixes(client.registry().namespace()).stream()
+            .map(Directory::new)
+            .toList();
   }
 
   /**

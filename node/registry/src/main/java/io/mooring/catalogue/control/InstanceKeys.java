@@ -1,6 +1,8 @@
 package io.mooring.catalogue.control;
 
 import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.api.registry.InstanceRecord;
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
@@ -8,8 +10,6 @@ import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.ReadResult;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.TxnBuilder;
-import io.mooring.client.internal.InstanceRecord;
-import io.mooring.client.internal.OverrideValue;
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
 import java.util.List;

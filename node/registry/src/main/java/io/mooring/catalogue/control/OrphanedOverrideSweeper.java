@@ -1,5 +1,6 @@
 package io.mooring.catalogue.control;
 
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
@@ -14,7 +15,6 @@ import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.TxnBuilder;
-import io.mooring.client.internal.OverrideValue;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;

@@ -1,6 +1,7 @@
 package io.mooring.catalogue.control;
 
 import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.store.Consistency;
@@ -10,7 +11,6 @@ import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.Transactions;
 import io.mooring.catalogue.store.TxnBuilder;
-import io.mooring.client.internal.OverrideValue;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.mooring.catalogue.store;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.mvccpb.KeyValue;
-import io.mooring.client.internal.JsonText;
+import io.mooring.api.registry.JsonText;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
+import io.mooring.api.registry.OverrideValue;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Instance;
@@ -16,7 +17,6 @@ import io.mooring.catalogue.control.CatalogueService.AuthorizedCaller;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.control.OverrideWriter;
 import io.mooring.catalogue.store.Requester;
-import io.mooring.client.internal.OverrideValue;
 import io.mooring.eventloop.Loop;
 import io.mooring.registry.web.Arguments;
 import io.mooring.service.call.CallContext;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.client.internal.JsonText;
+import io.mooring.api.registry.JsonText;
 import io.mooring.fuzz.Allocation;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;

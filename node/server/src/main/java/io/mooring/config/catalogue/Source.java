@@ -1,6 +1,6 @@
 package io.mooring.config.catalogue;
 
-import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.api.registry.NamespaceKeys;
 import java.util.List;
 
 /** A key prefix that the catalog follows, and the layout of the keys under it. */

@@ -1,6 +1,6 @@
-package io.mooring.client.internal;
+package io.mooring.api.registry;
 
-import static io.mooring.client.internal.JsonFields.parseObject;
+import static io.mooring.api.registry.JsonFields.parseObject;
 
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;

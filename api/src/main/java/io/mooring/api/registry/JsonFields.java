@@ -1,4 +1,4 @@
-package io.mooring.client.internal;
+package io.mooring.api.registry;
 
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;

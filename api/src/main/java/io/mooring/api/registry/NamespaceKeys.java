@@ -1,4 +1,4 @@
-package io.mooring.client.internal;
+package io.mooring.api.registry;
 
 import java.util.regex.Pattern;
 

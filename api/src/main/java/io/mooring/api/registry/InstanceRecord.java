@@ -1,6 +1,6 @@
-package io.mooring.client.internal;
+package io.mooring.api.registry;
 
-import static io.mooring.client.internal.JsonFields.field;
+import static io.mooring.api.registry.JsonFields.field;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

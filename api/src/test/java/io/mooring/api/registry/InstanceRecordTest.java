@@ -1,4 +1,4 @@
-package io.mooring.client.internal;
+package io.mooring.api.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
