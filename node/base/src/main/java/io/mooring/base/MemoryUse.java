@@ -59,7 +59,7 @@ public enum MemoryUse {
   /** Consul blocking queries, including their filters and the results that they compare against. */
   WAITING_QUERIES(Kind.LASTING, 1024, 2, 0),
 
-  /** Simple tokens, or the cache of verified JWTs. */
+  /** Simple tokens, or the cache of verified JWTs. The least recently used are evicted. */
   TOKENS(Kind.LASTING, 512, 16, 0),
 
   /** The index of instances by node, which is bounded by the catalog's size. */
@@ -75,12 +75,12 @@ public enum MemoryUse {
   /** The data that clients may send for large requests that are still waiting for memory. */
   WAITING_REQUESTS(Kind.TRANSIENT, 1024, 16, 0),
 
-  /** JSON gateway requests, both as text and as encoded messages. */
+  /** JSON gateway requests over 4 KiB, both as text and as encoded messages. */
   GATEWAY_REQUESTS(Kind.TRANSIENT, 1024, 4, 0),
 
   /**
-   * Decoded etcd API requests, including their raw messages unless those are charged to another
-   * account.
+   * Decoded etcd API requests over 4 KiB, including their raw messages unless those are charged to
+   * another account. Streams and locks may use half of it.
    */
   DECODED_REQUESTS(Kind.TRANSIENT, 1024, 8, 0),
 
@@ -93,13 +93,13 @@ public enum MemoryUse {
   /** Reads waiting for the disk. */
   WAITING_READS(Kind.TRANSIENT, 1024, 8, 0),
 
-  /** Transactions with many operations, in parsed form, while they wait for their result. */
+  /** Transactions with more than 8 operations, at 600 bytes each, until they have a result. */
   TRANSACTIONS(Kind.TRANSIENT, 1024, 8, 0),
 
-  /** Writes and peer messages queued for the Raft event loop. */
+  /** Writes and peer messages queued for the Raft event loop. Peers resend rejected messages. */
   RAFT_INBOX(Kind.TRANSIENT, 256, 4, 192),
 
-  /** etcd API responses that are being built or sent. */
+  /** etcd API responses over 4 KiB that are being built or sent, and 48 bytes per listed lease. */
   REPLIES(Kind.TRANSIENT, 256, 4, 0),
 
   /** Events queued for the watch hubs and the catalog. */
@@ -108,7 +108,7 @@ public enum MemoryUse {
   /** Watch responses queued for clients. */
   WATCH_RESPONSES(Kind.TRANSIENT, 512, 4, 0),
 
-  /** Small registry API and console requests, such as registrations. */
+  /** Registry API and console requests up to 256 KiB. They overflow into {@link #LARGE_HTTP}. */
   SMALL_HTTP(Kind.TRANSIENT, 256, 32, 0),
 
   /** Larger request bodies and responses for the registry APIs and the console. */
@@ -129,7 +129,7 @@ public enum MemoryUse {
   /** Records of outgoing Raft snapshots that have been read but not yet sent. */
   SNAPSHOT_READ_AHEAD(Kind.TRANSIENT, 1024, 64, 64),
 
-  /** Writes applied while a large delete is running. */
+  /** Writes applied while a large delete is running. When it is full, new writes wait. */
   DELETE_PREVIEW(Kind.TRANSIENT, 1024, 16, 256),
 
   /** Previous values that the apply thread collects for watchers. */

@@ -191,7 +191,8 @@ final class Leader implements Role {
   /**
    * Starts a round that confirms the waiting reads. Every read and renewal through a read replica
    * needs one, so a cluster with replicas asks only the voters that completed the last quorum. If
-   * one of them stops responding, the next periodic round confirms the reads and replaces it.
+   * one of them stops responding, the next periodic round confirms the reads and replaces it. This
+   * is safe because a round still needs a quorum: an omitted heartbeat is the same as a lost one.
    */
   private void beginReadRound() {
     long round = reads.beginRound(readIndex(), true);
@@ -396,7 +397,21 @@ final class Leader implements Role {
    * Confirms a follower's read immediately if the follower and this leader form a quorum (R13). The
    * follower sent the request after its reads had arrived, and was in this term at that time, so
    * the request proves as much as a heartbeat response would. It proves nothing about any other
-   * read, because the request may have been delayed.
+   * read, because the request may have been delayed or duplicated. Each request therefore has a new
+   * context, which the response repeats. Both ways use the same quorum test, so this one needs no
+   * special cases:
+   *
+   * <ul>
+   *   <li>With a learner, or four or more voters, the two are not a quorum, so the read waits for a
+   *       round of heartbeats. A sole voter is a quorum on its own, and responds immediately.
+   *   <li>During a membership change, the leader uses the configuration that it has applied, and
+   *       quorums of consecutive configurations overlap (R18).
+   *   <li>After a leadership transfer, the new leader needs the vote of one of the two in a later
+   *       term, so its writes come after the read arrived.
+   *   <li>A restarted member sends messages only in a term that is on its disk, and its contexts
+   *       start at a random value.
+   *   <li>A member that lost its disk could vouch for an old leader, but cannot keep its ID (R30).
+   * </ul>
    */
   private void handleReadIndex(Message.ReadIndex request) {
     ReadIndexQueue.Read read = new ReadIndexQueue.Read(request.from(), request.context());
@@ -579,9 +594,26 @@ final class Leader implements Role {
    * index, the follower can detect that itself, one round trip before a commit index could reach it
    * (R34).
    *
-   * <p>Nothing is announced while a configuration change is pending, because the entries after it
-   * may need a different quorum. The last condition protects availability: reads wait for announced
-   * entries, so with only two voters, one stalled disk would block them.
+   * <p>The follower evaluates the same condition as this leader would on receiving its
+   * acknowledgement (R10): the entry is of this term, and a quorum had it on disk during this term.
+   * Every later leader needs the vote of one of the two, even after a leadership transfer, so it
+   * has the entry (R7). Each condition supplies one part of this argument, and none needs a clock:
+   *
+   * <ul>
+   *   <li>The two must form a quorum, which excludes learners and clusters of four or more voters.
+   *   <li>Both count only durable entries, because a crash between append and fsync would leave an
+   *       entry on one disk.
+   *   <li>Nothing is announced before this term's first commit, so no entry of an older term is
+   *       committed by counting (Figure 8 of the Raft paper).
+   *   <li>Nothing is announced while a configuration change is pending, because the entries after
+   *       it may need a different quorum. A delayed announcement covers only entries before it.
+   *   <li>The follower commits only entries that match this leader's log, and forgets the
+   *       announcement when its term changes, so it never commits another leader's entry.
+   * </ul>
+   *
+   * <p>The last condition in the code protects availability. Reads wait for announced entries (see
+   * {@link #readIndex}), so they stall while no follower can append, and with only two voters, one
+   * stalled disk would block them.
    */
   private long indexToAnnounce(long member) {
     boolean mayAnnounce =

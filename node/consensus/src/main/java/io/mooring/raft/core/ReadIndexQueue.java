@@ -14,7 +14,13 @@ import java.util.TreeMap;
  *
  * <p>This is sufficient (R13) because every member of that quorum was still in this term after the
  * reads arrived. No other leader can therefore have committed anything before then, and the read
- * index from the start of the round covers every write that the reads must see.
+ * index from the start of the round covers every write that the reads must see. The argument
+ * depends on no clock (R14), but on a member never returning to an earlier term (R2).
+ *
+ * <p>A read replica is in no quorum (R35), so its reads always wait for a round, and then until the
+ * replica has applied the read index. They never join the round in flight, whose responses may be
+ * older than the reads. A deposed leader can still feed a replica, but only with committed entries
+ * (R36), and cannot complete a round, so the replica's linearizable reads fail (R37).
  *
  * <p>The queue belongs to one {@link Leader} and is discarded with it, so no read is confirmed
  * across a leader change.

@@ -9,7 +9,20 @@ import java.net.URLEncoder;
 /**
  * The key layout of one Vert.x cluster. Names are URL-encoded, so one name's keys never fall under
  * another's prefix. Nodes and consumers share a prefix, so that a single watch sees changes to both
- * in order.
+ * in order. Local consumers and reply addresses are not stored.
+ *
+ * <pre>
+ *   key under the prefix           value                       lease
+ *   live/nodes/NODE                the event bus's address     the node's
+ *   live/consumers/ADDRESS/NODE/N  empty                       the node's
+ *   locks/NAME/...                 one key per holder or       one for all of the node's locks
+ *                                  waiting node
+ *   maps/NAME/KEY                  a deadline and the value    only with a TTL; shared by entries
+ *                                                              that expire together
+ *   counters/NAME                  a decimal number            none
+ *   sync/NAME/KEY                  each node's verticles, for  none
+ *                                  high availability
+ * </pre>
  */
 public record ClusterKeys(String prefix) {
   String livePrefix() {
