@@ -1,7 +1,6 @@
 package io.mooring.bench;
 
 import io.mooring.bench.Plan.Step;
-import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.NullServer;
@@ -10,6 +9,7 @@ import io.mooring.bench.options.HostApplication;
 import io.mooring.bench.options.RawOptions;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.TextReport;
+import io.mooring.loadclient.GrpcConnector;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;

@@ -3,15 +3,15 @@ package io.mooring.bench;
 import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.CompatibilityApiLoad;
 import io.mooring.bench.load.HttpCalls;
-import io.mooring.bench.load.HttpCalls.Call;
-import io.mooring.bench.load.RegistryProtocol;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
-import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.RegistryServer;
+import io.mooring.loadclient.HttpCall;
+import io.mooring.loadclient.RegistryProtocol;
+import io.mooring.loadclient.Waits;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -145,7 +145,12 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
   }
 
   final @Nullable RegistryServer startPeerIfConfigured() throws IOException {
-    return peerProgram == null ? null : protocol.startServer(peerProgram);
+    if (peerProgram == null) {
+      return null;
+    }
+    return protocol == RegistryProtocol.EUREKA
+        ? RegistryServer.startEureka(peerProgram)
+        : RegistryServer.startConsul(peerProgram);
   }
 
   final Server serverOf(RegistryServer peer) {
@@ -208,7 +213,7 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
         calls, protocol.list(port, instance), body -> protocol.countHealthy(body) == expected);
   }
 
-  private static void awaitResponse(HttpCalls calls, Call call, Predicate<Buffer> acceptsBody)
+  private static void awaitResponse(HttpCalls calls, HttpCall call, Predicate<Buffer> acceptsBody)
       throws IOException {
     Waits.Condition isExpected =
         () ->
@@ -225,7 +230,7 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
         call.path() + " did not return the expected response");
   }
 
-  private void warmUp(Server server, String what, IntFunction<Call> call) throws IOException {
+  private void warmUp(Server server, String what, IntFunction<HttpCall> call) throws IOException {
     warmUp.run(
         server.name + " (" + what + ")",
         server::compilerMs,
@@ -241,7 +246,8 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
   }
 
   /** Cycles through one request per instance, and returns the responses per second. */
-  private double measureRate(Server server, IntFunction<Call> call, ClientPool.PhaseListener until)
+  private double measureRate(
+      Server server, IntFunction<HttpCall> call, ClientPool.PhaseListener until)
       throws IOException {
     try (CompatibilityApiLoad requests = new CompatibilityApiLoad(server.port)) {
       return requests.measureRate(instances, call, until);

@@ -1,15 +1,15 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Http1Connections;
 import io.mooring.bench.load.CompatibilityApiLoad;
 import io.mooring.bench.load.ExpiringSessions;
 import io.mooring.bench.load.HttpCalls;
-import io.mooring.bench.load.HttpCalls.Call;
 import io.mooring.bench.load.HttpCalls.Reply;
-import io.mooring.bench.load.RegistryProtocol;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
+import io.mooring.loadclient.Http1Connections;
+import io.mooring.loadclient.HttpCall;
+import io.mooring.loadclient.RegistryProtocol;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
@@ -87,7 +87,7 @@ final class ConsulBench extends CompatibilityApiBench {
     int instance =
         (instances / RegistryProtocol.INSTANCES_PER_SERVICE + 1)
             * RegistryProtocol.INSTANCES_PER_SERVICE;
-    Call list = CONSUL.list(server.port(), instance);
+    HttpCall list = CONSUL.list(server.port(), instance);
     try (Http1Connections connections = new Http1Connections(server.port())) {
       calls.run(
           () -> calls.sendExpectingSuccess(CONSUL.register(server.port(), instance, TTL_SECONDS)));
@@ -101,7 +101,7 @@ final class ConsulBench extends CompatibilityApiBench {
         if (connections.receive(SETTLE_MS) > 0) {
           throw new IOException("a blocking query returned before the change was made");
         }
-        Call change = CONSUL.register(server.port(), instance, 2 * TTL_SECONDS + round);
+        HttpCall change = CONSUL.register(server.port(), instance, 2 * TTL_SECONDS + round);
         long startNs = System.nanoTime();
         Future<Reply> changed = calls.start(() -> calls.sendExpectingSuccess(change));
         while (connections.inFlight() > 0) {

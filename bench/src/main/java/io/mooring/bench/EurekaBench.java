@@ -2,11 +2,11 @@ package io.mooring.bench;
 
 import io.mooring.bench.load.CompatibilityApiLoad;
 import io.mooring.bench.load.HttpCalls;
-import io.mooring.bench.load.RegistryProtocol;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.RegistryServer;
+import io.mooring.loadclient.RegistryProtocol;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;

@@ -1,12 +1,13 @@
 package io.mooring.bench;
 
 import io.mooring.bench.load.HttpCalls;
-import io.mooring.bench.load.RegistryProtocol;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
-import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.RegistryServer;
+import io.mooring.loadclient.HttpCall;
+import io.mooring.loadclient.RegistryProtocol;
+import io.mooring.loadclient.Waits;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
@@ -129,7 +130,7 @@ final class EurekaFaultsBench extends Workload {
 
   /** Sends a request, failing over from one member to the next as Eureka's client does. */
   private Future<Integer> sendWithFailover(
-      HttpCalls calls, int memberIndex, IntFunction<HttpCalls.Call> call) {
+      HttpCalls calls, int memberIndex, IntFunction<HttpCall> call) {
     return calls
         .send(call.apply(ports.get(memberIndex % MEMBERS)))
         .map(HttpCalls.Reply::status)

@@ -1,10 +1,10 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.LocalServers;
+import io.mooring.loadclient.Endpoint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

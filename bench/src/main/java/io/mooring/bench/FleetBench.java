@@ -2,11 +2,10 @@ package io.mooring.bench;
 
 import static io.mooring.bench.RegistryScenario.LOSS_TIMEOUT_SECONDS;
 import static io.mooring.bench.RegistryScenario.TIMEOUT_SECONDS;
-import static io.mooring.bench.support.Waits.await;
-import static io.mooring.bench.support.Waits.during;
+import static io.mooring.loadclient.Waits.await;
+import static io.mooring.loadclient.Waits.during;
 
 import io.mooring.bench.Sampler.Period;
-import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.TransientClients;
@@ -15,7 +14,8 @@ import io.mooring.bench.report.MetricTable;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.ProcessUsage;
-import io.mooring.bench.target.ProductionSettings;
+import io.mooring.loadclient.GrpcConnector;
+import io.mooring.loadclient.ProductionSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;

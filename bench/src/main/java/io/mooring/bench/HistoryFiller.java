@@ -4,7 +4,7 @@ import static io.mooring.bench.RegistryScenario.await;
 
 import io.mooring.bench.load.HistoryWriter;
 import io.mooring.bench.support.Text;
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.mooring.bench;
 
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;

@@ -10,7 +10,7 @@ import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.TransientClients;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

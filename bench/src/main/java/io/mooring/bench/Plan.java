@@ -1,8 +1,6 @@
 package io.mooring.bench;
 
 import io.mooring.bench.Workload.Scope;
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector.Credentials;
 import io.mooring.bench.load.Dataset;
 import io.mooring.bench.options.CredentialSource;
 import io.mooring.bench.options.EngineChoice;
@@ -11,6 +9,8 @@ import io.mooring.bench.options.KeyOptions;
 import io.mooring.bench.options.RawOptions;
 import io.mooring.bench.options.RunOptions;
 import io.mooring.bench.target.Recipients;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector.Credentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

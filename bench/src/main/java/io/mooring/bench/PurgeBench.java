@@ -2,7 +2,6 @@ package io.mooring.bench;
 
 import com.google.protobuf.MessageLite;
 import io.mooring.api.etcdserverpb.CompactionRequest;
-import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Mix;
@@ -11,6 +10,7 @@ import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
+import io.mooring.loadclient.Endpoint;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,17 +1,17 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.support.Waits.during;
+import static io.mooring.loadclient.Waits.during;
 
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.load.OpenLoopTraffic;
 import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.support.Text;
-import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.LocalServers;
-import io.mooring.bench.target.ProductionSettings;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
+import io.mooring.loadclient.ProductionSettings;
+import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

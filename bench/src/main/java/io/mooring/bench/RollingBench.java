@@ -4,7 +4,7 @@ import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;

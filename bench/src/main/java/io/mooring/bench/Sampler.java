@@ -4,9 +4,9 @@ import static io.mooring.bench.RegistryScenario.await;
 
 import io.mooring.bench.load.OpenLoopTraffic.Request;
 import io.mooring.bench.report.Unit;
-import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.UsageMeter;
 import io.mooring.bench.target.UsageMeter.Reading;
+import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

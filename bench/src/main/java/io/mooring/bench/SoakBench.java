@@ -9,7 +9,7 @@ import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

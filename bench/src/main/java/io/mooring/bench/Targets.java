@@ -2,8 +2,6 @@ package io.mooring.bench;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.os.OperatingSystem;
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.options.EngineChoice;
 import io.mooring.bench.options.HostApplication;
@@ -12,6 +10,8 @@ import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.ExternalServer;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.Target;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

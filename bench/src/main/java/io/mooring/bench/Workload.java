@@ -11,7 +11,7 @@ import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.LocalServers;
-import io.mooring.bench.target.ProductionSettings;
+import io.mooring.loadclient.ProductionSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,7 +1,5 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.load.BackupData;
 import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.Dataset;
@@ -12,6 +10,8 @@ import io.mooring.bench.options.HostApplication;
 import io.mooring.bench.options.RunOptions;
 import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.options.TopologyOptions;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

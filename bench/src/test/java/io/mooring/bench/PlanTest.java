@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.mvccpb.KeyValue;
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector.Credentials;
 import io.mooring.bench.load.Distribution;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Mix;
@@ -17,6 +15,8 @@ import io.mooring.bench.report.JsonReport;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.target.Recipients;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector.Credentials;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

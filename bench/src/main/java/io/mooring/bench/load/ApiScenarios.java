@@ -63,7 +63,7 @@ import io.mooring.api.v3electionpb.ResignRequest;
 import io.mooring.api.v3lockpb.LockRequest;
 import io.mooring.api.v3lockpb.LockResponse;
 import io.mooring.api.v3lockpb.UnlockRequest;
-import io.mooring.bench.client.TimedClient.Stream;
+import io.mooring.loadclient.TimedClient.Stream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,9 +10,10 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
-import io.mooring.bench.client.TimedClient;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
+import io.mooring.loadclient.HttpCall;
+import io.mooring.loadclient.TimedClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.http.HttpMethod;
@@ -148,7 +149,7 @@ public final class ApiSession implements AutoCloseable {
   /** Gets a page over HTTP/1.1 and records its latency. */
   void timePage(String page) throws IOException {
     long startNs = System.nanoTime();
-    http.run(() -> http.sendExpectingSuccess(new HttpCalls.Call(HttpMethod.GET, port, page, "")));
+    http.run(() -> http.sendExpectingSuccess(new HttpCall(HttpMethod.GET, port, page, "")));
     record("", System.nanoTime() - startNs);
   }
 

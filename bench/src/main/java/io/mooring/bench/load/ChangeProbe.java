@@ -1,9 +1,9 @@
 package io.mooring.bench.load;
 
 import io.mooring.api.util.Threads;
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
+import io.mooring.loadclient.Waits;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import io.netty.util.NetUtil;

@@ -2,9 +2,10 @@ package io.mooring.bench.load;
 
 import static io.mooring.bench.load.HttpCalls.await;
 
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.LocalServers;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.HttpCall;
+import io.mooring.loadclient.Waits;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
@@ -76,8 +77,7 @@ public final class CheckedInstances implements AutoCloseable {
         JsonObject.of("service", service, "id", "i" + number, "endpoints", JsonArray.of(url))
             .put("checks", JsonArray.of(check));
     return calls.sendExpectingSuccess(
-        new HttpCalls.Call(
-            HttpMethod.POST, member.port(), "/catalogue/v1/register", body.encode()));
+        new HttpCall(HttpMethod.POST, member.port(), "/catalogue/v1/register", body.encode()));
   }
 
   /**

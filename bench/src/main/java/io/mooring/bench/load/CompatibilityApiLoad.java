@@ -1,7 +1,8 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.client.Http1Connections;
-import io.mooring.bench.load.HttpCalls.Call;
+import io.mooring.loadclient.Http1Connections;
+import io.mooring.loadclient.HttpCall;
+import io.mooring.loadclient.RegistryProtocol;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -40,25 +41,17 @@ public final class CompatibilityApiLoad implements AutoCloseable {
     return encode(first, count, number -> protocol.deregister(port, number));
   }
 
-  /** Encodes heartbeats for the instances of {@link #registrations}. */
-  public List<byte[]> heartbeats(RegistryProtocol protocol, int first, int count) {
-    return encode(first, count, number -> protocol.heartbeat(port, number));
-  }
-
-  private static List<byte[]> encode(int first, int count, IntFunction<Call> call) {
-    return IntStream.range(first, first + count)
-        .mapToObj(call)
-        .map(it -> Http1Connections.request(it.method().name(), it.path(), it.json()))
-        .toList();
+  private static List<byte[]> encode(int first, int count, IntFunction<HttpCall> call) {
+    return IntStream.range(first, first + count).mapToObj(call).map(HttpCall::encode).toList();
   }
 
   /** Sends the requests, and returns the seconds until the last response. */
   public double send(List<byte[]> requests) throws IOException {
     long startNs = System.nanoTime();
     for (byte[] request : requests) {
-      sendWhenFree(request);
+      connections.send(request, CONNECTIONS);
     }
-    awaitReplies();
+    connections.awaitResponses();
     return secondsSince(startNs);
   }
 
@@ -74,10 +67,10 @@ public final class CompatibilityApiLoad implements AutoCloseable {
     while (!lastRound) {
       for (List<byte[]> batch : batches) {
         for (byte[] request : batch) {
-          sendWhenFree(request);
+          connections.send(request, CONNECTIONS);
           lastRound |= until.mayStop(secondsSince(startNs), ++count);
         }
-        awaitReplies();
+        connections.awaitResponses();
       }
     }
   }
@@ -98,7 +91,7 @@ public final class CompatibilityApiLoad implements AutoCloseable {
   }
 
   /** Cycles through {@code count} requests until stopped, and returns the responses per second. */
-  public double measureRate(int count, IntFunction<Call> call, ClientPool.PhaseListener until)
+  public double measureRate(int count, IntFunction<HttpCall> call, ClientPool.PhaseListener until)
       throws IOException {
     List<byte[]> requests = encode(0, count, call);
     long startNs = System.nanoTime();
@@ -110,23 +103,10 @@ public final class CompatibilityApiLoad implements AutoCloseable {
     long startNs = System.nanoTime();
     long sent = 0;
     do {
-      sendWhenFree(request.apply(sent++));
+      connections.send(request.apply(sent++), CONNECTIONS);
     } while (!until.mayStop(secondsSince(startNs), sent));
-    awaitReplies();
+    connections.awaitResponses();
     return sent;
-  }
-
-  private void sendWhenFree(byte[] request) throws IOException {
-    if (connections.inFlight() == CONNECTIONS) {
-      connections.receive();
-    }
-    connections.send(request);
-  }
-
-  private void awaitReplies() throws IOException {
-    while (connections.inFlight() > 0) {
-      connections.receive();
-    }
   }
 
   private static double secondsSince(long startNs) {

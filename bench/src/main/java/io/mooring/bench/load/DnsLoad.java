@@ -1,6 +1,6 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;

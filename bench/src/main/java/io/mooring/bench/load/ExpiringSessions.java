@@ -1,8 +1,8 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.load.HttpCalls.Call;
 import io.mooring.bench.load.HttpCalls.Reply;
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.HttpCall;
+import io.mooring.loadclient.Waits;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import java.io.IOException;
@@ -64,11 +64,11 @@ public final class ExpiringSessions {
   }
 
   private Future<Reply> put(String path, String body) {
-    return calls.sendExpectingSuccess(new Call(HttpMethod.PUT, port, path, body));
+    return calls.sendExpectingSuccess(new HttpCall(HttpMethod.PUT, port, path, body));
   }
 
   private boolean isAnyLocked() throws IOException {
-    Call list = new Call(HttpMethod.GET, port, LOCKS + "?recurse", "");
+    HttpCall list = new HttpCall(HttpMethod.GET, port, LOCKS + "?recurse", "");
     return calls
         .run(() -> calls.sendExpectingSuccess(list))
         .body()

@@ -1,6 +1,7 @@
 package io.mooring.bench.load;
 
 import io.mooring.bench.support.Text;
+import io.mooring.loadclient.EurekaRecords;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

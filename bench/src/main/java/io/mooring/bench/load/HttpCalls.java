@@ -1,6 +1,8 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.ConcurrentSteps;
+import io.mooring.loadclient.HttpCall;
+import io.mooring.loadclient.Waits;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -9,7 +11,6 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
@@ -32,13 +33,6 @@ public final class HttpCalls implements AutoCloseable {
    */
   public record Reply(int status, String index, Buffer body) {}
 
-  /**
-   * A request.
-   *
-   * @param json the body; may be empty
-   */
-  public record Call(HttpMethod method, int port, String path, String json) {}
-
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
   private final Context context = vertx.getOrCreateContext();
   private final HttpClient http;
@@ -55,18 +49,18 @@ public final class HttpCalls implements AutoCloseable {
   }
 
   /** Sends a request to a loopback port. */
-  public Future<Reply> send(Call call) {
+  public Future<Reply> send(HttpCall call) {
     RequestOptions options =
         new RequestOptions()
-            .setMethod(call.method)
+            .setMethod(call.method())
             .setHost("127.0.0.1")
-            .setPort(call.port)
-            .setURI(call.path)
+            .setPort(call.port())
+            .setURI(call.path())
             .setIdleTimeout(CALL_TIMEOUT_MS)
             .putHeader("Accept", "application/json")
             .putHeader("Content-Type", "application/json");
     return http.request(options)
-        .compose(request -> request.send(call.json).compose(HttpCalls::read));
+        .compose(request -> request.send(call.json()).compose(HttpCalls::read));
   }
 
   private static Future<Reply> read(HttpClientResponse response) {
@@ -75,13 +69,14 @@ public final class HttpCalls implements AutoCloseable {
   }
 
   /** Like {@link #send}, but fails unless the status is 2xx. */
-  public Future<Reply> sendExpectingSuccess(Call call) {
+  public Future<Reply> sendExpectingSuccess(HttpCall call) {
     return send(call)
         .compose(
             reply ->
                 reply.status / 100 == 2
                     ? Future.succeededFuture(reply)
-                    : Future.failedFuture(call.path + ": HTTP " + reply.status + " " + reply.body));
+                    : Future.failedFuture(
+                        call.path() + ": HTTP " + reply.status + " " + reply.body));
   }
 
   /** Starts work on the event loop. */

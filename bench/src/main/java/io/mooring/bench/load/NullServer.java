@@ -1,6 +1,6 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.client.Endpoint;
+import io.mooring.loadclient.Endpoint;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

@@ -2,9 +2,9 @@ package io.mooring.bench.load;
 
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.CompactionResponse;
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.target.Recipients;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;

@@ -6,9 +6,9 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
-import io.mooring.bench.client.GrpcConnection;
-import io.mooring.bench.client.ResponseListener;
 import io.mooring.bench.load.RegistryShape.Style;
+import io.mooring.loadclient.GrpcConnection;
+import io.mooring.loadclient.ResponseListener;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;

@@ -1,8 +1,10 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.ConcurrentSteps;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
+import io.mooring.loadclient.Pacer;
+import io.mooring.loadclient.Waits;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.HashSet;

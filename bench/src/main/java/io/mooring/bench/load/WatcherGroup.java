@@ -1,7 +1,7 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,10 +1,11 @@
 package io.mooring.bench.load;
 
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnection;
-import io.mooring.bench.client.GrpcConnector;
-import io.mooring.bench.client.ResponseListener;
-import io.mooring.bench.support.Waits;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnection;
+import io.mooring.loadclient.GrpcConnector;
+import io.mooring.loadclient.Pacer;
+import io.mooring.loadclient.ResponseListener;
+import io.mooring.loadclient.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;

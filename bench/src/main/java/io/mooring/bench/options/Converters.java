@@ -2,7 +2,7 @@ package io.mooring.bench.options;
 
 import io.mooring.api.os.OperatingSystem;
 import io.mooring.api.storage.EngineOption;
-import io.mooring.bench.client.Endpoint;
+import io.mooring.loadclient.Endpoint;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.mooring.bench.options;
 
-import io.mooring.bench.client.GrpcConnector.Credentials;
+import io.mooring.loadclient.GrpcConnector.Credentials;
 import java.util.List;
 
 /**

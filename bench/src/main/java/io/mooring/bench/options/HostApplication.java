@@ -1,8 +1,8 @@
 package io.mooring.bench.options;
 
 import io.mooring.api.mvccpb.KeyValue;
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector.Credentials;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector.Credentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.mooring.bench.options;
 
-import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.target.HostInfo;
+import io.mooring.loadclient.Endpoint;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 /**
- * Helpers for waiting ({@link Waits}) and formatting ({@link Text}), shared by all benchmark
- * packages.
+ * Text formatting ({@link Text}), shared by all benchmark packages.
  *
  * <p>Internal: not a supported API.
  */

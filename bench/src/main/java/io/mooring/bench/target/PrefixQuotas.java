@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
 import java.io.IOException;
 import java.util.List;
 

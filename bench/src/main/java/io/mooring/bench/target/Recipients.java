@@ -2,8 +2,8 @@ package io.mooring.bench.target;
 
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

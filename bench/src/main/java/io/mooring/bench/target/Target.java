@@ -1,6 +1,6 @@
 package io.mooring.bench.target;
 
-import io.mooring.bench.client.Endpoint;
+import io.mooring.loadclient.Endpoint;
 import java.util.List;
 
 /** A server or cluster being measured. */

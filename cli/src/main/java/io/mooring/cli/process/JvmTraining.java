@@ -1,14 +1,14 @@
 package io.mooring.cli.process;
 
 import io.mooring.base.Check;
-import io.mooring.bench.TrainingLoad;
-import io.mooring.bench.target.ProductionSettings;
 import io.mooring.cli.cert.CertCommand;
+import io.mooring.cli.training.TrainingLoad;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
 import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.loadclient.ProductionSettings;
 import io.mooring.member.RunningMember;
 import io.mooring.member.datadir.Engines;
 import io.mooring.net.tls.TlsProvider;

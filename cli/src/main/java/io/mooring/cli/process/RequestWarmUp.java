@@ -1,9 +1,9 @@
 package io.mooring.cli.process;
 
 import io.mooring.api.os.TemporaryDirectory;
-import io.mooring.bench.TrainingLoad;
-import io.mooring.bench.TrainingLoad.Limits;
 import io.mooring.cli.cert.CertCommand;
+import io.mooring.cli.training.TrainingLoad;
+import io.mooring.cli.training.TrainingLoad.Limits;
 import io.mooring.member.EmbeddedMember;
 import io.mooring.net.tls.TlsProvider;
 import java.io.IOException;

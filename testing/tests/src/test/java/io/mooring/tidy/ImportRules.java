@@ -36,7 +36,7 @@ final class ImportRules {
       cli.admin   cli.auth   cli.cluster   cli.importing
       cli.inspect   cli.keys   cli.registry   cli.revert   cli.snapshot
       cli.process
-      cli.cert
+      cli.cert   cli.training
       cli.command   cli.plugin
 
       # sim
@@ -49,8 +49,8 @@ final class ImportRules {
       bench.options
       bench.load   bench.report
       bench.target
-      bench.client
       bench.support
+      loadclient
 
       # node/dialect-consul
       dialect.consul

@@ -112,6 +112,10 @@ final class SourceRules {
               "\\bsynchronized\\b|ReentrantLock|ReadWriteLock",
               "confinement to one loop",
               "/io/mooring/(eventloop|log)/|" + NOT_NODE),
+          Ban.of(
+              "\\bio\\.mooring\\.bench\\.",
+              "the package loadclient: a server must not load the benchmark",
+              "/io/mooring/bench/|/cli/Bench(Command|Host)\\.java$|" + TEST_CODE),
           Ban.of("\\.parallelStream\\(|ForkJoinPool", "one loop", NOWHERE),
           Ban.of("com\\.google\\.common|org\\.mockito|lombok\\.", "plain Java", NOWHERE),
           Ban.of("(TODO|FIXME|XXX)(?! ?#[0-9])", "an issue number behind it, or do it", NOWHERE));

@@ -3,15 +3,15 @@ package io.mooring.it.capacity;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
 import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.TransientClients;
 import io.mooring.bench.target.ProcessUsage;
-import io.mooring.bench.target.ProductionSettings;
 import io.mooring.cli.cert.CertCommand;
 import io.mooring.it.ServerProcess;
+import io.mooring.loadclient.Endpoint;
+import io.mooring.loadclient.GrpcConnector;
+import io.mooring.loadclient.ProductionSettings;
 import io.mooring.testing.Tools;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 class WarmUpIT {
 
   private static final String WARMED_UP = "warm-up received [1-9][0-9]* responses; failures: \\{}";
-  private static final String LOAD_GENERATOR = "io.mooring.bench.load.Recorder ";
+  private static final String LOAD_GENERATOR = "io.mooring.cli.training.Client ";
+  private static final String BENCHMARK = "io.mooring.bench.";
 
   @TempDir Path directory;
 
@@ -37,7 +38,7 @@ class WarmUpIT {
   void aNewMemberWarmsUpWithoutATraceAndARestartedSingleOneServesAtOnce() throws Exception {
     Path temporary = Files.createDirectory(directory.resolve("tmp"));
     try (ServerProcess member = start(temporary, "first")) {
-      assertThat(loadedClasses("first")).contains(LOAD_GENERATOR);
+      assertThat(loadedClasses("first")).contains(LOAD_GENERATOR).doesNotContain(BENCHMARK);
       assertThat(member.output())
           .doesNotContain("temporary", "warm-up")
           .containsOnlyOnce("ready to serve");
@@ -99,7 +100,8 @@ class WarmUpIT {
             "--advertise-client-urls=" + url)) {
       assertThat(member.output()).containsPattern(WARMED_UP);
       assertThat(loadedClasses("first"))
-          .contains("ProductionSettings$Auth ", "sun.security.ssl.Finished ");
+          .contains("ProductionSettings$Auth ", "sun.security.ssl.Finished ")
+          .doesNotContain(BENCHMARK);
     }
   }
 

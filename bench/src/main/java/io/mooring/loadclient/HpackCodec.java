@@ -1,4 +1,4 @@
-package io.mooring.bench.client;
+package io.mooring.loadclient;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

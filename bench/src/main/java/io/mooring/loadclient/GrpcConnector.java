@@ -1,4 +1,4 @@
-package io.mooring.bench.client;
+package io.mooring.loadclient;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -7,7 +7,6 @@ import com.google.protobuf.Parser;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.etcdserverpb.AuthenticateResponse;
 import io.mooring.api.os.OperatingSystem;
-import io.mooring.bench.support.Waits;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -1,8 +1,7 @@
-package io.mooring.bench.client;
+package io.mooring.loadclient;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;

@@ -1,4 +1,4 @@
-package io.mooring.bench.client;
+package io.mooring.loadclient;
 
 import io.netty.handler.ssl.SslHandler;
 import java.security.cert.CertificateParsingException;

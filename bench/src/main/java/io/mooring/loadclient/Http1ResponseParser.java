@@ -1,4 +1,4 @@
-package io.mooring.bench.client;
+package io.mooring.loadclient;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

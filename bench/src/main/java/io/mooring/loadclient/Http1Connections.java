@@ -1,4 +1,4 @@
-package io.mooring.bench.client;
+package io.mooring.loadclient;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -57,6 +57,21 @@ public final class Http1Connections implements AutoCloseable {
       throw new IOException("the server is not reading requests");
     }
     inFlight++;
+  }
+
+  /** Sends a request once fewer than {@code maxInFlight} await a response. */
+  public void send(byte[] request, int maxInFlight) throws IOException {
+    if (inFlight == maxInFlight) {
+      receive();
+    }
+    send(request);
+  }
+
+  /** Waits for the responses to all requests. */
+  public void awaitResponses() throws IOException {
+    while (inFlight > 0) {
+      receive();
+    }
   }
 
   private SocketChannel connect() throws IOException {

@@ -1,12 +1,8 @@
-package io.mooring.bench.load;
+package io.mooring.loadclient;
 
-import io.mooring.bench.load.HttpCalls.Call;
-import io.mooring.bench.target.RegistryServer;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,7 +14,7 @@ import java.util.regex.Pattern;
 public enum RegistryProtocol {
   EUREKA {
     @Override
-    public Call register(int port, int number, int ttlSeconds) {
+    public HttpCall register(int port, int number, int ttlSeconds) {
       String host = hostOf(number);
       JsonObject instance =
           JsonObject.of("instanceId", "i" + number, "app", serviceOf(number))
@@ -35,24 +31,25 @@ public enum RegistryProtocol {
               .put("status", "UP")
               .put("lastDirtyTimestamp", 1);
       String path = "/eureka/apps/" + serviceOf(number);
-      return new Call(HttpMethod.POST, port, path, JsonObject.of("instance", instance).encode());
+      return new HttpCall(
+          HttpMethod.POST, port, path, JsonObject.of("instance", instance).encode());
     }
 
     @Override
-    public Call deregister(int port, int number) {
+    public HttpCall deregister(int port, int number) {
       String path = "/eureka/apps/" + serviceOf(number) + "/i" + number;
-      return new Call(HttpMethod.DELETE, port, path, "");
+      return new HttpCall(HttpMethod.DELETE, port, path, "");
     }
 
     @Override
-    public Call heartbeat(int port, int number) {
+    public HttpCall heartbeat(int port, int number) {
       String path = "/eureka/apps/%s/i%s?status=UP&lastDirtyTimestamp=1";
-      return new Call(HttpMethod.PUT, port, path.formatted(serviceOf(number), number), "");
+      return new HttpCall(HttpMethod.PUT, port, path.formatted(serviceOf(number), number), "");
     }
 
     @Override
-    public Call list(int port, int number) {
-      return new Call(HttpMethod.GET, port, "/eureka/apps/", "");
+    public HttpCall list(int port, int number) {
+      return new HttpCall(HttpMethod.GET, port, "/eureka/apps/", "");
     }
 
     @Override
@@ -65,28 +62,28 @@ public enum RegistryProtocol {
 
   CONSUL {
     @Override
-    public Call register(int port, int number, int ttlSeconds) {
+    public HttpCall register(int port, int number, int ttlSeconds) {
       JsonObject service =
           JsonObject.of("ID", "i" + number, "Name", serviceOf(number), "Address", hostOf(number))
               .put("Port", 8080)
               .put("Meta", JsonObject.of("secure", "false", "zone", "eu-1"))
               .put("Check", JsonObject.of("TTL", ttlSeconds + "s", "Status", "passing"));
-      return new Call(HttpMethod.PUT, port, "/v1/agent/service/register", service.encode());
+      return new HttpCall(HttpMethod.PUT, port, "/v1/agent/service/register", service.encode());
     }
 
     @Override
-    public Call deregister(int port, int number) {
-      return new Call(HttpMethod.PUT, port, "/v1/agent/service/deregister/i" + number, "");
+    public HttpCall deregister(int port, int number) {
+      return new HttpCall(HttpMethod.PUT, port, "/v1/agent/service/deregister/i" + number, "");
     }
 
     @Override
-    public Call heartbeat(int port, int number) {
-      return new Call(HttpMethod.PUT, port, "/v1/agent/check/pass/service:i" + number, "");
+    public HttpCall heartbeat(int port, int number) {
+      return new HttpCall(HttpMethod.PUT, port, "/v1/agent/check/pass/service:i" + number, "");
     }
 
     @Override
-    public Call list(int port, int number) {
-      return new Call(
+    public HttpCall list(int port, int number) {
+      return new HttpCall(
           HttpMethod.GET, port, "/v1/health/service/" + serviceOf(number) + "?passing", "");
     }
 
@@ -115,22 +112,15 @@ public enum RegistryProtocol {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  public abstract Call register(int port, int number, int ttlSeconds);
+  public abstract HttpCall register(int port, int number, int ttlSeconds);
 
-  public abstract Call deregister(int port, int number);
+  public abstract HttpCall deregister(int port, int number);
 
-  public abstract Call heartbeat(int port, int number);
+  public abstract HttpCall heartbeat(int port, int number);
 
   /** Returns the request that a client sends to discover an instance. */
-  public abstract Call list(int port, int number);
+  public abstract HttpCall list(int port, int number);
 
   /** Returns the number of healthy instances in the response to {@link #list}. */
   public abstract int countHealthy(Buffer list);
-
-  /** Starts a real Eureka or Consul server. */
-  public RegistryServer startServer(Path program) throws IOException {
-    return this == EUREKA
-        ? RegistryServer.startEureka(program)
-        : RegistryServer.startConsul(program);
-  }
 }

@@ -1,6 +1,5 @@
-package io.mooring.bench.load;
+package io.mooring.loadclient;
 
-import io.mooring.bench.support.Text;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -12,10 +11,10 @@ import java.util.SplittableRandom;
  * That determines how well they compress: in 4 KiB blocks, to about a third with LZ4 and a quarter
  * with zstd.
  */
-final class EurekaRecords {
+public final class EurekaRecords {
 
   /** The size of each record. Shorter ones are padded with spaces. */
-  static final int BYTES = 840;
+  public static final int BYTES = 840;
 
   private static final List<String> SUBJECTS =
       List.of("order", "cart", "price", "stock", "user", "search", "mail", "tax", "ship", "pay");
@@ -30,7 +29,7 @@ final class EurekaRecords {
   private EurekaRecords() {}
 
   /** Fills an array with consecutive records. The last one may be truncated. */
-  static void fill(byte[] pool, SplittableRandom random) {
+  public static void fill(byte[] pool, SplittableRandom random) {
     for (int at = 0; at < pool.length; at += BYTES) {
       String record = next(random);
       byte[] padded =
@@ -46,7 +45,8 @@ final class EurekaRecords {
         "10." + (40 + random.nextInt(4)) + "." + random.nextInt(256) + "." + random.nextInt(256);
     int port = 8080 + random.nextInt(4);
     String version = "2." + random.nextInt(20) + "." + random.nextInt(4);
-    return Text.format(
+    return String.format(
+        Locale.ROOT,
         """
     {"id":"%1$s-%2$s:%4$s","name":"%1$s","version":"%5$s","endpoints":["http://%3$s:%4$s"],\
     "metadata":{"zone":"eu-west-1%6$s","commit":"%9$08x"},\

@@ -1,4 +1,4 @@
-package io.mooring.bench.support;
+package io.mooring.loadclient;
 
 import java.io.IOException;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class Waits {
       throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
     } catch (TimeoutException e) {
       throw new IOException(
-          "the server did not respond within " + Text.decimal(timeoutSeconds) + " s", e);
+          "the server did not respond within " + Math.round(timeoutSeconds) + " s", e);
     } catch (InterruptedException e) {
       throw new IOException("interrupted", e);
     }

@@ -1,4 +1,4 @@
-package io.mooring.bench.load;
+package io.mooring.loadclient;
 
 import io.netty.channel.EventLoop;
 import java.util.SplittableRandom;
@@ -13,7 +13,7 @@ import java.util.function.LongConsumer;
  * measure latency from the scheduled arrival time, so a slow server cannot reduce its own load.
  * Confined to one event loop.
  */
-final class Pacer {
+public final class Pacer {
 
   /** Minimum delay between polls. At high rates, one timer then serves several arrivals. */
   private static final long MIN_POLL_NS = 50_000;
@@ -37,23 +37,23 @@ final class Pacer {
   }
 
   /** Returns evenly spaced arrivals, the first of them at the start. A rate of 0 has none. */
-  static Pacer even(double perSecond, long startNs, long durationNs) {
+  public static Pacer even(double perSecond, long startNs, long durationNs) {
     return new Pacer(perSecond, startNs, durationNs, () -> 1);
   }
 
   /** Returns an endless Poisson process that starts now. */
-  static Pacer poisson(double perSecond, SplittableRandom random) {
+  public static Pacer poisson(double perSecond, SplittableRandom random) {
     Pacer pacer = new Pacer(perSecond, System.nanoTime(), Long.MAX_VALUE, random::nextExponential);
     pacer.advance();
     return pacer;
   }
 
-  boolean isDue(long nowNs) {
+  public boolean isDue(long nowNs) {
     return hasNext() && dueNs() - nowNs <= 0;
   }
 
   /** Consumes the next arrival and returns its scheduled time. */
-  long take() {
+  public long take() {
     long dueNs = dueNs();
     advance();
     return dueNs;
@@ -63,7 +63,8 @@ final class Pacer {
    * Runs an action for each arrival, passing its scheduled time. The future completes after the
    * last arrival, or when stopped.
    */
-  CompletableFuture<Void> forEach(EventLoop loop, BooleanSupplier stopped, LongConsumer action) {
+  public CompletableFuture<Void> forEach(
+      EventLoop loop, BooleanSupplier stopped, LongConsumer action) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     Runnable arrival =
         () -> {
@@ -80,7 +81,7 @@ final class Pacer {
    * Runs a task now and whenever arrivals are due. The task should {@link #take} as many as it can
    * send.
    */
-  void poll(EventLoop loop, BooleanSupplier stopped, Runnable task) {
+  public void poll(EventLoop loop, BooleanSupplier stopped, Runnable task) {
     repeat(loop, MIN_POLL_NS, stopped, task, new CompletableFuture<>());
   }
 

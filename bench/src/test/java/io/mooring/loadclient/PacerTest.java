@@ -1,4 +1,4 @@
-package io.mooring.bench.load;
+package io.mooring.loadclient;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

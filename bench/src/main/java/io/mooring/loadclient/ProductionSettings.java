@@ -1,4 +1,4 @@
-package io.mooring.bench.target;
+package io.mooring.loadclient;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
@@ -8,9 +8,7 @@ import io.mooring.api.etcdserverpb.AuthRoleAddRequest;
 import io.mooring.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.mooring.api.etcdserverpb.AuthUserAddRequest;
 import io.mooring.api.etcdserverpb.AuthUserGrantRoleRequest;
-import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.GrpcConnector;
-import io.mooring.bench.client.GrpcConnector.Credentials;
+import io.mooring.loadclient.GrpcConnector.Credentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,7 +40,7 @@ public record ProductionSettings(Path certificates) {
   }
 
   /** Returns the TLS flags of etcd's gRPC proxy, which is also a client of the members. */
-  List<String> proxyFlags() {
+  public List<String> proxyFlags() {
     List<String> flags = new ArrayList<>(serverFlags());
     // The proxy accepts --cacert only together with a client certificate that has no common name.
     flags.add("--insecure-skip-tls-verify");

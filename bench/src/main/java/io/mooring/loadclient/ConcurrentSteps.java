@@ -1,4 +1,4 @@
-package io.mooring.bench.load;
+package io.mooring.loadclient;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -10,7 +10,7 @@ import java.util.function.IntPredicate;
  * Runs numbered asynchronous steps with bounded concurrency. Each unit of concurrency is a
  * <i>lane</i>, which starts a new step when its previous one completes.
  */
-final class ConcurrentSteps {
+public final class ConcurrentSteps {
 
   private final IntPredicate shouldContinue;
   private final IntFunction<CompletionStage<?>> step;
@@ -22,7 +22,7 @@ final class ConcurrentSteps {
    * Creates the steps without starting them. The predicate tests whether to run the step with a
    * given number, and {@code step} starts it.
    */
-  ConcurrentSteps(IntPredicate shouldContinue, IntFunction<CompletionStage<?>> step) {
+  public ConcurrentSteps(IntPredicate shouldContinue, IntFunction<CompletionStage<?>> step) {
     this.shouldContinue = shouldContinue;
     this.step = step;
   }
@@ -31,7 +31,7 @@ final class ConcurrentSteps {
    * Starts the lanes on {@code loop}, which must be the event loop on which the steps complete. The
    * future fails as soon as any step does.
    */
-  CompletableFuture<Void> start(int lanes, Executor loop) {
+  public CompletableFuture<Void> start(int lanes, Executor loop) {
     activeLanes = lanes;
     for (int i = 0; i < lanes; i++) {
       loop.execute(this::startNextStep);
@@ -40,7 +40,7 @@ final class ConcurrentSteps {
   }
 
   /** Returns the number of steps started. Must be called on the event loop. */
-  int startedCount() {
+  public int startedCount() {
     return startedCount;
   }
 

@@ -1,4 +1,4 @@
-package io.mooring.bench.client;
+package io.mooring.loadclient;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;

@@ -1,4 +1,4 @@
-package io.mooring.bench.client;
+package io.mooring.loadclient;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
