@@ -2,13 +2,8 @@ package io.mooring.catalogue.control;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mooring.admission.NoSpaceBypass.Claim;
-import io.mooring.admission.QuotaAdmission;
-import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
-import io.mooring.api.error.TransportError;
-import io.mooring.api.error.WireError;
 import io.mooring.api.registry.OverrideValue;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
@@ -17,18 +12,14 @@ import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.RegistrationAdmission;
-import io.mooring.catalogue.ServiceName;
-import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Decision;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.Transactions;
-import io.mooring.catalogue.store.TxnBuilder;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
-import io.mooring.machine.lease.Lease;
 import io.mooring.raft.Availability;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
@@ -36,17 +27,14 @@ import io.mooring.service.call.AccessControl;
 import io.mooring.service.leader.RenewalForwarder;
 import io.vertx.core.Future;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only class in a member that writes instance keys. Every edit takes these steps:
+ * The only way in which a member writes instance keys. Every edit takes these steps:
  *
  * <ol>
  *   <li>Check that the requester may write both the serving key and the standby key.
@@ -59,11 +47,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Revoke the leases that the instance no longer needs, and those granted by failed attempts.
  * </ol>
  *
- * <p>A client's edit begins with an <i>optimistic attempt</i>, which takes one round trip: it reads
- * the keys locally, and sends its grants, renewals and write together. The write's conditions
- * detect a stale read. If there is nothing to write, a linearizable read runs alongside the
- * renewals instead. If any of this fails, the steps are retried sequentially with a linearizable
- * read. An edit is therefore never rejected or skipped because of a stale read.
+ * <p>A {@link SequentialEdit} takes the steps in that order. A client's edit usually begins as an
+ * {@link OptimisticEdit}, which combines the read, the leases and the write into one round trip.
  *
  * <p>Revocation takes a second round trip. The response waits for it, because nothing else would
  * revoke the lease if the member crashed, and the lease's TTL can be very long (G8).
@@ -75,16 +60,6 @@ import org.jspecify.annotations.Nullable;
  * <p>One instance per event loop, and confined to it.
  */
 public final class InstanceRegistrar {
-
-  /**
-   * How much an existing instance may grow without an admission check, so that a full catalog
-   * cannot reject a status change.
-   */
-  private static final int MAX_UNCHECKED_GROWTH_BYTES = 2_048;
-
-  private static final WireError TOO_LARGE =
-      new TransportError(
-          Code.INVALID_ARGUMENT, "mooring: the instance is too large for the catalog");
 
   /** Builds the instance that an API registers. */
   @FunctionalInterface
@@ -224,7 +199,34 @@ public final class InstanceRegistrar {
       Requester requester, InstanceName name, Edit edit, boolean probablyNew) {
     // Check permissions up front, because a no-op edit writes nothing but may still renew leases.
     return requireWrite(requester, name)
-        .compose(allowed -> new Editor(requester, name, edit).run(probablyNew));
+        .compose(allowed -> run(requester, name, edit, probablyNew));
+  }
+
+  private Future<Boolean> run(
+      Requester requester, InstanceName name, Edit edit, boolean probablyNew) {
+    PendingEdit pending =
+        new PendingEdit(
+            loop, consensus, catalogue, transactions, minTtlSeconds, requester, name, edit);
+    RegistrationAdmission admission = catalogue.admissions();
+    SequentialEdit sequential =
+        new SequentialEdit(pending, admission, transactions, id -> renewLease(requester, id));
+    return pending.finish(
+        mayBeOptimistic(pending, probablyNew)
+            ? new OptimisticEdit(pending, sequential, admission, transactions, access, leases)
+                .run(probablyNew)
+            : sequential.run());
+  }
+
+  /**
+   * Returns whether the edit may start with an optimistic attempt. The member's own edits of
+   * existing instances are never optimistic, because they react to the catalog, which can be ahead
+   * of a local read. Neither are edits of contended keys, or edits on a leaderless or lagging
+   * member. A lagging member could commit a removal and then time out before revoking the leases.
+   */
+  private boolean mayBeOptimistic(PendingEdit edit, boolean probablyNew) {
+    return (probablyNew || !edit.requester().isMember())
+        && Availability.leaderIdForReads(consensus) != 0
+        && !transactions.isContended(edit.reads().all());
   }
 
   /** Fails unless the requester may write both the serving key and the standby key. */
@@ -235,301 +237,6 @@ public final class InstanceRegistrar {
 
   private Future<?> requireWrite(Requester requester, String key) {
     return access.authorizeLocal(requester.context(), () -> Access.writing(Keys.key(key).range()));
-  }
-
-  /** Provides a lease with a given TTL. */
-  @FunctionalInterface
-  private interface LeaseSource {
-    /**
-     * Returns the ID of the renewed lease, or of a new one.
-     *
-     * @param reusableId a lease with this TTL that the instance already has, or 0
-     */
-    Future<Long> renewOrGrant(long reusableId, long ttlSeconds, Claim claim);
-  }
-
-  /** Carries out one edit, including all of its attempts. */
-  private final class Editor {
-    private final Requester requester;
-    private final InstanceKeys.Reads reads;
-    private final Edit edit;
-
-    /** The catalog memory reserved for this edit; null until it needs any. */
-    private RegistrationAdmission.@Nullable Grant memoryGrant;
-
-    /** The leases granted by any attempt so far. */
-    private final Set<Long> grantedLeases = new HashSet<>();
-
-    /** The leases to revoke if the latest attempt succeeds. */
-    private final Set<Long> leasesToRevoke = new HashSet<>();
-
-    /** Whether the optimistic attempt's write was applied. */
-    private boolean written;
-
-    Editor(Requester requester, InstanceName name, Edit edit) {
-      this.requester = requester;
-      this.reads = new InstanceKeys.Reads(name);
-      this.edit = edit;
-    }
-
-    /**
-     * Runs the edit. If it fails, its leases are revoked only after a quota rejection, because a
-     * write that timed out may still need them.
-     *
-     * @param probablyNew whether to assume that the keys are absent instead of reading them locally
-     */
-    Future<Boolean> run(boolean probablyNew) {
-      return (mayBeOptimistic(probablyNew) ? editOptimistically(probablyNew) : editSequentially())
-          .andThen(done -> releaseGrantWhenIndexed())
-          .onSuccess(existed -> requester.markCaughtUp())
-          .compose(
-              existed -> revokeUnused(requester, leasesToRevoke).map(existed),
-              cause ->
-                  revokeUnused(
-                          requester, QuotaAdmission.isRejection(cause) ? grantedLeases : Set.of())
-                      .compose(revoked -> Future.failedFuture(cause)));
-    }
-
-    /**
-     * Returns whether the edit may start with an optimistic attempt. The member's own edits of
-     * existing instances are never optimistic, because they react to the catalog, which can be
-     * ahead of a local read. Neither are edits of contended keys, or edits on a leaderless or
-     * lagging member. A lagging member could commit a removal and then time out before revoking the
-     * leases.
-     */
-    private boolean mayBeOptimistic(boolean probablyNew) {
-      return (probablyNew || !requester.isMember())
-          && Availability.leaderIdForReads(consensus) != 0
-          && !transactions.isContended(reads.all());
-    }
-
-    private Future<Boolean> editOptimistically(boolean probablyNew) {
-      Future<InstanceKeys> assumed =
-          probablyNew
-              ? Future.succeededFuture(InstanceKeys.absent(reads.name()))
-              : read(Consistency.LOCAL);
-      List<Long> toRenew = new ArrayList<>();
-      return assumed
-          .compose(keys -> decideOptimistically(keys, toRenew))
-          .compose(
-              decision -> execute(assumed.result(), decision.write(), toRenew),
-              rejected -> Future.succeededFuture(false))
-          .compose(
-              done ->
-                  done ? Future.succeededFuture(assumed.result().before() != null) : fallBack());
-    }
-
-    private Future<InstanceKeys> read(Consistency consistency) {
-      return transactions
-          .read(requester, consistency, reads.all())
-          .map(found -> new InstanceKeys(reads, found));
-    }
-
-    /** Proposes the grants without waiting for them, and collects the leases to renew. */
-    private Future<Decision<Boolean>> decideOptimistically(InstanceKeys keys, List<Long> toRenew) {
-      return decide(
-          keys,
-          catalogue.admissions()::admitQuietly,
-          (reusableId, ttlSeconds, claim) -> {
-            if (reusableId != 0) {
-              toRenew.add(reusableId);
-              return access.authorizeRenewal(requester.context(), reusableId).map(reusableId);
-            }
-            long leaseId = transactions.beginGrant(requester, ttlSeconds, claim);
-            grantedLeases.add(leaseId);
-            return Future.succeededFuture(leaseId);
-          });
-    }
-
-    /**
-     * Performs the renewals and the write. Returns whether the keys were as assumed and all leases
-     * were renewed.
-     */
-    private Future<Boolean> execute(
-        InstanceKeys assumed, @Nullable TxnBuilder write, List<Long> toRenew) {
-      if (write == null && toRenew.isEmpty() && !requester.isCaughtUp()) {
-        return Future.succeededFuture(false); // the fallback starts with the required read
-      }
-      List<Future<Long>> ttls = toRenew.stream().map(leases::renew).toList();
-      Future<Boolean> renewed =
-          Future.all(ttls)
-              .map(all -> ttls.stream().allMatch(ttl -> ttl.result() > 0))
-              .otherwise(false);
-      Future<Boolean> confirmed =
-          write == null
-              ? read(requester.consistency()).map(assumed::hasSameRevisions)
-              : tryCommit(write);
-      return confirmed.compose(same -> same ? renewed : Future.succeededFuture(false));
-    }
-
-    /**
-     * Commits the write. Returns false on a conflict, and also on a rejection that the fallback may
-     * be able to avoid or that leaves leases for it to revoke.
-     */
-    private Future<Boolean> tryCommit(TxnBuilder write) {
-      return transactions
-          .commit(requester, write)
-          .map(Transactions.Result::succeeded)
-          .onSuccess(succeeded -> written = succeeded)
-          .recover(
-              cause ->
-                  EtcdException.is(cause, EtcdError.LEASE_NOT_FOUND)
-                          || EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
-                          || Transactions.isStoreFull(cause)
-                      ? Future.succeededFuture(false)
-                      : Future.failedFuture(cause));
-    }
-
-    /**
-     * Retries the edit sequentially. Revokes the optimistic attempt's unused leases even if the
-     * retry fails.
-     */
-    private Future<Boolean> fallBack() {
-      Future<?> released = revokeUnused(requester, written ? leasesToRevoke : grantedLeases);
-      grantedLeases.clear();
-      // Once a write has been applied, the error must not imply that nothing was written (P7).
-      return editSequentially()
-          .recover(cause -> Future.failedFuture(written ? EtcdError.TIMEOUT.exception() : cause))
-          .eventually(() -> released);
-    }
-
-    private Future<Boolean> editSequentially() {
-      return transactions.updateAsync(
-          requester,
-          reads.all(),
-          found ->
-              decide(
-                  new InstanceKeys(reads, found),
-                  catalogue.admissions()::admit,
-                  this::renewOrGrant));
-    }
-
-    private void releaseGrantWhenIndexed() {
-      RegistrationAdmission.Grant grant = memoryGrant;
-      if (grant != null) {
-        catalogue.current(loop).onComplete(listed -> catalogue.admissions().release(grant));
-      }
-    }
-
-    private Future<Decision<Boolean>> decide(
-        InstanceKeys keys,
-        BiFunction<ServiceName, Integer, RegistrationAdmission.Grant> admission,
-        LeaseSource source) {
-      InstanceDraft before = keys.before();
-      InstanceDraft desired = apply(edit, keys.draft());
-      if (desired == null) {
-        return Future.succeededFuture(toDecision(keys, null));
-      }
-      int growthBytes = desired.sizeBytes() - (before == null ? 0 : before.sizeBytes());
-      if (memoryGrant == null && (before == null || growthBytes > MAX_UNCHECKED_GROWTH_BYTES)) {
-        memoryGrant = admission.apply(desired.name().service(), growthBytes);
-      }
-      if (before != null) {
-        restartRemovalTimers(desired, before);
-      }
-      return attachLeases(desired, before, source).map(ready -> toDecision(keys, desired));
-    }
-
-    private Decision<Boolean> toDecision(InstanceKeys keys, @Nullable InstanceDraft desired) {
-      leasesToRevoke.clear();
-      leasesToRevoke.addAll(grantedLeases);
-      leasesToRevoke.addAll(leasesOf(keys.before()));
-      leasesToRevoke.removeAll(leasesOf(desired));
-      return new Decision<>(keys.buildWrite(desired), keys.before() != null);
-    }
-
-    /** Renews or grants the leases that the draft requests, and attaches them to it. */
-    private Future<?> attachLeases(
-        InstanceDraft desired, @Nullable InstanceDraft before, LeaseSource source) {
-      List<Future<?>> attached = new ArrayList<>();
-      if (desired.ownLeaseTtlSeconds() > 0) {
-        long leaseId =
-            before != null && InstanceOwnership.belongsTo(desired.via(), before)
-                ? before.leaseId()
-                : 0;
-        attached.add(
-            obtainLease(source, leaseId, desired.ownLeaseTtlSeconds(), Claim.NONE)
-                .map(desired::setLease));
-      }
-      for (HealthCheck check : desired.renewingChecks()) {
-        HealthCheck earlier = before == null ? null : before.check(check.id());
-        long leaseId = earlier == null ? 0 : earlier.leaseId();
-        // An expired check needs a new lease to recover, even if the store is full.
-        Claim claim = earlier == null ? Claim.NONE : Claim.RECOVERY;
-        attached.add(
-            obtainLease(source, leaseId, check.ttlSeconds(), claim)
-                .map(lease -> desired.putCheck(check.withLease(lease))));
-      }
-      return Future.all(attached);
-    }
-
-    /** A lease can be reused only if it has the requested TTL. */
-    private Future<Long> obtainLease(
-        LeaseSource source, long leaseId, long ttlSeconds, Claim claim) {
-      Lease lease = consensus.view().leases().get(leaseId);
-      boolean reusable = lease != null && lease.ttlSeconds() == Math.max(minTtlSeconds, ttlSeconds);
-      return source.renewOrGrant(reusable ? leaseId : 0, ttlSeconds, claim);
-    }
-
-    /** Renews the lease if it is still alive, and otherwise grants a new one. Returns its ID. */
-    private Future<Long> renewOrGrant(long leaseId, long ttlSeconds, Claim claim) {
-      return renewLease(requester, leaseId)
-          .compose(
-              alive ->
-                  alive
-                      ? Future.succeededFuture(leaseId)
-                      : transactions
-                          .grant(requester, ttlSeconds, claim)
-                          .onSuccess(grantedLeases::add));
-    }
-  }
-
-  private static void restartRemovalTimers(InstanceDraft desired, InstanceDraft before) {
-    for (HealthCheck check : desired.registeredChecks()) {
-      HealthCheck earlier = before.check(check.id());
-      if (earlier != null) {
-        desired.putCheck(check.replacing(earlier));
-      }
-    }
-  }
-
-  /** Returns the leases that members granted for an instance and its checks. */
-  private static Set<Long> leasesOf(@Nullable InstanceDraft instance) {
-    Set<Long> ids = new HashSet<>();
-    if (instance != null) {
-      instance.checks().forEach(check -> ids.add(check.leaseId()));
-      ids.add(InstanceOwnership.hasOwnLease(instance) ? instance.leaseId() : 0);
-      ids.remove(0L);
-    }
-    return ids;
-  }
-
-  /**
-   * Revokes only leases that have no keys, because any client could have written a lease's ID into
-   * a value.
-   */
-  private Future<?> revokeUnused(Requester requester, Set<Long> leaseIds) {
-    return Future.all(
-        leaseIds.stream().map(id -> transactions.revokeIfUnused(requester, id)).toList());
-  }
-
-  private static @Nullable InstanceDraft apply(Edit edit, @Nullable InstanceDraft stored) {
-    boolean wasTooLarge = stored != null && !stored.fitsCatalogue();
-    InstanceDraft desired;
-    try {
-      desired = edit.apply(stored);
-    } catch (IllegalArgumentException e) {
-      throw new TransportError(Code.INVALID_ARGUMENT, "mooring: " + e.getMessage()).exception();
-    }
-    if (desired == null || desired.fitsCatalogue()) {
-      return desired;
-    }
-    // An oversized value that was written directly must still receive its check results.
-    boolean changedInPlace = desired.equals(stored);
-    if (wasTooLarge && changedInPlace) {
-      return desired;
-    }
-    throw TOO_LARGE.exception();
   }
 
   /**
