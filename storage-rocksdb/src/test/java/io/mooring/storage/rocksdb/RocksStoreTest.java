@@ -548,7 +548,15 @@ class RocksStoreTest {
       Files.delete(log);
     }
     open();
+    assertThat(manifest()).exists();
+
     put(Space.LATEST, "a", "1");
+    store.sync();
+    store.abandon();
+    open();
+    try (StoreView view = store.view()) {
+      assertThat(get(view, Space.LATEST, "a")).isEqualTo("1");
+    }
   }
 
   @Test
