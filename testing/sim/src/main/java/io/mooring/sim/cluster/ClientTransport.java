@@ -3,7 +3,6 @@ package io.mooring.sim.cluster;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.storage.EngineException;
 import io.mooring.check.Operation.Outcome;
@@ -113,10 +112,6 @@ final class ClientTransport {
                     // Corrupt data can be served until it is detected.
                     deliver(() -> pending.complete(new CallResult<>(Outcome.UNKNOWN, null)));
                     return;
-                  }
-                  if (result.failed()
-                      && EtcdException.is(result.cause(), EtcdError.LEADER_CHANGED)) {
-                    world.count("call interrupted by a leader change");
                   }
                   CallResult<R> response =
                       result.succeeded()

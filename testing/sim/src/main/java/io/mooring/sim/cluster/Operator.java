@@ -94,7 +94,11 @@ final class Operator {
       return;
     }
     switch (random.nextInt(4)) {
-      case 0 -> transferLeadership(recipient);
+      case 0 -> {
+        if (!world.settings.switches().keepsLeader()) {
+          transferLeadership(recipient);
+        }
+      }
       case 1 -> {
         if (world.settings.compactions()) {
           compact(recipient);

@@ -104,15 +104,20 @@ record Settings(
 
   /** Returns settings without faults, with the given expiry guard. */
   static Settings withoutFaults(Guard guard) {
-    return withoutFaults(1 << 20, guard);
+    return withoutFaults(1 << 20, guard, Switches.OFF);
   }
 
   /** Returns settings without faults, with the given {@code retainedBytes}. */
   static Settings withoutFaults(long retainedBytes) {
-    return withoutFaults(retainedBytes, Guard.OFF);
+    return withoutFaults(retainedBytes, Guard.OFF, Switches.OFF);
   }
 
-  private static Settings withoutFaults(long retainedBytes, Guard guard) {
+  /** Returns settings without faults, with the given switches. */
+  static Settings withoutFaults(Switches switches) {
+    return withoutFaults(1 << 20, Guard.OFF, switches);
+  }
+
+  private static Settings withoutFaults(long retainedBytes, Guard guard, Switches switches) {
     return new Settings(
         3,
         0,
@@ -140,7 +145,7 @@ record Settings(
         false,
         false,
         guard,
-        Switches.OFF);
+        switches);
   }
 
   /**

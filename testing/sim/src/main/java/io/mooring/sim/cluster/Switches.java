@@ -23,15 +23,17 @@ import java.util.SplittableRandom;
  * @param compactionBySpace whether the leader compacts history that does not fit
  * @param cleanRestarts whether the operator restarts members gracefully
  * @param exitOnRemoval whether a member exits when it detects its own removal
+ * @param keepsLeader whether the operator skips its random leadership transfers; set only by tests
  */
 record Switches(
     long quotaBytes,
     long retentionNs,
     boolean compactionBySpace,
     boolean cleanRestarts,
-    boolean exitOnRemoval) {
+    boolean exitOnRemoval,
+    boolean keepsLeader) {
 
-  static final Switches OFF = new Switches(0, 0, false, false, false);
+  static final Switches OFF = new Switches(0, 0, false, false, false, false);
 
   /** Small enough for a run's history to fill it within seconds. */
   static final long MIN_QUOTA_BYTES = 16 << 10;
@@ -43,6 +45,7 @@ record Switches(
         random.nextInt(4) == 0 ? (1 + random.nextInt(5)) * Settings.SECOND : 0,
         hasQuota && random.nextInt(4) > 0,
         random.nextInt(4) == 0,
-        random.nextBoolean());
+        random.nextBoolean(),
+        false);
   }
 }

@@ -79,17 +79,17 @@ class ClusterSimTest {
   @Covers({"C7", "C8"})
   @Tag("gate")
   void membersAgreeWhenNothingGoesWrong() {
+    // A leadership transfer would fail the reads in flight, as in etcd.
+    Switches switches = new Switches(0, 0, false, false, false, /* keepsLeader= */ true);
     SimulationRun.Result result =
         SimulationRun.runSeed(
             1,
             5 * Settings.SECOND,
             new SplittableRandom(1),
-            Settings.withoutFaults(),
+            Settings.withoutFaults(switches),
             directory,
             () -> false);
-    // The operator still transfers leadership, which fails the reads in flight, as in etcd.
-    int interrupted = result.counts().getOrDefault("call interrupted by a leader change", 0);
-    assertThat(result.report().count("unknown outcomes")).isLessThanOrEqualTo(interrupted);
+    assertThat(result.report().count("unknown outcomes")).isZero();
     assertThat(result.report().count(Linearizability.CHECKED_OPERATIONS)).isGreaterThan(100);
   }
 
