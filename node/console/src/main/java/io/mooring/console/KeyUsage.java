@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.VersionCursor;
-import io.mooring.background.HistorySizes;
 import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.read.ChangeSizes;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
@@ -161,7 +161,7 @@ final class KeyUsage {
         ByteBuffer key = change.key();
         if (startsWith(key, prefixBytes) && keys.contains(key)) {
           ByteString name = childOf(key);
-          addHistory(name, HistorySizes.replacedBytes(keys.snapshot(), change));
+          addHistory(name, ChangeSizes.historyBytes(keys.snapshot(), change));
         }
       }
     }

@@ -5,7 +5,7 @@ import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
-import io.mooring.api.storage.Version;
+import io.mooring.read.ChangeSizes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ import java.util.TreeMap;
  * a leader change. {@link #read} runs on a reader thread; everything else is confined to one event
  * loop.
  */
-public final class HistorySizes {
+final class HistorySizes {
 
   /** Running totals are spaced 1/1024 of the store size apart. */
   private static final int SPACING_DIVISOR = 1_024;
@@ -85,33 +85,13 @@ public final class HistorySizes {
             Position end = new Position(new Revision(revision, changes.modSub()), bytes);
             return new Slice(state, restarted, newTotals, end, false);
           }
-          bytes += replacedBytes(snapshot, changes);
+          bytes += ChangeSizes.historyBytes(snapshot, changes);
         }
       }
       newTotals.add(new Total(state.revision(), bytes));
       Position end = new Position(new Revision(state.revision() + 1, 0), bytes);
       return new Slice(state, restarted, newTotals, end, true);
     }
-  }
-
-  /**
-   * Returns the size of the version that a change replaces, plus the size of the tombstone if the
-   * change is a delete.
-   */
-  public static long replacedBytes(Snapshot snapshot, ChangeCursor change) {
-    if (!change.tombstone() && change.version() == 1) {
-      return 0;
-    }
-    long tombstoneBytes = change.tombstone() ? change.key().remaining() : 0;
-    long knownBytes = change.replacedBytes();
-    if (knownBytes >= 0) {
-      return tombstoneBytes + knownBytes;
-    }
-    byte[] key = new byte[change.key().remaining()];
-    change.key().duplicate().get(key);
-    Version replaced = snapshot.get(key, change.modRevision() - 1, true);
-    byte[] payload = replaced == null ? null : replaced.payload();
-    return tombstoneBytes + (payload == null ? 0 : (long) key.length + payload.length);
   }
 
   /** Adds a slice that was read from {@link #position}. */

@@ -10,6 +10,7 @@ import io.mooring.api.util.Buffers;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.quota.QuotaAccount.Applied;
 import io.mooring.quota.QuotaAccount.Measured;
+import io.mooring.read.ChangeSizes;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collection;
@@ -165,7 +166,7 @@ final class UsageMeter {
         }
         Tally tally = tallyOf(account);
         boolean creates = !change.tombstone() && change.version() == 1;
-        long replacedBytes = creates ? 0 : replacedBytes(snapshot, change, key);
+        long replacedBytes = ChangeSizes.replacedBytes(snapshot, change);
         long addedBytes = change.tombstone() ? 0 : key.length + change.payload().remaining();
         readBytes += replacedBytes + addedBytes;
         if (measuresHistory()) {
@@ -179,15 +180,6 @@ final class UsageMeter {
     }
     nextChange = new Revision(revision + 1, 0);
     return true;
-  }
-
-  private static long replacedBytes(Snapshot snapshot, ChangeCursor change, byte[] key) {
-    long knownBytes = change.replacedBytes();
-    if (knownBytes >= 0) {
-      return knownBytes;
-    }
-    byte[] payload = change.previousPayload(snapshot);
-    return payload == null ? 0 : (long) key.length + payload.length;
   }
 
   /** Scans some keys, and returns whether the scan is complete. */
