@@ -1,6 +1,7 @@
 package io.mooring.it.cluster;
 
 import io.mooring.testing.Link;
+import io.mooring.testing.SocketOwner;
 import io.mooring.testing.TcpProxy;
 import io.mooring.testing.TcpProxy.Route;
 import java.net.Socket;

@@ -15,6 +15,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.ServerCluster;
 import io.mooring.testing.Jetcd;
+import io.mooring.testing.JetcdTape;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

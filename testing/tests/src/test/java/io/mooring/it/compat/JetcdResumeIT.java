@@ -12,6 +12,7 @@ import io.etcd.jetcd.options.WatchOption;
 import io.mooring.api.testing.Covers;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.Jetcd;
+import io.mooring.testing.JetcdTape;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
 import java.nio.file.Path;

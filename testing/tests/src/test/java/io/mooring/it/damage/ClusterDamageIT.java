@@ -21,6 +21,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.api.testing.Volume;
 import io.mooring.member.datadir.EngineGenerations;
+import io.mooring.testing.FileDamage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import java.io.IOException;

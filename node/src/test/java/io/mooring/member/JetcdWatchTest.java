@@ -1,4 +1,4 @@
-package io.mooring.it.compat;
+package io.mooring.member;
 
 import static io.mooring.testing.Jetcd.bytes;
 import static io.mooring.testing.Jetcd.get;
@@ -15,6 +15,7 @@ import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.testing.Jetcd;
+import io.mooring.testing.JetcdTape;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests every watch option of jetcd on one member that sends progress notices every 100 ms. */
 @Tag("gate")
-class JetcdWatchIT {
+class JetcdWatchTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
 

@@ -1,4 +1,4 @@
-package io.mooring.it.security;
+package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,9 +23,9 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.testing.Covers;
-import io.mooring.it.WatchTape;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
+import io.mooring.testing.WatchTape;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * open.
  */
 @Tag("gate")
-class BadStreamsIT {
+class BadStreamsTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final ByteString K = ByteString.copyFromUtf8("k");

@@ -1,4 +1,4 @@
-package io.mooring.it.compat;
+package io.mooring.member;
 
 import static io.mooring.testing.Jetcd.ALL;
 import static io.mooring.testing.Jetcd.assertRefused;
@@ -20,6 +20,7 @@ import io.etcd.jetcd.support.CloseableClient;
 import io.grpc.stub.StreamObserver;
 import io.mooring.api.testing.Covers;
 import io.mooring.testing.Jetcd;
+import io.mooring.testing.JetcdTape;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests every lease call and option of jetcd. */
 @Tag("gate")
-class JetcdLeaseIT {
+class JetcdLeaseTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final LeaseOption WITH_KEYS = LeaseOption.builder().withAttachedKeys().build();

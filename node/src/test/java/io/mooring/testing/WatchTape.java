@@ -1,4 +1,4 @@
-package io.mooring.it;
+package io.mooring.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,7 +9,6 @@ import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.mvccpb.Event;
-import io.mooring.testing.RawClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

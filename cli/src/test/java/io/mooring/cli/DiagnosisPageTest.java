@@ -1,9 +1,8 @@
-package io.mooring.it.tools;
+package io.mooring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.mooring.cli.Terminal;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.Sources;
 import io.mooring.testing.TestNode;
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * must print the page's output, apart from numbers, units and column widths.
  */
 @Tag("gate")
-class DiagnosisPageIT {
+class DiagnosisPageTest {
 
   private static final Pattern EXAMPLE =
       Pattern.compile("(?m)^ {4}\\$ mooring (.+)\n((?: {4}.+\n)*)");

@@ -1,4 +1,4 @@
-package io.mooring.it.security;
+package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and does not affect other clients.
  */
 @Tag("gate")
-class BadCallsIT {
+class BadCallsTest {
 
   private static final ByteString K = ByteString.copyFromUtf8("k");
   private static final ByteString ALL = ByteString.copyFrom(new byte[1]);

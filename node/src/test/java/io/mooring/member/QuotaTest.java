@@ -1,4 +1,4 @@
-package io.mooring.it.faults;
+package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * it has space again or no quota any more.
  */
 @Tag("gate")
-class QuotaIT {
+class QuotaTest {
 
   private static final int VALUE_BYTES = 100_000;
   private static final int MAX_PUTS = 200;

@@ -1,4 +1,4 @@
-package io.mooring.it.server;
+package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the end. {@code -Dlease.churn=…} sets the number of leases.
  */
 @Tag("gate")
-class LeaseChurnIT {
+class LeaseChurnTest {
 
   private static final int LEASES = Integer.getInteger("lease.churn", 4_000);
   private static final int THREADS = 8;

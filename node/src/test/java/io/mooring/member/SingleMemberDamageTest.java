@@ -1,4 +1,4 @@
-package io.mooring.it.damage;
+package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -20,6 +20,7 @@ import io.mooring.client.TxnResult;
 import io.mooring.client.Watch;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.Engines;
+import io.mooring.testing.FileDamage;
 import io.mooring.verify.StoreCorruption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -59,7 +60,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("full")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "each copy of LMDB's file would take 1 GiB")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class SingleMemberDamageIT {
+class SingleMemberDamageTest {
 
   private static final int SEEDS = Integer.getInteger("damage.seeds", Volume.of(4, 10));
   private static final int KEYS = 5_000;

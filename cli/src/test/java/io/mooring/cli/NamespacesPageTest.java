@@ -1,9 +1,8 @@
-package io.mooring.it.tools;
+package io.mooring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.cli.Terminal;
 import io.mooring.testing.Sources;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
@@ -17,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of docs/guides/namespaces.md, and compares their output apart from numbers. */
 @Tag("gate")
-class NamespacesPageIT {
+class NamespacesPageTest {
 
   private static final Pattern EXAMPLE =
       Pattern.compile("(?m)^ {4}(?:\\$ )?mooring (.+)\n((?: {4}(?!mooring ).+\n)*)");

@@ -1,4 +1,4 @@
-package io.mooring.it.compat;
+package io.mooring.testing;
 
 import static io.mooring.testing.Jetcd.text;
 
@@ -12,7 +12,7 @@ import java.util.List;
 import org.awaitility.Awaitility;
 
 /** Records what one jetcd watch receives. */
-final class JetcdTape implements Watch.Listener {
+public final class JetcdTape implements Watch.Listener {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -35,19 +35,19 @@ final class JetcdTape implements Watch.Listener {
     completions++;
   }
 
-  synchronized List<WatchResponse> responses() {
+  public synchronized List<WatchResponse> responses() {
     return List.copyOf(responses);
   }
 
-  synchronized List<Throwable> errors() {
+  public synchronized List<Throwable> errors() {
     return List.copyOf(errors);
   }
 
-  synchronized int completions() {
+  public synchronized int completions() {
     return completions;
   }
 
-  List<WatchEvent> events() {
+  public List<WatchEvent> events() {
     return responses().stream().flatMap(response -> response.getEvents().stream()).toList();
   }
 
@@ -55,7 +55,7 @@ final class JetcdTape implements Watch.Listener {
    * Returns events as {@code PUT k=v @revision} and the like, with the previous value if it is
    * known.
    */
-  List<String> lines() {
+  public List<String> lines() {
     return events().stream()
         .map(
             event -> {
@@ -72,12 +72,12 @@ final class JetcdTape implements Watch.Listener {
   }
 
   /** Waits until the watch has received this many events. */
-  List<String> await(int count) {
+  public List<String> await(int count) {
     Awaitility.await().atMost(LIMIT).until(() -> events().size() >= count);
     return lines();
   }
 
-  Throwable awaitError() {
+  public Throwable awaitError() {
     Awaitility.await().atMost(LIMIT).until(() -> !errors().isEmpty());
     return errors().get(0);
   }

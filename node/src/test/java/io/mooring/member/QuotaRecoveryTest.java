@@ -1,4 +1,4 @@
-package io.mooring.it.faults;
+package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** A full store recovers without a tool or a restart. */
 @Tag("gate")
-class QuotaRecoveryIT {
+class QuotaRecoveryTest {
 
   private static final int QUOTA_BYTES = 4 << 20;
   private static final int VALUE_BYTES = 16 << 10;

@@ -1,10 +1,8 @@
-package io.mooring.it.cluster;
+package io.mooring.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.testing.Link;
-import io.mooring.testing.TcpProxy;
 import io.mooring.testing.TcpProxy.Route;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package io.mooring.it.compat;
+package io.mooring.member;
 
 import static io.mooring.testing.Jetcd.ALL;
 import static io.mooring.testing.Jetcd.assertRefused;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests every KV call and option of jetcd. */
 @Tag("gate")
-class JetcdKvIT {
+class JetcdKvTest {
 
   @TempDir Path temp;
 

@@ -1,4 +1,4 @@
-package io.mooring.it.security;
+package io.mooring.auth;
 
 import static io.mooring.auth.Accounts.NO_DEADLINE;
 import static io.mooring.auth.Accounts.await;
@@ -9,10 +9,6 @@ import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.testing.Covers;
-import io.mooring.auth.Accounts;
-import io.mooring.auth.LoginPool;
-import io.mooring.auth.PasswordHasher;
-import io.mooring.auth.SimpleTokens;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.diagnostics.ServiceStats;
@@ -44,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * They must share their hashes, or the test would take minutes.
  */
 @Tag("gate")
-class LoginStormIT {
+class LoginStormTest {
 
   private static final int CLIENTS = 10_000;
   private static final long TICK_NS = 1_000_000;

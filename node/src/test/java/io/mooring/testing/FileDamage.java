@@ -1,4 +1,4 @@
-package io.mooring.it.damage;
+package io.mooring.testing;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;

@@ -1,4 +1,4 @@
-package io.mooring.it.server;
+package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Another client goes on writing. {@code mooring bench purge} measures how long it waits.
  */
 @Tag("gate")
-class DeleteManyIT {
+class DeleteManyTest {
 
   private static final int KEYS = 100_000;
   private static final int OPS = 100;

@@ -1,4 +1,4 @@
-package io.mooring.it.cluster;
+package io.mooring.testing;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  *   /proc/PID/fd/N  -> socket:[inode]                   ->  the process
  * </pre>
  */
-final class SocketOwner {
+public final class SocketOwner {
 
   private static final int INODE = 9;
 
@@ -31,7 +31,7 @@ final class SocketOwner {
    * Returns the index of the process that has opened a connection, or -1 if none of them has. It
    * takes both ports, since Linux gives one source port to connections with different targets.
    */
-  static int find(int sourcePort, int targetPort, List<Long> pids) {
+  public static int find(int sourcePort, int targetPort, List<Long> pids) {
     String inode = "";
     for (int i = 0; i < LISTINGS && inode.isEmpty(); i++) {
       inode = inode(sourcePort, targetPort);
