@@ -52,7 +52,15 @@ final class VertxInternals {
   static void instrument(HttpClientConnection http, Runnable onRead, Runnable onClose) {
     ChannelPipeline pipeline =
         ((ConnectionBase) ((UnpooledHttpClientConnection) http).unwrap()).channel().pipeline();
-    pipeline.addLast(new FlushConsolidationHandler(MAX_DEFERRED_FLUSHES, true));
+    pipeline.addLast(
+        new FlushConsolidationHandler(MAX_DEFERRED_FLUSHES, true) {
+          // Netty would flush here, possibly between the two buffers of a HEADERS frame. The HTTP/2
+          // codec would then write its queued DATA frames into the middle of that frame.
+          @Override
+          public void channelWritabilityChanged(ChannelHandlerContext context) {
+            context.fireChannelWritabilityChanged();
+          }
+        });
     pipeline.addFirst(
         new ChannelInboundHandlerAdapter() {
           @Override

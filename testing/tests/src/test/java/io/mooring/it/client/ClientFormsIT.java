@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,6 +59,20 @@ class ClientFormsIT {
   @AfterEach
   void close() {
     client.close();
+  }
+
+  @Test
+  void aBurstOfCallsThatFillsTheWriteBufferKeepsItsConnection() {
+    store.put("/burst/0", "");
+    long connections = Internals.transport(client).stats.connections.sum();
+
+    IntStream.range(0, 5_000)
+        .mapToObj(i -> client.put("/burst/" + i, ""))
+        .toList()
+        .forEach(Waits::get);
+
+    assertThat(store.execute(Get.prefix("/burst/").countOnly()).count()).isEqualTo(5_000);
+    assertThat(Internals.transport(client).stats.connections.sum()).isEqualTo(connections);
   }
 
   @Test
