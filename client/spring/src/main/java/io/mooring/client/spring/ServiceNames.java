@@ -1,8 +1,13 @@
 package io.mooring.client.spring;
 
+import io.mooring.client.Bytes;
+import io.mooring.client.Get;
+import io.mooring.client.KeyRange;
+import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
+import io.mooring.client.Txn;
 import io.mooring.client.Watch;
 import io.mooring.client.WatchEvent;
 import io.mooring.client.WatchListener;
@@ -10,16 +15,20 @@ import io.mooring.client.WatchUpdate;
 import io.mooring.client.Watcher;
 import io.mooring.client.internal.AdapterFormat;
 import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>When an instance's status changes, its key moves between the serving and standby directories,
  * and the two watches report the move separately. A name that is missing from both watches is
- * therefore kept until a single read of both directories confirms that it is gone.
+ * therefore kept until a single read of its keys in both directories confirms that it is gone.
  */
 final class ServiceNames implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(ServiceNames.class.getName());
@@ -68,7 +77,7 @@ final class ServiceNames implements AutoCloseable {
       firstAttempt =
           CompletableFuture.allOf(
                   directories.stream().map(Directory::watch).toArray(CompletableFuture<?>[]::new))
-              .thenCompose(listed -> readBothDirectories());
+              .thenCompose(listed -> refresh(client.registry()::services));
     }
     return firstAttempt.handle((read, failure) -> names());
   }
@@ -80,16 +89,15 @@ final class ServiceNames implements AutoCloseable {
   }
 
   /**
-   * Refreshes {@link #unconfirmed}. If the read fails, only the names seen by the watches remain.
+   * Refreshes {@link #unconfirmed} from a read that covers at least the names that the watches are
+   * missing. If the read fails, only the names seen by the watches remain.
    */
-  private CompletableFuture<Void> readBothDirectories() {
+  private CompletableFuture<Void> refresh(Supplier<CompletableFuture<List<String>>> read) {
     long number;
     synchronized (this) {
       number = ++lastReadNumber;
     }
-    return client
-        .registry()
-        .services()
+    return read.get()
         .exceptionally(failure -> List.of())
         .thenAccept(
             stored ->
@@ -100,6 +108,26 @@ final class ServiceNames implements AutoCloseable {
                         unconfirmed.addAll(stored);
                       }
                     }));
+  }
+
+  /**
+   * Reads which services exist in the smallest key range that contains these names. Every
+   * application does this when a service disappears, so it must not read the whole registry.
+   */
+  private CompletableFuture<List<String>> readSpanOf(Set<String> wanted) {
+    Get[] reads = directories.stream().map(it -> it.spanOf(wanted)).toArray(Get[]::new);
+    return client
+        .execute(Txn.of(reads))
+        .thenApply(
+            done -> {
+              List<String> found = new ArrayList<>();
+              for (int i = 0; i < reads.length; i++) {
+                for (KeyValue stored : done.result(reads[i]).keyValues()) {
+                  directories.get(i).parse(stored.key()).ifPresent(key -> found.add(key.name));
+                }
+              }
+              return found;
+            });
   }
 
   /** Runs an edit under the lock, and then notifies the listener if the names changed. */
@@ -125,6 +153,8 @@ final class ServiceNames implements AutoCloseable {
     }
   }
 
+  private record InstanceKey(String name, String id) {}
+
   /** Watches the {@code PREFIX/NAME/ID} keys under one prefix. */
   private final class Directory implements WatchListener {
     private final String prefix;
@@ -147,22 +177,35 @@ final class ServiceNames implements AutoCloseable {
       }
     }
 
+    Get spanOf(Set<String> wanted) {
+      List<Bytes> prefixes = wanted.stream().map(name -> Bytes.of(prefix + name + "/")).toList();
+      Bytes end = KeyRange.prefix(Collections.max(prefixes)).end();
+      return Get.of(KeyRange.between(Collections.min(prefixes), end)).keysOnly();
+    }
+
+    Optional<InstanceKey> parse(Bytes key) {
+      String[] path = key.toString().substring(prefix.length()).split("/", -1);
+      return path.length == 2 && isSegment(path[0]) && isSegment(path[1])
+          ? Optional.of(new InstanceKey(path[0], path[1]))
+          : Optional.empty();
+    }
+
     @Override
     public void onUpdate(WatchUpdate update) {
       failing = false;
       Set<String> emptied = new HashSet<>();
       for (WatchEvent event : update.events()) {
-        String[] path = event.key().toString().substring(prefix.length()).split("/", -1);
-        if (path.length != 2 || !isSegment(path[0]) || !isSegment(path[1])) {
+        InstanceKey key = parse(event.key()).orElse(null);
+        if (key == null) {
           continue;
         }
-        Set<String> ids = idsByName.computeIfAbsent(path[0], name -> new HashSet<>());
+        Set<String> ids = idsByName.computeIfAbsent(key.name, name -> new HashSet<>());
         if (event.type() == WatchEvent.Type.PUT) {
-          ids.add(path[1]);
+          ids.add(key.id);
         } else {
-          ids.remove(path[1]);
-          if (idsByName.remove(path[0], Set.of())) {
-            emptied.add(path[0]);
+          ids.remove(key.id);
+          if (idsByName.remove(key.name, Set.of())) {
+            emptied.add(key.name);
           }
         }
       }
@@ -178,7 +221,8 @@ final class ServiceNames implements AutoCloseable {
       directories.forEach(directory -> missing.removeAll(directory.names));
       if (!missing.isEmpty()) {
         unconfirmed.addAll(missing);
-        var unused = readBothDirectories();
+        directories.forEach(directory -> unconfirmed.removeAll(directory.names));
+        var unused = refresh(() -> readSpanOf(unconfirmed));
       }
     }
 

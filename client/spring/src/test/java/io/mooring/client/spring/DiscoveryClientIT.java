@@ -1,23 +1,31 @@
 package io.mooring.client.spring;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mooring.client.Delete;
+import io.mooring.client.Put;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.Txn;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
@@ -72,6 +80,42 @@ class DiscoveryClientIT extends StarterFixture {
     }
     pay.close();
     soon().until(discovery::getServices, List::isEmpty);
+  }
+
+  @Test
+  void aServiceThatDisappearsIsConfirmedWithoutReadingTheOthers() throws IOException {
+    for (int batch = 0; batch < 10; batch++) {
+      String prefix = "/services/large/" + batch + "-";
+      Put[] puts =
+          IntStream.range(0, 100).mapToObj(i -> Put.of(prefix + i, "")).toArray(Put[]::new);
+      mooring.blocking().execute(Txn.of(puts));
+    }
+    List.of("a", "pay", "pay-eu", "shop")
+        .forEach(name -> mooring.blocking().put("/services/" + name + "/1", ""));
+    try (ServiceNames names = new ServiceNames(mooring, () -> {})) {
+      assertThat(names.get().join()).containsExactly("a", "large", "pay", "pay-eu", "shop");
+      double sentBefore = sentBytes();
+
+      mooring.blocking().delete("/services/a/1");
+      soon().until(() -> names.get().join(), Set.of("large", "pay", "pay-eu", "shop")::equals);
+      mooring
+          .blocking()
+          .execute(Txn.of(Delete.key("/services/pay-eu/1"), Delete.key("/services/shop/1")));
+      soon().until(() -> names.get().join(), Set.of("large", "pay")::equals);
+
+      assertThat(sentBytes() - sentBefore).isBetween(1.0, 5_000.0);
+    }
+  }
+
+  private double sentBytes() throws IOException {
+    String metric = "etcd_network_client_grpc_sent_bytes_total ";
+    try (InputStream page = URI.create(endpoint).resolve("/metrics").toURL().openStream()) {
+      return new String(page.readAllBytes(), UTF_8)
+          .lines()
+          .filter(line -> line.startsWith(metric))
+          .mapToDouble(line -> Double.parseDouble(line.substring(metric.length())))
+          .sum();
+    }
   }
 
   @Test
