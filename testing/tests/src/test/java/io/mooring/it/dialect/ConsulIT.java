@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.mooring.client.Delete;
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
+import io.mooring.client.ServiceInstance;
 import io.mooring.it.cluster.Leaders;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
@@ -332,6 +333,31 @@ class ConsulIT {
     assertThat(consul.get("health/service/pay?tag=v1"))
         .contains("\"Passing\":100,")
         .doesNotContain("\"ID\":\"b\"");
+  }
+
+  @Test
+  void tagsAreSelectedAndListedAlikeForAllApis() {
+    consul.put(REGISTER, "{'Name':'pay','ID':'a','Tags':['v1','x,y'],'Meta':{'tags':'other'}}");
+    consul.put(REGISTER, "{'Name':'pay','ID':'b','Tags':['v2']}");
+    try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
+      client
+          .blocking()
+          .register(
+              ServiceInstance.builder("pay", "http://h:1")
+                  .id("h")
+                  .metadata("tags", "V1,z")
+                  .build());
+
+      assertThat(consul.ids("health/service/pay?tag=v1")).containsExactly("a", "pay:h");
+      assertThat(consul.ids("health/service/pay?tag=v1&tag=x,y")).containsExactly("a");
+      assertThat(consul.ids("health/service/pay?tag=other")).isEmpty();
+      assertThat(consul.get("catalog/services"))
+          .isEqualTo("{\"pay\":[\"V1\",\"v1\",\"v2\",\"x,y\",\"z\"]}")
+          .isEqualTo(consul.get("catalog/services?filter=ServiceName==pay"));
+      assertThat(consul.get("catalog/services?filter=ServiceID==b"))
+          .isEqualTo("{\"pay\":[\"v2\"]}");
+      assertThat(consul.get("catalog/services?node-meta=a:b")).isEqualTo("{}");
+    }
   }
 
   @Test

@@ -88,6 +88,32 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     }
   }
 
+  /**
+   * The fields of an entry by which a list is selected and sorted. They cost much less than the
+   * whole entry, with its node and checks.
+   *
+   * @param node the node name
+   * @param weight the weight while all checks pass
+   */
+  public record Summary(String node, String id, List<String> tags, int weight) {
+
+    public static Summary of(NamedInstance named) {
+      Instance instance = named.instance();
+      if (ConsulDetails.isConsulInstance(instance)) {
+        ConsulDetails details = ConsulDetails.of(instance);
+        int weight = weightsOf(instance, details).passing();
+        return new Summary(details.node().name(), details.id(), details.tags(), weight);
+      }
+      String host = instance.webEndpoint().host();
+      return new Summary(host, idOf(named, host), tagsOf(instance.metadata()), instance.weight());
+    }
+
+    /** Returns whether the instance has all of these tags, ignoring case. */
+    public boolean hasTags(List<String> wanted) {
+      return containsAll(tags, wanted);
+    }
+  }
+
   // Conversion from the catalog.
 
   /**
@@ -171,10 +197,8 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     if (endpoint.scheme().equals("https")) {
       meta.put("secure", "true");
     }
-    List<String> tags =
-        Stream.of(meta.getOrDefault("tags", "").split(",")).filter(tag -> !tag.isEmpty()).toList();
-    // IDs must be unique per node, but a Eureka instance ID defaults to the host name.
-    String id = instance.id().equals(host) ? name + ":" + host : instance.id();
+    List<String> tags = tagsOf(meta);
+    String id = idOf(named, host);
     Weights weights = new Weights(instance.weight(), 1);
     Service service =
         new Service(id, name, host, endpoint.port(), Map.of(), tags, meta, weights, false);
@@ -186,6 +210,18 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     long index = instance.modRevision();
     return new ServiceEntry(
         NodeEntry.implicit(host, host, datacenter, index), service, checks, index);
+  }
+
+  private static List<String> tagsOf(Map<String, String> meta) {
+    return Stream.of(meta.getOrDefault("tags", "").split(","))
+        .filter(tag -> !tag.isEmpty())
+        .toList();
+  }
+
+  /** IDs must be unique per node, but a Eureka instance ID defaults to the host name. */
+  private static String idOf(NamedInstance named, String host) {
+    String id = named.instance().id();
+    return id.equals(host) ? named.service().name() + ":" + host : id;
   }
 
   private static CheckEntry checkOf(HealthCheck check, CheckLabel label, Service service) {
@@ -254,8 +290,13 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
         || checks.stream().anyMatch(check -> check.id().equals(id));
   }
 
-  public boolean hasTag(String tag) {
-    return service.tags().stream().anyMatch(tag::equalsIgnoreCase);
+  /** Returns whether the instance has all of these tags, ignoring case. */
+  public boolean hasTags(List<String> wanted) {
+    return containsAll(service.tags(), wanted);
+  }
+
+  private static boolean containsAll(List<String> tags, List<String> wanted) {
+    return wanted.stream().allMatch(tag -> tags.stream().anyMatch(tag::equalsIgnoreCase));
   }
 
   public ServiceEntry withWeight(int passing) {

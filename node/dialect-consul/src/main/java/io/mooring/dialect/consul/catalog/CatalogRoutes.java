@@ -20,6 +20,7 @@ import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
 import io.mooring.dialect.consul.agent.NodeEntry;
 import io.mooring.dialect.consul.agent.NodeRecord;
 import io.mooring.dialect.consul.agent.ServiceEntry;
+import io.mooring.dialect.consul.agent.ServiceEntry.Summary;
 import io.mooring.dialect.consul.http.BlockingQueries;
 import io.mooring.dialect.consul.http.ConsulApi;
 import io.mooring.dialect.consul.http.ConsulRequest;
@@ -65,6 +66,10 @@ public final class CatalogRoutes {
 
   private static final String ANY_STATE = "any";
   private static final Set<String> STATES = Set.of(ANY_STATE, "passing", "warning", "critical");
+
+  /** The parameters that {@link #applySelection} evaluates. */
+  private static final List<String> SELECTION_PARAMETERS =
+      List.of("passing", "tag", "node-meta", "filter");
 
   /** Caches shared by all of a member's event loops. */
   public static final class Caches {
@@ -156,8 +161,7 @@ public final class CatalogRoutes {
 
   private Future<HttpReply> serveService(ConsulRequest call, EntryRenderer routeRenderer) {
     String name = RegistryAccess.escapeSegment(call.requiredPathSuffix("service name"));
-    EntryRenderer renderer = filtered(call, routeRenderer);
-    Predicate<ServiceEntry> wanted = entryFilter(call);
+    EntryRenderer renderer = applySelection(call, routeRenderer);
     Namespace namespace = call.namespace();
     PartKey key = new PartKey(call.selector(), name);
     call.exchange()
@@ -189,8 +193,7 @@ public final class CatalogRoutes {
                   services.stream().mapToLong(Service::revision).max().orElseThrow(),
                   caches.names.lastRemovalRevision(reading.view(), namespace, name));
           long index = Math.max(instancesRevision, revisionedReading.revisions.ofNodes(services));
-          Supplier<byte[]> encode =
-              () -> encode(entries(reading, services, call, wanted), renderer);
+          Supplier<byte[]> encode = () -> encode(entries(reading, services, call), renderer);
           return caches
               .parts
               .get(loop, key, revisionedReading.versionOf(services), encode)
@@ -230,7 +233,10 @@ public final class CatalogRoutes {
           List<byte[]> parts = new ArrayList<>();
           parts.add(json.elements(nodeChecks.filter(inState.and(filter))));
           parts.addAll(
-              encodeParts(call, revisionedReading, (name, entries) -> encode(entries, renderer)));
+              encodeParts(
+                  call,
+                  revisionedReading,
+                  (reading, services) -> encode(entries(reading, services, call), renderer)));
           return JsonParts.array(parts);
         });
   }
@@ -241,28 +247,35 @@ public final class CatalogRoutes {
    */
   private Future<HttpReply> serviceNames(ConsulRequest call) {
     EntryRenderer renderer = applySelection(call, CATALOG);
-    PartEncoder encoder = (name, entries) -> encodeNameAndTags(name, entries, renderer);
+    PartEncoder encoder =
+        (reading, services) ->
+            encodeNameAndTags(services.get(0).name(), tagLists(reading, services, call, renderer));
     return serveAllServices(
         call,
         indexedReads::ofCatalogueWithExactIndex,
         revisionedReading -> JsonParts.object(encodeParts(call, revisionedReading, encoder)));
   }
 
+  /** Returns the tags of each selected instance. Only a selection needs the whole entries. */
+  private static Stream<List<String>> tagLists(
+      CatalogReading reading, List<Service> services, ConsulRequest call, EntryRenderer renderer) {
+    if (SELECTION_PARAMETERS.stream().allMatch(name -> call.all(name).isEmpty())) {
+      return reading.instances(services).stream().map(named -> Summary.of(named).tags());
+    }
+    return entries(reading, services, call)
+        .filter(entry -> renderer.render(entry).findAny().isPresent())
+        .map(entry -> entry.service().tags());
+  }
+
   /**
    * Encodes one field that maps the service name to the tags of all selected instances. Returns no
    * bytes if no instance is selected.
    */
-  private byte[] encodeNameAndTags(
-      String name, Stream<ServiceEntry> entries, EntryRenderer renderer) {
+  private byte[] encodeNameAndTags(String name, Stream<List<String>> tagLists) {
+    Iterator<List<String>> all = tagLists.iterator();
+    boolean anySelected = all.hasNext();
     Set<String> tags = new TreeSet<>();
-    boolean anySelected = false;
-    for (Iterator<ServiceEntry> all = entries.iterator(); all.hasNext(); ) {
-      ServiceEntry entry = all.next();
-      if (renderer.render(entry).findAny().isPresent()) {
-        anySelected = true;
-        tags.addAll(entry.service().tags());
-      }
-    }
+    all.forEachRemaining(tags::addAll);
     String decodedName = name.replace("%2F", "/").replace("%25", "%");
     return anySelected ? json.oneField(decodedName, List.copyOf(tags)) : new byte[0];
   }
@@ -360,8 +373,7 @@ public final class CatalogRoutes {
         feeds.of(name),
         index -> index.revisionOf(name),
         (reading, index) -> {
-          List<ListedInstance> onNode =
-              ListedInstance.onNode(index.instancesOn(name), reading, call.settings().datacenter());
+          List<ListedInstance> onNode = ListedInstance.onNode(index.instancesOn(name), reading);
           NodeEntry node = findNode(call, reading, onNode);
           return node == null ? notFoundReply : query.apply(node, entriesOf(reading, onNode, call));
         });
@@ -389,7 +401,7 @@ public final class CatalogRoutes {
 
   /** Encodes one service's part of a response. */
   private interface PartEncoder {
-    byte[] encode(String serviceName, Stream<ServiceEntry> entries);
+    byte[] encode(CatalogReading reading, List<Service> services);
   }
 
   /** Returns one part per service, re-encoding only the services that have changed. */
@@ -401,8 +413,7 @@ public final class CatalogRoutes {
     for (List<Service> services :
         caches.names.byLowercaseName(reading.view(), call.namespace()).values()) {
       String name = services.get(0).name();
-      Supplier<byte[]> encode =
-          () -> encoder.encode(name, entries(reading, services, call, entry -> true));
+      Supplier<byte[]> encode = () -> encoder.encode(reading, services);
       parts.add(
           caches.parts.get(
               new PartKey(selector, name), revisionedReading.versionOf(services), encode));
@@ -495,14 +506,17 @@ public final class CatalogRoutes {
         .recover(cause -> registry.read(requester, Consistency.LOCAL));
   }
 
-  /** Returns the entries of services whose names differ only in case. */
+  /**
+   * Returns the entries of services whose names differ only in case. Instances without the
+   * requested tags are dropped before they are converted.
+   */
   private static Stream<ServiceEntry> entries(
-      CatalogReading reading,
-      List<Service> services,
-      ConsulRequest call,
-      Predicate<ServiceEntry> wanted) {
-    String datacenter = call.settings().datacenter();
-    return entriesOf(reading, ListedInstance.allOf(services, reading, datacenter, wanted), call);
+      CatalogReading reading, List<Service> services, ConsulRequest call) {
+    return entriesOf(reading, ListedInstance.allOf(services, reading, tagsOf(call)), call);
+  }
+
+  private static List<String> tagsOf(ConsulRequest call) {
+    return call.all("tag").stream().filter(tag -> !tag.isEmpty()).toList();
   }
 
   private static Stream<ServiceEntry> entriesOf(
@@ -515,26 +529,19 @@ public final class CatalogRoutes {
    * immediately.
    */
   private static EntryRenderer applySelection(ConsulRequest call, EntryRenderer renderer) {
-    EntryRenderer filtered = filtered(call, renderer);
-    Predicate<ServiceEntry> wanted = entryFilter(call);
-    return entry -> wanted.test(entry) ? filtered.render(entry) : Stream.empty();
-  }
-
-  /** Applies the {@code filter} parameter, which is evaluated on the JSON. */
-  private static EntryRenderer filtered(ConsulRequest call, EntryRenderer renderer) {
     Predicate<JsonObject> filter = filterOf(call, renderer);
-    return entry -> renderer.render(entry).filter(filter);
+    Predicate<ServiceEntry> wanted = entryFilter(call);
+    return entry -> wanted.test(entry) ? renderer.render(entry).filter(filter) : Stream.empty();
   }
 
-  /** Applies the parameters that can be evaluated before an entry is sorted and encoded. */
+  /** Applies the parameters that can be evaluated before an entry is rendered as JSON. */
   private static Predicate<ServiceEntry> entryFilter(ConsulRequest call) {
     boolean onlyPassing = call.isTrue("passing");
-    List<String> tags = call.all("tag").stream().filter(tag -> !tag.isEmpty()).toList();
+    List<String> tags = tagsOf(call);
     List<String> nodeMeta = call.all("node-meta");
     return entry -> {
       boolean healthy = !onlyPassing || entry.state() == State.PASSING;
-      boolean tagged = tags.stream().allMatch(entry::hasTag);
-      return healthy && tagged && entry.node().hasMeta(nodeMeta);
+      return healthy && entry.hasTags(tags) && entry.node().hasMeta(nodeMeta);
     };
   }
 

@@ -5,10 +5,10 @@ import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.RegistryAccess.CatalogReading;
 import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.mooring.dialect.consul.agent.ServiceEntry;
+import io.mooring.dialect.consul.agent.ServiceEntry.Summary;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Predicate;
 
 /**
  * A lightweight handle for one instance in a Consul list. A {@link ServiceEntry} holds all of its
@@ -34,22 +34,20 @@ record ListedInstance(NamedInstance named, String node, String id, int weight) {
    * catalog's weights otherwise. The ratios can differ because the default weight is 1 in Consul
    * and 100 in the catalog.
    *
-   * @param filter selects the entries to list; the others still affect the choice of weights
+   * @param tags the tags that a listed instance must have; the others still affect the choice of
+   *     weights
    */
   static List<ListedInstance> allOf(
-      List<Service> services,
-      CatalogReading reading,
-      String datacenter,
-      Predicate<ServiceEntry> filter) {
+      List<Service> services, CatalogReading reading, List<String> tags) {
     List<ListedInstance> listed = new ArrayList<>();
     ListedInstance first = null;
     boolean sameScale = true;
     for (NamedInstance named : reading.instances(services)) {
-      ServiceEntry entry = ServiceEntry.of(named, reading, datacenter);
-      ListedInstance item = of(named, entry);
+      Summary summary = Summary.of(named);
+      ListedInstance item = of(named, summary);
       first = first == null ? item : first;
       sameScale &= item.hasSameWeightRatio(first);
-      if (filter.test(entry)) {
+      if (summary.hasTags(tags)) {
         listed.add(item);
       }
     }
@@ -65,18 +63,16 @@ record ListedInstance(NamedInstance named, String node, String id, int weight) {
    * Lists the instances that the caller may see on one node. As in reads under {@code agent}, each
    * keeps its own weight, regardless of the instances on other nodes.
    */
-  static List<ListedInstance> onNode(
-      List<NamedInstance> instances, CatalogReading reading, String datacenter) {
+  static List<ListedInstance> onNode(List<NamedInstance> instances, CatalogReading reading) {
     return instances.stream()
         .filter(named -> reading.filter().matches(named.instance()))
-        .map(named -> of(named, ServiceEntry.of(named, reading, datacenter)))
+        .map(named -> of(named, Summary.of(named)))
         .sorted(BY_SERVICE_AND_ID)
         .toList();
   }
 
-  private static ListedInstance of(NamedInstance named, ServiceEntry entry) {
-    int weight = entry.service().weights().passing();
-    return new ListedInstance(named, entry.node().name(), entry.service().id(), weight);
+  private static ListedInstance of(NamedInstance named, Summary summary) {
+    return new ListedInstance(named, summary.node(), summary.id(), summary.weight());
   }
 
   private int catalogueWeight() {
