@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
@@ -347,6 +348,24 @@ class QuotaCommandTest {
     await().atMost(PATIENCE).until(() -> terminal.output("quota").contains("namespace pay"));
     assertThat(repeatUntilRejected(200, i -> store.put(PAY + "more/" + i, value)))
         .hasMessageContaining("too little space in the store for namespace pay");
+  }
+
+  @Test
+  void historyDoesNotRestartTheMeterThatAQuotaDependsOn() {
+    start("memory", "--quota-backend-bytes=32MiB", "--auto-compaction-by-space");
+    terminal.output("quota set -n pay --keys 10");
+    store.put("/namespaces/small/config", "1");
+    String value = "x".repeat(100_000);
+    assertThat(repeatUntilRejected(180, i -> store.put(PAY + "hot", value))).isNull();
+
+    // The shares are switched off only together with a rescan. Each report runs one more check.
+    Callable<Long> shareBytes =
+        () ->
+            new JsonObject(terminal.output("quota -w json"))
+                .getJsonObject("share")
+                .getLong("limit");
+    await().atMost(PATIENCE).until(shareBytes, limit -> limit > 0);
+    await().during(Duration.ofMillis(500)).atMost(PATIENCE).until(shareBytes, limit -> limit > 0);
   }
 
   @Test

@@ -126,6 +126,10 @@ public final class QuotaTable {
     return namespaces == null && quotas.isEmpty();
   }
 
+  boolean hasQuotas() {
+    return !quotas.isEmpty();
+  }
+
   boolean hasShares() {
     return namespaces != null;
   }

@@ -43,8 +43,8 @@ public final class Quotas {
   private static final long SAMPLE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   // Fair shares are measured once the store may be half full, and until it is below a third.
-  // History
-  // that is compacted on demand doesn't count, or a busy store would always be measured.
+  // Without quotas, history that is compacted on demand doesn't count, or a busy store would always
+  // be measured.
   private static final int SHARES_START_DIVISOR = 2;
   private static final int SHARES_STOP_DIVISOR = 3;
 
@@ -284,7 +284,8 @@ public final class Quotas {
       int divisor = table().hasShares() ? SHARES_STOP_DIVISOR : SHARES_START_DIVISOR;
       long usedBytes = engine.state().logicalBytes();
       LiveSize last = lastLiveSize;
-      if (last != null) {
+      // Each start or stop of the shares rescans the keys, and quotas lag until that scan ends.
+      if (last != null && !table().hasQuotas()) {
         usedBytes = Math.min(usedBytes, last.bytes + putBytes.get() - last.atPutBytes);
       }
       return usedBytes >= limitBytes.getAsLong() / divisor;

@@ -3,6 +3,8 @@ package io.mooring.quota;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.machine.mvcc.KeyRange;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
@@ -24,6 +26,8 @@ class PrefixIndexTest {
               .map(prefix -> new QuotaAccount(new QuotaScope(false, prefix), 0))
               .toList();
       PrefixIndex index = new PrefixIndex(accounts);
+      assertThat(index.ranges().stream().map(KeyRange::from).toList())
+          .isSortedAccordingTo(Arrays::compareUnsigned);
 
       for (String key : Stream.generate(this::word).limit(100).toList()) {
         QuotaAccount expected =
@@ -32,6 +36,10 @@ class PrefixIndexTest {
                 .max(Comparator.comparing(account -> account.scope().prefix()))
                 .orElse(null);
         assertThat(index.longestMatch(key.getBytes(UTF_8))).as(key).isSameAs(expected);
+        assertThat(index.ranges())
+            .as(key)
+            .filteredOn(range -> range.contains(key.getBytes(UTF_8)))
+            .hasSize(expected == null ? 0 : 1);
       }
     }
   }
