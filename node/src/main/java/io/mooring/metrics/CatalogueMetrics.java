@@ -89,8 +89,7 @@ public final class CatalogueMetrics {
       counts.put(List.of(Namespace.DEFAULT.name(), kind.text()), 0);
     }
     for (ServiceProblem problem :
-        ServiceProblem.allOf(
-            catalogue.view(), InstanceFilter.of(keys -> true), catalogue.unixMs())) {
+        ServiceProblem.allOf(catalogue.view(), InstanceFilter.ALL, catalogue.unixMs())) {
       Namespace namespace = problem.service().namespace();
       String label = hideNames && !namespace.isDefault() ? OTHER_NAMESPACES : namespace.name();
       counts.merge(List.of(label, problem.kind().text()), 1, Integer::sum);

@@ -57,8 +57,7 @@ public final class DnsRoutes {
             reader -> {
               // Don't reveal that a service exists to a user who cannot read any of its instances.
               Service service = catalogue.view().service(name);
-              if (service == null
-                  || InstanceFilter.of(reader::mayRead).count(service).total() == 0) {
+              if (service == null || InstanceFilter.of(reader).count(service).total() == 0) {
                 return Future.succeededFuture(response);
               }
               return Future.fromCompletionStage(server.nameOf(name), Vertx.currentContext())

@@ -15,24 +15,48 @@ import org.jspecify.annotations.Nullable;
 /** Selects the instances that match a query and whose keys the user may read. Immutable. */
 public final class InstanceFilter {
 
-  private final Predicate<KeyRange> readable;
+  /** The keys that a user may read. */
+  public interface ReadAccess {
+    /** Returns whether a Range of these keys would be allowed. */
+    boolean mayRead(KeyRange keys);
+
+    /** Returns where the next readable range after an unreadable key starts, or null if none. */
+    byte @Nullable [] nextReadable(byte[] key);
+  }
+
+  /** Selects all instances, regardless of permissions. */
+  public static final InstanceFilter ALL =
+      of(
+          new ReadAccess() {
+            @Override
+            public boolean mayRead(KeyRange keys) {
+              return true;
+            }
+
+            @Override
+            public byte[] nextReadable(byte[] key) {
+              return KeyRange.successor(key);
+            }
+          });
+
+  private final ReadAccess access;
   private final List<Predicate<Instance>> conditions;
 
-  private InstanceFilter(Predicate<KeyRange> readable, List<Predicate<Instance>> conditions) {
-    this.readable = readable;
+  private InstanceFilter(ReadAccess access, List<Predicate<Instance>> conditions) {
+    this.access = access;
     this.conditions = conditions;
   }
 
   /** Selects all instances whose keys are readable. */
-  public static InstanceFilter of(Predicate<KeyRange> readable) {
-    return new InstanceFilter(readable, List.of());
+  public static InstanceFilter of(ReadAccess access) {
+    return new InstanceFilter(access, List.of());
   }
 
   /** Returns a filter with an additional condition. */
   public InstanceFilter and(Predicate<Instance> condition) {
     List<Predicate<Instance>> all = new ArrayList<>(conditions);
     all.add(condition);
-    return new InstanceFilter(readable, all);
+    return new InstanceFilter(access, all);
   }
 
   /** Restricts the filter to instances that have the given metadata entry. */
@@ -60,7 +84,7 @@ public final class InstanceFilter {
 
   /** Returns whether the user may read a key. */
   public boolean mayRead(byte[] key) {
-    return readable.test(new KeyRange(key, null, true));
+    return access.mayRead(new KeyRange(key, null, true));
   }
 
   /** Returns whether an instance is selected. */
@@ -84,14 +108,20 @@ public final class InstanceFilter {
   private boolean mayReadAll(Service service) {
     PersistentTree<Instance> all = service.instances();
     byte[] end = KeyRange.successor(all.valueAt(all.size() - 1).key());
-    return readable.test(new KeyRange(all.valueAt(0).key(), end, false));
+    return access.mayRead(new KeyRange(all.valueAt(0).key(), end, false));
   }
 
-  /** Visits the selected instances of a service, in key order. */
+  /** Visits the selected instances of a service, in key order, skipping unreadable ranges. */
   public void forEach(Service service, Consumer<Instance> visitor) {
     boolean allReadable = mayReadAll(service);
     for (TreeCursor<Instance> all = service.instances().cursor(); all.next(); ) {
-      if (meetsConditions(all.value()) && (allReadable || mayRead(all.key()))) {
+      if (!allReadable && !mayRead(all.key())) {
+        byte[] next = access.nextReadable(all.key());
+        if (next == null) {
+          return;
+        }
+        all = service.instances().cursor(next, null);
+      } else if (meetsConditions(all.value())) {
         visitor.accept(all.value());
       }
     }

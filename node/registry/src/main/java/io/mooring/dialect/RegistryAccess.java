@@ -59,7 +59,7 @@ public final class RegistryAccess {
       CatalogueView view, CatalogueService.AuthorizedCaller reader, InstanceFilter filter) {
 
     private CatalogReading(CatalogueView view, CatalogueService.AuthorizedCaller reader) {
-      this(view, reader, InstanceFilter.of(reader::mayRead));
+      this(view, reader, InstanceFilter.of(reader));
     }
 
     /** Returns the same caller's reading of a later view. */

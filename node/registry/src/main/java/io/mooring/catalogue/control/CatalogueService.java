@@ -2,6 +2,7 @@ package io.mooring.catalogue.control;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.base.MemberInfo;
+import io.mooring.catalogue.InstanceFilter;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.View;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Supports the catalog API: authenticates callers, checks their key permissions, and looks up
@@ -64,7 +66,7 @@ public final class CatalogueService {
   }
 
   /** An authenticated caller, and the member's view in which it was authorized. Thread-safe. */
-  public static final class AuthorizedCaller {
+  public static final class AuthorizedCaller implements InstanceFilter.ReadAccess {
 
     private final Caller caller;
     private final View view;
@@ -79,10 +81,15 @@ public final class CatalogueService {
       return caller.user();
     }
 
-    /** Returns whether a Range of these keys would be allowed. */
+    @Override
     public boolean mayRead(KeyRange keys) {
       AuthTable auth = view.auth();
       return !auth.enabled() || Authorizer.check(auth, caller, Access.reading(keys)) == null;
+    }
+
+    @Override
+    public byte @Nullable [] nextReadable(byte[] key) {
+      return Authorizer.nextReadable(view.auth(), caller, key);
     }
 
     /** Returns whether the caller may see a user's client addresses: its own, or any as root. */

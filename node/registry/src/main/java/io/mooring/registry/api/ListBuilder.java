@@ -52,7 +52,7 @@ final class ListBuilder {
 
   /** Selects the instances that the user may read and that match the {@code meta} arguments. */
   static InstanceFilter filter(AuthorizedCaller reader, Arguments arguments) {
-    InstanceFilter selection = InstanceFilter.of(reader::mayRead);
+    InstanceFilter selection = InstanceFilter.of(reader);
     for (String entry : arguments.all("meta")) {
       String[] parts = entry.split("=", 2);
       if (parts.length < 2) {
@@ -166,7 +166,7 @@ final class ListBuilder {
 
   /** Lists the namespaces in which the user can see an instance or a recently vanished service. */
   JsonObject namespaces(long nowMs) {
-    InstanceFilter selection = InstanceFilter.of(reader::mayRead);
+    InstanceFilter selection = InstanceFilter.of(reader);
     Map<String, int[]> counts = new TreeMap<>();
     for (TreeCursor<Service> all = view.services().cursor(); all.next(); ) {
       if (selection.count(all.value()).total() > 0) {
@@ -186,7 +186,7 @@ final class ListBuilder {
 
   JsonObject problems(long nowMs) {
     List<ServiceProblem> problems =
-        ServiceProblem.allOf(view, InstanceFilter.of(reader::mayRead), nowMs).stream()
+        ServiceProblem.allOf(view, InstanceFilter.of(reader), nowMs).stream()
             .filter(problem -> problem.service().namespace().equals(namespace))
             .toList();
     List<ServiceProblem> page = problems.stream().limit(Page.limit(arguments)).toList();
@@ -280,7 +280,7 @@ final class ListBuilder {
   }
 
   JsonObject overrides() {
-    InstanceFilter selection = InstanceFilter.of(reader::mayRead);
+    InstanceFilter selection = InstanceFilter.of(reader);
     String service = arguments.optional("service");
     boolean onlyOrphaned = arguments.isTrue("orphaned");
     CatalogueJson json = new CatalogueJson(reader);
@@ -299,7 +299,7 @@ final class ListBuilder {
   }
 
   JsonObject skipped() {
-    InstanceFilter selection = InstanceFilter.of(reader::mayRead);
+    InstanceFilter selection = InstanceFilter.of(reader);
     Page<Map.Entry<byte[], SkippedKey>> page = new Page<>(arguments);
     for (TreeCursor<SkippedKey> all = view.skipped().cursor(); all.next(); ) {
       if (isVisible(selection, all.key())) {

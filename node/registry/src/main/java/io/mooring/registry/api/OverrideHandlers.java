@@ -102,9 +102,7 @@ public final class OverrideHandlers {
     List<Instance> instances =
         found == null
             ? List.of()
-            : found.withId(id).stream()
-                .filter(InstanceFilter.of(caller::mayRead)::matches)
-                .toList();
+            : found.withId(id).stream().filter(InstanceFilter.of(caller)::matches).toList();
     if (instances.isEmpty()) {
       String text = "mooring: service \"" + name + "\" has no instance \"" + id + "\"";
       throw new TransportError(Code.NOT_FOUND, text).exception();

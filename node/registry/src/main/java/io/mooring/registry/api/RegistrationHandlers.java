@@ -136,7 +136,7 @@ public final class RegistrationHandlers {
                         reader -> {
                           Service found = view.service(name);
                           InstanceFilter atAddress =
-                              InstanceFilter.of(reader::mayRead)
+                              InstanceFilter.of(reader)
                                   .and(instance -> instance.endpoint().address().equals(address));
                           return found != null && atAddress.count(found).total() > 0;
                         }));

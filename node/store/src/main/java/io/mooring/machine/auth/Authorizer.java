@@ -83,6 +83,14 @@ public final class Authorizer {
         : auth.readable(caller.user()).ranges();
   }
 
+  /**
+   * Returns the start of a caller's first readable range after a key that it may not read, or null
+   * if there is none. This only lets a scan skip keys, and is no substitute for {@link #check}.
+   */
+  public static byte @Nullable [] nextReadable(AuthTable auth, Caller caller, byte[] key) {
+    return auth.user(caller.user()) == null ? null : auth.readable(caller.user()).startAfter(key);
+  }
+
   /** Returns whether a caller may write at least one key in a range. */
   public static boolean mayWriteAny(AuthTable auth, Caller caller, KeyRange keys) {
     return !auth.enabled()

@@ -93,8 +93,24 @@ public final class KeyRangeSet {
     return to == null || (end != null && Buffers.compareUnsigned(ByteBuffer.wrap(end), to) <= 0);
   }
 
+  /** Returns the start of the first range that begins after a key, or null if there is none. */
+  public byte @Nullable [] startAfter(byte[] key) {
+    int next = floor(ByteBuffer.wrap(key)) + 1;
+    return next == ranges.size() ? null : ranges.get(next).from();
+  }
+
   /** Returns the index of the range that contains a key, or -1. */
   private int find(ByteBuffer key) {
+    int at = floor(key);
+    if (at < 0) {
+      return -1;
+    }
+    ByteBuffer to = ends[at];
+    return to == null || Buffers.compareUnsigned(to, key) > 0 ? at : -1;
+  }
+
+  /** Returns the index of the last range that starts at or before a key, or -1. */
+  private int floor(ByteBuffer key) {
     int low = 0;
     int high = starts.length - 1;
     while (low <= high) {
@@ -105,10 +121,6 @@ public final class KeyRangeSet {
         high = middle - 1;
       }
     }
-    if (high < 0) {
-      return -1;
-    }
-    ByteBuffer to = ends[high];
-    return to == null || Buffers.compareUnsigned(to, key) > 0 ? high : -1;
+    return high;
   }
 }

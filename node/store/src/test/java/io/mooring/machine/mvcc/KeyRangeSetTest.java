@@ -30,6 +30,15 @@ class KeyRangeSetTest {
   }
 
   @Test
+  void findsTheNextRangeAfterAKey() {
+    KeyRangeSet set = KeyRangeSet.of(List.of(range("b", "d"), range("f", "")));
+    assertThat(set.startAfter(new byte[] {'a'})).containsExactly('b');
+    assertThat(set.startAfter(new byte[] {'b'})).containsExactly('f');
+    assertThat(set.startAfter(new byte[] {'d'})).containsExactly('f');
+    assertThat(set.startAfter(new byte[] {'g'})).isNull();
+  }
+
+  @Test
   void anEmptyRangeNeedsItsStart() {
     KeyRangeSet set = KeyRangeSet.of(List.of(range("b", "c")));
     assertThat(set.covers(range("b", "a"))).isTrue();
