@@ -87,11 +87,14 @@ public final class Logging {
           "io.netty.util.concurrent.DefaultPromise.rejectedExecution",
           Level.OFF);
 
-  private static final Filter DROP_WARM_UP_LINES =
+  static final Filter DROP_WARM_UP_LINES =
       new AbstractFilter() {
         @Override
         public Result filter(LogEvent event) {
+          // Vert.x reports a blocked event loop from another thread.
+          String blockedLoop = "Thread " + RequestWarmUp.THREAD_PREFIX;
           return event.getThreadName().startsWith(RequestWarmUp.THREAD_PREFIX)
+                  || event.getMessage().getFormattedMessage().startsWith(blockedLoop)
               ? Result.DENY
               : Result.NEUTRAL;
         }

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.logging.log4j.Level;
+import org.apache.logging.log4j.core.Filter;
 import org.apache.logging.log4j.core.LoggerContext;
 import org.apache.logging.log4j.core.config.DefaultConfiguration;
 import org.apache.logging.log4j.core.impl.Log4jLogEvent;
@@ -96,6 +97,21 @@ class LoggingTest {
     assertThat(fields.getString("level")).isEqualTo("warn");
     assertThat(fields.getString("msg")).isEqualTo("host " + HOSTILE + " was refused");
     assertThat(fields.getString("error")).startsWith("java.lang.IllegalStateException: " + HOSTILE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "mooring-temporary-eventloop-1, ready, DENY",
+    "vertx-blocked-thread-checker, Thread mooring-temporary-eventloop-1 has been blocked, DENY",
+    "vertx-blocked-thread-checker, Thread vert.x-eventloop-thread-1 has been blocked, NEUTRAL"
+  })
+  void linesFromOrAboutTheWarmUpAreDropped(String thread, String text, Filter.Result result) {
+    Log4jLogEvent event =
+        Log4jLogEvent.newBuilder()
+            .setThreadName(thread)
+            .setMessage(new ParameterizedMessage(text))
+            .build();
+    assertThat(Logging.DROP_WARM_UP_LINES.filter(event)).isEqualTo(result);
   }
 
   @ParameterizedTest
