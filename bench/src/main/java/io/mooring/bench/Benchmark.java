@@ -143,14 +143,14 @@ public final class Benchmark {
         new Targets(plan, step.context(), application, connector, interruptHandler, results)) {
       for (int i = 0; i < workloads.size(); i++) {
         Workload workload = workloads.get(i);
+        Runner runner = new Runner(workload, targets.connectedTargets());
         if (i == 0) {
           targets.start(workload);
         } else {
-          Rounds.runOnce(targets.connectedTargets(), workloads.get(i - 1)::restore);
-          Rounds.runOnce(targets.connectedTargets(), workload::warmUp);
+          runner.takeOverFrom(workloads.get(i - 1));
         }
         results.begin(step, workload);
-        workload.measure(targets.connectedTargets());
+        runner.measure();
         results.finish();
         savePartialReport();
       }

@@ -2,7 +2,6 @@ package io.mooring.bench;
 
 import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.KeyWatchers;
-import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
@@ -23,7 +22,7 @@ import picocli.CommandLine.Option;
     description =
         "Measures how much put throughput drops while a watcher reads history as fast as the server"
             + " can send it.")
-final class CatchUpBench extends RoundsWorkload {
+final class CatchUpBench extends Workload {
 
   @Option(
       names = "--behind",
@@ -33,80 +32,74 @@ final class CatchUpBench extends RoundsWorkload {
   @Option(names = "--seconds", description = "Duration of each of the two phases of a round [3s]")
   private double seconds = 3;
 
-  private final Metric putsWithWatcher = Metric.rate("Puts beside the watcher", "");
-  private final Metric putsWithoutWatcher = Metric.rate("Puts alone", "");
-  private final Metric events = Metric.rate("Events to the watcher", "");
+  private final Metric putsWithWatcher = metrics.rate("Puts beside the watcher", "");
+  private final Metric putsWithoutWatcher = metrics.rate("Puts alone", "");
+  private final Metric events = metrics.rate("Events to the watcher", "");
 
   CatchUpBench(WorkloadContext context) {
     super(context, Scope.ANY_SERVER);
-    uses(store, clients, cluster, roundRunner, warmUp);
+    uses(store, clients, cluster, rounds, warmUp);
   }
 
   @Override
-  void warmUp(ConnectedTarget connectedTarget) throws IOException {
-    String target = connectedTarget.name();
-    long firstRevision = connectedTarget.revision();
-    progress.startStep(target + ": writing history");
-    while (connectedTarget.revision() - firstRevision < behind) {
-      Recorder puts = put(connectedTarget, seconds, ClientPool.PhaseListener.NONE);
+  void warmUp(Turn turn) throws IOException {
+    long firstRevision = turn.target.revision();
+    progress.startStep(turn.name + ": writing history");
+    while (turn.target.revision() - firstRevision < behind) {
+      Recorder puts = put(turn, seconds, ClientPool.PhaseListener.NONE);
       if (puts.succeededCalls() == 0) {
-        throw new IOException(target + " rejected all puts: " + puts.failures().keySet());
+        throw new IOException(turn.name + " rejected all puts: " + puts.failures().keySet());
       }
     }
     // Include the watcher in the warm-up. Otherwise its code path would be JIT-compiled during the
     // rounds and counted as the watcher's cost.
-    try (KeyWatchers unused = watch(connectedTarget)) {
-      warmUp.run(connectedTarget.target, trend -> put(connectedTarget, warmUp.maxSeconds(), trend));
+    try (KeyWatchers unused = watch(turn)) {
+      warmUp.run(turn.target, trend -> put(turn, warmUp.maxSeconds(), trend));
     }
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    String target = connectedTarget.name();
-    ConnectedTarget.awaitIdle(allTargets);
-    putsWithoutWatcher.add(target, measurePutRate(connectedTarget));
-    ConnectedTarget.awaitIdle(allTargets); // don't charge the first phase's writes to the second
-    try (KeyWatchers watch = watch(connectedTarget)) {
-      putsWithWatcher.add(target, measurePutRate(connectedTarget));
-      events.add(target, watch.events() / seconds);
+  void measure(Turn turn) throws IOException {
+    turn.awaitIdle();
+    turn.record(putsWithoutWatcher, measurePutRate(turn));
+    turn.awaitIdle(); // don't charge the first phase's writes to the second
+    try (KeyWatchers watch = watch(turn)) {
+      turn.record(putsWithWatcher, measurePutRate(turn));
+      turn.record(events, watch.events() / seconds);
     }
   }
 
   @Override
-  Section report() {
-    String description =
-        Text.format(
-            "%s write to %s while a watcher starts %,d revisions behind.%s",
-            clients.describe(), store.data().describe(), behind, cluster.describe());
+  String describe() {
+    return Text.format(
+        "%s write to %s while a watcher starts %,d revisions behind.%s",
+        clients.describe(), store.data().describe(), behind, cluster.describe());
+  }
+
+  @Override
+  List<Metric> mainMetrics() {
     Metric kept =
         new Metric("Share that writers keep", "", Unit.COUNT, true)
             .addQuotients(1, putsWithWatcher, putsWithoutWatcher);
-    return section(description, List.of(putsWithWatcher, putsWithoutWatcher, kept, events))
-        .withCurves(warmUp.curves());
+    return List.of(putsWithWatcher, putsWithoutWatcher, kept, events);
   }
 
-  private KeyWatchers watch(ConnectedTarget connectedTarget) throws IOException {
-    return new KeyWatchers(
-        connectedTarget.connector,
-        connectedTarget.recipients(),
-        connectedTarget.keySpace,
-        1,
-        connectedTarget.revision() - behind);
+  @Override
+  Section.Curves curves() {
+    return warmUp.curves();
   }
 
-  private double measurePutRate(ConnectedTarget connectedTarget) throws IOException {
-    Recorder puts = put(connectedTarget, seconds, new Timeline(progress));
-    warnings.addAll(connectedTarget.failureWarnings(puts));
-    return puts.succeededCalls() / seconds;
+  private KeyWatchers watch(Turn turn) throws IOException {
+    return turn.target.watch(1, turn.target.revision() - behind);
+  }
+
+  private double measurePutRate(Turn turn) throws IOException {
+    return turn.check(put(turn, seconds, new Timeline(progress))).succeededCalls() / seconds;
   }
 
   /** Sends puts without compacting, because the watcher needs the history. */
-  private static Recorder put(
-      ConnectedTarget connectedTarget, double seconds, ClientPool.PhaseListener listener)
+  private static Recorder put(Turn turn, double seconds, ClientPool.PhaseListener listener)
       throws IOException {
-    return connectedTarget
-        .clientPool()
-        .run(Mix.parse("put", connectedTarget.keySpace), 0, seconds, listener);
+    return turn.target.putWithoutCompaction(0, seconds, listener);
   }
 }

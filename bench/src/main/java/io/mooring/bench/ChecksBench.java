@@ -3,7 +3,6 @@ package io.mooring.bench;
 import io.mooring.bench.load.CheckedInstances;
 import io.mooring.bench.load.DnsLoad;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
@@ -41,58 +40,61 @@ final class ChecksBench extends Workload {
       description = "Time to run health checks before the first round [15s]")
   private double warmUpSeconds = 15;
 
-  private final Metric probes = Metric.rate("Probes", "as counted by the instances");
-  private final Metric cpu = Metric.count("CPU time, in % of a core", "all members combined");
+  private final Metric probes = metrics.rate("Probes", "as counted by the instances");
+  private final Metric cpu = metrics.count("CPU time, in % of a core", "all members combined");
   private final Metric toDns =
-      Metric.time("Death to DNS", "worst case among instances that fail right after a check");
+      metrics.time("Death to DNS", "worst case among instances that fail right after a check");
 
   ChecksBench(WorkloadContext context) {
     super(context, Scope.OWN_MEMBERS);
-    uses(roundRunner);
+    uses(rounds);
+    schedule = Runner.Schedule.ONE_TURN;
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
+  void measure(Turn turn) throws IOException {
     InetSocketAddress dns = LocalServers.freeDnsAddress();
     String allowLoopbackFlag = "--health-check-networks=127.0.0.1";
     List<List<String>> flags =
         new ArrayList<>(Collections.nCopies(MEMBERS, List.of(allowLoopbackFlag)));
     flags.set(0, new ArrayList<>(DnsLoad.serverFlags(dns)));
     flags.get(0).add(allowLoopbackFlag);
-    try (ConnectedTarget cluster = connectedTarget.startVariant(name(), flags);
+    try (ConnectedTarget cluster = turn.target.startVariant(name(), flags);
         CheckedInstances instances = new CheckedInstances(cluster.endpoint(), dns)) {
-      measure(connectedTarget.name(), cluster.target.processes(), instances);
+      measure(turn, cluster.processes(), instances);
     }
   }
 
-  private void measure(String target, List<Long> members, CheckedInstances instances)
+  private void measure(Turn turn, List<Long> members, CheckedInstances instances)
       throws IOException {
-    progress.startStep("checks: registering instances, " + target);
+    progress.startStep("checks: registering instances, " + turn.name);
     instances.register(instanceCount);
     Waits.pause((long) (1_000 * warmUpSeconds));
-    for (int round = 0; round < roundRunner.rounds(); round++) {
-      roundRunner.announce("checks:", round, target);
-      double cpuMs = ProcessUsage.of(members).cpuMs();
-      long count = instances.probeCount();
-      Waits.pause(1_000L * CheckedInstances.INTERVAL_SECONDS);
-      cpu.add(
-          target,
-          (ProcessUsage.of(members).cpuMs() - cpuMs) / 10.0 / CheckedInstances.INTERVAL_SECONDS);
-      probes.add(
-          target, (double) (instances.probeCount() - count) / CheckedInstances.INTERVAL_SECONDS);
-    }
-    progress.startStep("checks: failing instances, " + target);
-    toDns.add(target, (double) instances.measureFailureDetection(FAILING_INSTANCES));
+    rounds.forEach(
+        "checks:",
+        turn.name,
+        round -> {
+          double cpuMs = ProcessUsage.of(members).cpuMs();
+          long count = instances.probeCount();
+          Waits.pause(1_000L * CheckedInstances.INTERVAL_SECONDS);
+          turn.record(
+              cpu,
+              (ProcessUsage.of(members).cpuMs() - cpuMs)
+                  / 10.0
+                  / CheckedInstances.INTERVAL_SECONDS);
+          turn.record(
+              probes,
+              (double) (instances.probeCount() - count) / CheckedInstances.INTERVAL_SECONDS);
+        });
+    progress.startStep("checks: failing instances, " + turn.name);
+    turn.record(toDns, instances.measureFailureDetection(FAILING_INSTANCES));
   }
 
   @Override
-  Section report() {
-    String description =
-        Text.format(
-            "Three members check %,d instances over HTTP every %d s, using a new connection for"
-                + " each check.",
-            instanceCount, CheckedInstances.INTERVAL_SECONDS);
-    return section(description, List.of(probes, cpu, toDns));
+  String describe() {
+    return Text.format(
+        "Three members check %,d instances over HTTP every %d s, using a new connection for"
+            + " each check.",
+        instanceCount, CheckedInstances.INTERVAL_SECONDS);
   }
 }

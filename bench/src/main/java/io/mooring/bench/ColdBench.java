@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
     description =
         "Starts members with empty data directories and sends puts as soon as all are ready, while"
             + " the JIT compiler is still warming up.")
-final class ColdBench extends RoundsWorkload {
+final class ColdBench extends Workload {
   private static final int FIRST_SECONDS = 10;
 
   /** Duration of the puts in one round. */
@@ -29,45 +29,47 @@ final class ColdBench extends RoundsWorkload {
   @Option(names = "--seconds", description = "Time spent warming up the load generator [3s]")
   private double seconds = 3;
 
-  private final Metric firstTenSecondsRate = Metric.rate("First ten seconds", "puts");
-  private final Metric firstTwoSecondsRate = Metric.rate("First two seconds", "puts");
+  private final Metric firstTenSecondsRate = metrics.rate("First ten seconds", "puts");
+  private final Metric firstTwoSecondsRate = metrics.rate("First two seconds", "puts");
   private final Metric afterTenSecondsRate =
-      Metric.rate("After ten seconds", "puts in the following two seconds");
+      metrics.rate("After ten seconds", "puts in the following two seconds");
   private final Map<String, List<Double>> curves = new LinkedHashMap<>();
 
   ColdBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS);
-    uses(store.keys(), clients, cluster, compaction, roundRunner);
-    roundName = "cold start";
+    uses(store.keys(), clients, cluster, compaction, rounds);
+  }
+
+  @Override
+  List<String> series() {
+    return List.of("cold start");
   }
 
   /** Warms up the load generator, which would otherwise be cold for the first target. */
   @Override
-  void warmUp(ConnectedTarget connectedTarget) throws IOException {
-    connectedTarget.put(seconds, ClientPool.PhaseListener.NONE);
+  void warmUp(Turn turn) throws IOException {
+    turn.target.put(seconds, ClientPool.PhaseListener.NONE);
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    String target = connectedTarget.name();
-    ConnectedTarget.awaitIdle(allTargets);
-    connectedTarget.startEmpty();
-    Timeline puts = new Timeline(progress);
-    warnings.addAll(connectedTarget.failureWarnings(connectedTarget.put(ROUND_SECONDS, puts)));
-    firstTenSecondsRate.add(target, puts.rate(0, FIRST_SECONDS));
-    firstTwoSecondsRate.add(target, puts.rate(0, 2));
-    afterTenSecondsRate.add(target, puts.rate(FIRST_SECONDS, ROUND_SECONDS));
-    curves.put(target, puts.curve(ROUND_SECONDS));
+  void measure(Turn turn) throws IOException {
+    turn.awaitIdle();
+    turn.target.startEmpty();
+    Timeline puts = turn.saturate("put", ROUND_SECONDS);
+    turn.record(firstTenSecondsRate, puts.rate(0, FIRST_SECONDS));
+    turn.record(firstTwoSecondsRate, puts.rate(0, 2));
+    turn.record(afterTenSecondsRate, puts.rate(FIRST_SECONDS, ROUND_SECONDS));
+    curves.put(turn.name, puts.curve(ROUND_SECONDS));
   }
 
   @Override
-  Section report() {
-    String description =
-        "New members with empty data directories receive puts from %s, on %s.%s"
-            .formatted(clients.describe(), store.data().describe(), cluster.describe());
-    return section(
-            description, List.of(firstTenSecondsRate, firstTwoSecondsRate, afterTenSecondsRate))
-        .withCurves(new Section.Curves(curves, List.of(), TargetWarmUp.STEP_MS));
+  String describe() {
+    return "New members with empty data directories receive puts from %s, on %s.%s"
+        .formatted(clients.describe(), store.data().describe(), cluster.describe());
+  }
+
+  @Override
+  Section.Curves curves() {
+    return new Section.Curves(curves, List.of(), TargetWarmUp.STEP_MS);
   }
 }

@@ -71,17 +71,21 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
       description = "Server to compare with: a Eureka server jar or the consul executable")
   private @Nullable Path peerProgram;
 
-  final Metric writeCpu = Metric.time("CPU time of a write", "on a warm server");
-
   private final RegistryProtocol protocol;
-  private final Metric heartbeats = Metric.rate("Heartbeats", "64 connections");
-  private final Metric lists = Metric.rate("Lists", "64 connections, accepting gzip");
-  private final Metric memory = Metric.bytes("Memory", "after each round");
+  private final Metric heartbeats = metrics.rate("Heartbeats", "64 connections");
+  private final Metric lists = metrics.rate("Lists", "64 connections, accepting gzip");
+  private final Metric memory = metrics.bytes("Memory", "after each round");
 
   CompatibilityApiBench(RegistryProtocol protocol, WorkloadContext context) {
     super(context, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
-    uses(roundRunner, warmUp);
+    uses(rounds, warmUp);
+    schedule = Runner.Schedule.FIRST_TARGET;
     this.protocol = protocol;
+  }
+
+  /** Declares the metric that both APIs have, at its place among the subclass's own. */
+  final Metric declareWriteCpu() {
+    return metrics.time("CPU time of a write", "on a warm server");
   }
 
   /** Waits until the server lists all instances. */
@@ -100,14 +104,13 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
   }
 
   @Override
-  void measure(List<ConnectedTarget> targets) throws IOException {
-    ConnectedTarget connectedTarget = targets.get(0);
+  void measure(Turn turn) throws IOException {
     int port = RegistryServer.freePort();
     try (HttpCalls calls = new HttpCalls(CONCURRENCY);
-        ConnectedTarget member = startMember(connectedTarget, port);
+        ConnectedTarget member = startMember(turn, port);
         RegistryServer peer = startPeerIfConfigured()) {
       List<Server> servers = new ArrayList<>();
-      servers.add(new Server(connectedTarget.name(), port, member.target.processes()));
+      servers.add(new Server(turn.name, port, member.processes()));
       if (peer != null) {
         servers.add(serverOf(peer));
         additionalTargets.add(
@@ -128,20 +131,24 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
     }
   }
 
-  /** Builds the report section, adding the subclass's description and metrics. */
-  final Section report(String ownDescription, List<Metric> ownMetrics) {
-    String description =
-        Text.format(
-            "One server holds %,d instances, %d per service. %s",
-            instances, RegistryProtocol.INSTANCES_PER_SERVICE, ownDescription);
-    List<Metric> metrics = new ArrayList<>(List.of(heartbeats, lists, memory));
-    metrics.addAll(ownMetrics);
-    return section(description, metrics).withCurves(warmUp.curves());
+  /** Returns the API-specific part of the description. */
+  abstract String describeApi();
+
+  @Override
+  final String describe() {
+    return Text.format(
+        "One server holds %,d instances, %d per service. %s",
+        instances, RegistryProtocol.INSTANCES_PER_SERVICE, describeApi());
   }
 
-  final ConnectedTarget startMember(ConnectedTarget connectedTarget, int port) throws IOException {
+  @Override
+  final Section.Curves curves() {
+    return warmUp.curves();
+  }
+
+  final ConnectedTarget startMember(Turn turn, int port) throws IOException {
     List<String> flags = List.of("--listen-" + protocol.lowerCaseName() + "=127.0.0.1:" + port);
-    return connectedTarget.startVariant(protocol.lowerCaseName(), List.of(flags));
+    return turn.target.startVariant(protocol.lowerCaseName(), List.of(flags));
   }
 
   final @Nullable RegistryServer startPeerIfConfigured() throws IOException {
@@ -159,14 +166,14 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
 
   /** Warms up the servers, then measures each once per round, rotating which goes first. */
   private void compare(
-      List<Server> servers, Rounds.Turn<Server> prepare, Rounds.Turn<Server> measure)
+      List<Server> servers, Rounds.Action<Server> prepare, Rounds.Action<Server> measure)
       throws IOException {
     for (Server server : servers) {
       prepare.run(server);
     }
-    for (int round = 0; round < roundRunner.rounds(); round++) {
+    for (int round = 0; round < rounds.count(); round++) {
       for (Server server : Rounds.order(round, servers)) {
-        roundRunner.announce(protocol.lowerCaseName() + ":", round, server.name);
+        rounds.announce(protocol.lowerCaseName() + ":", round, server.name);
         measure.run(server);
       }
     }

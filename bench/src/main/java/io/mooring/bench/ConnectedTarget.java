@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.KeySpace;
+import io.mooring.bench.load.KeyWatchers;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.PeriodicCompactor;
 import io.mooring.bench.load.Recorder;
@@ -109,6 +110,11 @@ final class ConnectedTarget implements AutoCloseable {
 
   String name() {
     return target.name();
+  }
+
+  /** See {@link Target#processes}. */
+  List<Long> processes() {
+    return target.processes();
   }
 
   /** Returns the address of the first member. */
@@ -218,6 +224,11 @@ final class ConnectedTarget implements AutoCloseable {
     }
   }
 
+  /** Whether the benchmark started this target's members. */
+  boolean isLocal() {
+    return target instanceof LocalServers;
+  }
+
   /** Returns the target as {@link LocalServers}. The benchmark must have started it. */
   LocalServers servers() {
     return (LocalServers) target;
@@ -236,6 +247,17 @@ final class ConnectedTarget implements AutoCloseable {
   /** Puts random keys in a closed loop. */
   Recorder put(double seconds, ClientPool.PhaseListener listener) throws IOException {
     return run(Mix.parse("put", keySpace), 0, seconds, listener);
+  }
+
+  /** Puts random keys like {@link ClientPool#run}, without compacting. */
+  Recorder putWithoutCompaction(double perSecond, double seconds, ClientPool.PhaseListener listener)
+      throws IOException {
+    return clientPool.run(Mix.parse("put", keySpace), perSecond, seconds, listener);
+  }
+
+  /** Starts watchers that divide the keys among them; see {@link KeyWatchers}. */
+  KeyWatchers watch(int count, long revision) throws IOException {
+    return new KeyWatchers(connector, recipients(), keySpace, count, revision);
   }
 
   /** Runs one phase like {@link ClientPool#run}, with periodic compaction. */

@@ -5,14 +5,12 @@ import io.mooring.bench.load.ExpiringSessions;
 import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.load.HttpCalls.Reply;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.loadclient.Http1Connections;
 import io.mooring.loadclient.HttpCall;
 import io.mooring.loadclient.RegistryProtocol;
 import io.vertx.core.Future;
 import java.io.IOException;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -39,17 +37,18 @@ final class ConsulBench extends CompatibilityApiBench {
   private int queries = 10_000;
 
   private final Metric toQueries =
-      Metric.time(
+      metrics.time(
           "Change to the last blocking query",
           "from sending a registration until all blocking queries on its service return");
   private final Metric puts =
-      Metric.rate(
+      metrics.rate(
           "KV puts",
           Text.format(
               "%d-byte values, %,d keys, 64 connections",
               CompatibilityApiLoad.VALUE_BYTES, CompatibilityApiLoad.KEYS));
+  private final Metric writeCpu = declareWriteCpu();
   private final Metric lastLock =
-      Metric.time(
+      metrics.time(
           "Last lock free",
           "after one lock-holding session per instance has expired, all at the same time");
 
@@ -91,7 +90,7 @@ final class ConsulBench extends CompatibilityApiBench {
     try (Http1Connections connections = new Http1Connections(server.port())) {
       calls.run(
           () -> calls.sendExpectingSuccess(CONSUL.register(server.port(), instance, TTL_SECONDS)));
-      for (int round = -BLOCKING_QUERY_WARM_UP_ROUNDS; round < roundRunner.rounds(); round++) {
+      for (int round = -BLOCKING_QUERY_WARM_UP_ROUNDS; round < rounds.count(); round++) {
         progress.startStep(Text.format("consul: %,d blocking queries, %s", queries, server.name()));
         String index = calls.run(() -> calls.sendExpectingSuccess(list)).index();
         byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index, "");
@@ -104,9 +103,7 @@ final class ConsulBench extends CompatibilityApiBench {
         HttpCall change = CONSUL.register(server.port(), instance, 2 * TTL_SECONDS + round);
         long startNs = System.nanoTime();
         Future<Reply> changed = calls.start(() -> calls.sendExpectingSuccess(change));
-        while (connections.inFlight() > 0) {
-          connections.receive();
-        }
+        connections.awaitResponses();
         if (round >= 0) {
           toQueries.add(server.name(), (System.nanoTime() - startNs) / 1e3);
         }
@@ -137,12 +134,10 @@ final class ConsulBench extends CompatibilityApiBench {
   }
 
   @Override
-  Section report() {
-    return report(
-        isSelected(Job.LISTS)
-            ? Text.format(
-                "Each list returns one service. A change wakes %,d blocking queries.", queries)
-            : "",
-        List.of(toQueries, puts, writeCpu, lastLock));
+  String describeApi() {
+    return isSelected(Job.LISTS)
+        ? Text.format(
+            "Each list returns one service. A change wakes %,d blocking queries.", queries)
+        : "";
   }
 }

@@ -3,7 +3,6 @@ package io.mooring.bench;
 import io.mooring.bench.load.CompatibilityApiLoad;
 import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.RegistryServer;
 import io.mooring.loadclient.RegistryProtocol;
@@ -26,9 +25,10 @@ final class EurekaBench extends CompatibilityApiBench {
   private static final int BATCH_FACTOR = 10;
 
   private final Metric firstRegistrations =
-      Metric.rate("First registrations", "on a new server, 64 connections");
+      metrics.rate("First registrations", "on a new server, 64 connections");
   private final Metric registrations =
-      Metric.rate("Registrations", "new instances, on a warm server");
+      metrics.rate("Registrations", "new instances, on a warm server");
+  private final Metric writeCpu = declareWriteCpu();
 
   EurekaBench(WorkloadContext context) {
     super(EUREKA, context);
@@ -44,25 +44,20 @@ final class EurekaBench extends CompatibilityApiBench {
   }
 
   @Override
-  void measure(List<ConnectedTarget> targets) throws IOException {
-    super.measure(targets);
+  void measure(Turn turn) throws IOException {
+    super.measure(turn);
     if (isSelected(Job.WRITES)) {
       try (HttpCalls calls = new HttpCalls(1)) {
-        for (int round = 1; round <= roundRunner.rounds(); round++) {
-          progress.startStep(
-              "eureka: new servers, %s of %s".formatted(round, roundRunner.rounds()));
-          measureNewServers(calls, targets.get(0));
-        }
+        rounds.forEach("eureka: new servers,", turn.name, round -> measureNewServers(calls, turn));
       }
     }
   }
 
   /** Starts one server at a time, and measures it as soon as it has accepted one registration. */
-  private void measureNewServers(HttpCalls calls, ConnectedTarget connectedTarget)
-      throws IOException {
+  private void measureNewServers(HttpCalls calls, Turn turn) throws IOException {
     int port = RegistryServer.freePort();
-    try (ConnectedTarget member = startMember(connectedTarget, port)) {
-      measureNew(calls, new Server(connectedTarget.name(), port, member.target.processes()));
+    try (ConnectedTarget member = startMember(turn, port)) {
+      measureNew(calls, new Server(turn.name, port, member.processes()));
     }
     try (RegistryServer peer = startPeerIfConfigured()) {
       if (peer != null) {
@@ -119,11 +114,8 @@ final class EurekaBench extends CompatibilityApiBench {
   }
 
   @Override
-  Section report() {
-    return report(
-        Text.format(
-            "Each list returns the whole registry. Instances register in batches of %,d.",
-            batchSize()),
-        List.of(firstRegistrations, registrations, writeCpu));
+  String describeApi() {
+    return Text.format(
+        "Each list returns the whole registry. Instances register in batches of %,d.", batchSize());
   }
 }

@@ -2,7 +2,6 @@ package io.mooring.bench;
 
 import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.RegistryServer;
 import io.mooring.loadclient.HttpCall;
@@ -42,11 +41,11 @@ final class EurekaFaultsBench extends Workload {
       description = "Time to keep running after the kill; should exceed the lease TTL [120s]")
   private double seconds = 120;
 
-  private final Metric registration = Metric.time("Registration", "all instances");
-  private final Metric notFoundHeartbeats = Metric.count("Heartbeats answered with 404", "");
+  private final Metric registration = metrics.time("Registration", "all instances");
+  private final Metric notFoundHeartbeats = metrics.count("Heartbeats answered with 404", "");
   private final Metric missing =
-      Metric.count("Missing in the end", "from the full registry listing");
-  private final Metric memory = Metric.bytes("Memory", "the two remaining members");
+      metrics.count("Missing in the end", "from the full registry listing");
+  private final Metric memory = metrics.bytes("Memory", "the two remaining members");
   private final List<Integer> ports = new ArrayList<>();
   private final AtomicInteger registered = new AtomicInteger();
   private final AtomicInteger notFoundCount = new AtomicInteger();
@@ -54,32 +53,30 @@ final class EurekaFaultsBench extends Workload {
 
   EurekaFaultsBench(WorkloadContext context) {
     super(context, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
+    schedule = Runner.Schedule.FIRST_TARGET;
   }
 
   @Override
-  void measure(List<ConnectedTarget> targets) throws IOException {
-    ConnectedTarget connectedTarget = targets.get(0);
+  void measure(Turn turn) throws IOException {
     List<List<String>> flags = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
       ports.add(RegistryServer.freePort());
       flags.add(List.of("--listen-eureka=127.0.0.1:" + ports.get(i)));
     }
-    try (ConnectedTarget cluster = connectedTarget.startVariant(name(), flags);
+    try (ConnectedTarget cluster = turn.target.startVariant(name(), flags);
         HttpCalls calls = new HttpCalls(2 * CONCURRENCY)) {
-      run(connectedTarget.name(), cluster, calls);
+      run(turn, cluster, calls);
     }
   }
 
   @Override
-  Section report() {
-    String description =
-        Text.format(
-            "%,d Eureka instances renew every 30 s on three members, and the leader is killed.",
-            instances);
-    return section(description, List.of(registration, notFoundHeartbeats, missing, memory));
+  String describe() {
+    return Text.format(
+        "%,d Eureka instances renew every 30 s on three members, and the leader is killed.",
+        instances);
   }
 
-  private void run(String target, ConnectedTarget cluster, HttpCalls calls) throws IOException {
+  private void run(Turn turn, ConnectedTarget cluster, HttpCalls calls) throws IOException {
     progress.startStep(name() + ": registering instances");
     long startNs = System.nanoTime();
     Future<Void> renewals =
@@ -90,7 +87,7 @@ final class EurekaFaultsBench extends Workload {
         i ->
             sendWithFailover(calls, i, port -> EUREKA.register(port, i, TTL_SECONDS))
                 .onSuccess(status -> registered.incrementAndGet()));
-    registration.add(target, (System.nanoTime() - startNs) / 1e3);
+    turn.record(registration, (System.nanoTime() - startNs) / 1e3);
     progress.startStep(name() + ": killing the leader");
     int leader = cluster.leader();
     cluster.servers().kill(leader);
@@ -103,9 +100,9 @@ final class EurekaFaultsBench extends Workload {
             .run(
                 () -> calls.sendExpectingSuccess(EUREKA.list(ports.get((leader + 1) % MEMBERS), 0)))
             .body();
-    notFoundHeartbeats.add(target, notFoundCount.get());
-    missing.add(target, instances - EUREKA.countHealthy(list));
-    memory.add(target, anonymousKib * 1024.0);
+    turn.record(notFoundHeartbeats, notFoundCount.get());
+    turn.record(missing, instances - EUREKA.countHealthy(list));
+    turn.record(memory, anonymousKib * 1024.0);
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.mooring.bench;
 
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.loadclient.Endpoint;
@@ -22,21 +21,21 @@ import picocli.CommandLine.Option;
     description =
         "Kills the leader with SIGKILL, measures the time until another member accepts a put, and"
             + " then measures the new leader's initial throughput. Requires --members 3.")
-final class FailoverBench extends RoundsWorkload {
+final class FailoverBench extends Workload {
   private static final int NEW_LEADER_SECONDS = 2;
 
   @Option(names = "--warm-up", description = "Time to send puts before each kill [15s]")
   private double warmUpSeconds = 15;
 
   private final Metric outage =
-      Metric.time("Without writes", "from SIGKILL to the first successful put");
-  private final Metric oldLeaderRate = Metric.rate("Old leader", "puts");
+      metrics.time("Without writes", "from SIGKILL to the first successful put");
+  private final Metric oldLeaderRate = metrics.rate("Old leader", "puts");
   private final Metric newLeaderRate =
-      Metric.rate("New leader", "puts, one to two seconds after the first successful put");
+      metrics.rate("New leader", "puts, one to two seconds after the first successful put");
 
   FailoverBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS);
-    uses(store, clients, cluster, compaction, roundRunner);
+    uses(store, clients, cluster, compaction, rounds);
   }
 
   @Override
@@ -45,42 +44,36 @@ final class FailoverBench extends RoundsWorkload {
   }
 
   @Override
-  Section report() {
-    String description =
-        ("The leader is killed after %s s of puts from %s, on %s.%s The new leader shares the"
-                + " machine with one fewer follower.")
-            .formatted(
-                Text.decimal(warmUpSeconds),
-                clients.describe(),
-                store.data().describe(),
-                cluster.describe());
-    return section(description, List.of(outage, oldLeaderRate, newLeaderRate));
+  String describe() {
+    return ("The leader is killed after %s s of puts from %s, on %s.%s The new leader shares the"
+            + " machine with one fewer follower.")
+        .formatted(
+            Text.decimal(warmUpSeconds),
+            clients.describe(),
+            store.data().describe(),
+            cluster.describe());
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    ConnectedTarget.awaitIdle(allTargets);
-    LocalServers servers = connectedTarget.servers();
-    oldLeaderRate.add(servers.name(), rateInLastSecond(connectedTarget, warmUpSeconds));
-    int leader = connectedTarget.leader();
+  void measure(Turn turn) throws IOException {
+    turn.awaitIdle();
+    LocalServers servers = turn.target.servers();
+    turn.record(oldLeaderRate, rateInLastSecond(turn, warmUpSeconds));
+    int leader = turn.target.leader();
     List<Endpoint> survivors = new ArrayList<>(servers.endpoints());
     survivors.remove(leader);
     long killedNs = System.nanoTime();
     servers.kill(leader);
-    connectedTarget.awaitWrite(survivors.get(0));
-    outage.add(servers.name(), (System.nanoTime() - killedNs) / 1_000.0);
-    connectedTarget.reconnectTo(survivors);
-    newLeaderRate.add(servers.name(), rateInLastSecond(connectedTarget, NEW_LEADER_SECONDS));
+    turn.target.awaitWrite(survivors.get(0));
+    turn.record(outage, (System.nanoTime() - killedNs) / 1_000.0);
+    turn.target.reconnectTo(survivors);
+    turn.record(newLeaderRate, rateInLastSecond(turn, NEW_LEADER_SECONDS));
     servers.startMember(leader);
-    connectedTarget.awaitRestart();
-    connectedTarget.awaitWrite(servers.endpoints().get(leader)); // wait until it has caught up
+    turn.target.awaitRestart();
+    turn.target.awaitWrite(servers.endpoints().get(leader)); // wait until it has caught up
   }
 
-  private double rateInLastSecond(ConnectedTarget connectedTarget, double seconds)
-      throws IOException {
-    Timeline puts = new Timeline(progress);
-    warnings.addAll(connectedTarget.failureWarnings(connectedTarget.put(seconds, puts)));
-    return puts.rate(Math.max(0, seconds - 1), seconds);
+  private double rateInLastSecond(Turn turn, double seconds) throws IOException {
+    return turn.saturate("put", seconds).rate(Math.max(0, seconds - 1), seconds);
   }
 }

@@ -3,7 +3,6 @@ package io.mooring.bench;
 import io.mooring.bench.report.Criterion;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.ReliabilityIssue;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import java.io.IOException;
 import java.util.List;
@@ -17,47 +16,38 @@ import picocli.CommandLine.Command;
     description =
         "Starts members with empty data directories and measures how fast they load all keys, in"
             + " transactions of up to 100 puts.")
-final class FillBench extends RoundsWorkload {
+final class FillBench extends Workload {
 
   private final Metric rate =
-      Metric.rate("Keys loaded", "into new members").forCriterion(Criterion.SPEED);
-  private final ResourceMeter resourceMeter = new ResourceMeter("key", context.run());
+      metrics.rate("Keys loaded", "into new members").forCriterion(Criterion.SPEED);
 
   FillBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS);
-    uses(store, clients, cluster, roundRunner);
+    uses(store, clients, cluster, rounds);
     unusedOptions.addAll(List.of("--leases", "--distribution"));
     loadsKeys = true;
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    if (connectedTarget.filled) {
-      connectedTarget.startEmpty();
+  void measure(Turn turn) throws IOException {
+    if (turn.target.filled) {
+      turn.target.startEmpty();
     }
-    ConnectedTarget.awaitIdle(allTargets);
+    turn.awaitIdle();
     double keys = (double) store.data().count() * store.versions();
-    rate.add(
-        connectedTarget.name(),
-        keys
-            * 1e9
-            / resourceMeter.runAndMeasureInterference(
-                connectedTarget, allTargets, connectedTarget::fill));
+    turn.record(rate, keys * 1e9 / turn.runAndMeasureInterference(turn.target::fill));
   }
 
   @Override
   Map<ReliabilityIssue, String> reliabilityWarnings() {
-    return resourceMeter.reliabilityWarnings(roundRunner.rounds());
+    return resourceMeter.reliabilityWarnings(rounds.count());
   }
 
   @Override
-  Section report() {
-    String description =
-        Text.format(
-            "%s are loaded in %s order, in transactions of up to 100 puts, 16 at a time. %,d"
-                + " clients are connected.%s",
-            store.data().describe(), store.order(), clients.count(), cluster.describe());
-    return section(description, List.of(rate));
+  String describe() {
+    return Text.format(
+        "%s are loaded in %s order, in transactions of up to 100 puts, 16 at a time. %,d"
+            + " clients are connected.%s",
+        store.data().describe(), store.order(), clients.count(), cluster.describe());
   }
 }

@@ -93,15 +93,15 @@ final class FleetBench extends RegistryPreset {
 
   FleetBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS, 10_000);
-    uses(normalLoad, loads, members, roundRunner);
+    uses(normalLoad, loads, members, rounds);
     defaultMembers = 3;
     loadsKeys = true;
   }
 
   private Job job(String title, String explanation) {
     return new Job(
-        metrics.getOrAdd(Metric.rate(title, explanation)),
-        details.getOrAdd(Metric.time(title + ": CPU time", "all members, per operation")));
+        metrics.rate(title, explanation),
+        details.time(title + ": CPU time", "all members, per operation"));
   }
 
   @Override
@@ -123,18 +123,11 @@ final class FleetBench extends RegistryPreset {
       normalLoad.validateOptions();
     } else {
       unusedOptions.add("--restart-member");
-      if (!loads.isEnabled()) {
+      if (loads.isEnabled()) {
+        schedule = Runner.Schedule.ONE_TURN;
+      } else {
         unusedOptions.addAll(List.of("--rate", "--warm-up"));
       }
-    }
-  }
-
-  @Override
-  void measure(List<ConnectedTarget> targets) throws IOException {
-    if (loads.isEnabled()) {
-      Rounds.runOnce(targets, target -> loads.measureTarget(target, targets));
-    } else {
-      super.measure(targets);
     }
   }
 
@@ -147,33 +140,33 @@ final class FleetBench extends RegistryPreset {
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    if (normalLoad.isEnabled()) {
-      normalLoad.measureTarget(connectedTarget, allTargets, (int) Math.ceil(seconds));
+  void measure(Turn turn) throws IOException {
+    if (loads.isEnabled()) {
+      loads.measure(turn);
+    } else if (normalLoad.isEnabled()) {
+      normalLoad.measure(turn, (int) Math.ceil(seconds));
     } else {
-      saturate(connectedTarget, allTargets);
+      saturate(turn);
     }
   }
 
   /** Starts new members, and then {@link #prepare}s them. */
-  RegistryScenario start(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    allTargets.forEach(one -> one.servers().killAndForget());
-    connectedTarget.startEmpty();
-    return prepare(connectedTarget);
+  RegistryScenario start(Turn turn) throws IOException {
+    turn.killAllTargets();
+    turn.target.startEmpty();
+    return prepare(turn);
   }
 
   /** Starts any replicas, and returns a scenario whose clients have not connected yet. */
-  RegistryScenario prepare(ConnectedTarget connectedTarget) throws IOException {
-    connectedTarget.startReplicas(replicas);
-    ConnectedTarget.awaitIdle(List.of(connectedTarget));
-    ProductionSettings production = connectedTarget.servers().production();
+  RegistryScenario prepare(Turn turn) throws IOException {
+    turn.target.startReplicas(replicas);
+    ConnectedTarget.awaitIdle(List.of(turn.target));
+    ProductionSettings production = turn.target.servers().production();
     GrpcConnector connector =
         production == null
-            ? connectedTarget.connector
-            : production.forManyClients(connectedTarget.connector);
-    return new RegistryScenario(this, connectedTarget, connector, shape());
+            ? turn.target.connector
+            : production.forManyClients(turn.target.connector);
+    return new RegistryScenario(this, turn.target, connector, shape());
   }
 
   TransientClients transientClients(RegistryScenario scenario) {
@@ -206,15 +199,14 @@ final class FleetBench extends RegistryPreset {
     DETAILS.forEach(it -> it.addTo(details, name + ": " + it.title(), target, period).unranked());
   }
 
-  private void saturate(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
+  private void saturate(Turn turn) throws IOException {
     RegistryShape shape = shape();
-    try (RegistryScenario scenario = start(connectedTarget, allTargets);
+    try (RegistryScenario scenario = start(turn);
         TransientClients transientClients = transientClients(scenario)) {
       RegistryClients registry = scenario.clients;
       measure(
           coldConnections,
-          connectedTarget,
+          turn,
           () ->
               registry
                   .connect(CONCURRENT_CONNECTS)
@@ -222,7 +214,7 @@ final class FleetBench extends RegistryPreset {
                   .thenApply(watching -> shape.clients()));
       measure(
           registration,
-          connectedTarget,
+          turn,
           withEventDelivery(registry, () -> registry.register().thenApply(done -> instances)));
 
       Map<Job, Work> warmJobs = new LinkedHashMap<>();
@@ -232,11 +224,11 @@ final class FleetBench extends RegistryPreset {
       warmJobs.put(lists, () -> registry.listAtFullSpeed(during(seconds)));
       warmJobs.put(warmConnections, () -> transientClients.runConnections(during(seconds)));
       warmJobs.put(clientStartups, () -> transientClients.runStartups(during(seconds)));
-      warmUp(connectedTarget, warmJobs.values());
+      warmUp(turn, warmJobs.values());
       for (Map.Entry<Job, Work> job : warmJobs.entrySet()) {
-        measure(job.getKey(), connectedTarget, job.getValue());
+        measure(job.getKey(), turn, job.getValue());
       }
-      scenario.verify(connectedTarget.name());
+      scenario.verify(turn.name);
     }
   }
 
@@ -251,8 +243,8 @@ final class FleetBench extends RegistryPreset {
    * Repeats all jobs until the JIT compilers are idle, up to {@link #MAX_WARM_UP_PASSES} times. The
    * jobs share code, so a member's first run of one job makes it recompile code for the others.
    */
-  private void warmUp(ConnectedTarget connectedTarget, Collection<Work> jobs) throws IOException {
-    List<Long> members = connectedTarget.target.processes();
+  private void warmUp(Turn turn, Collection<Work> jobs) throws IOException {
+    List<Long> members = turn.target.processes();
     double idleCompilerMs =
         TargetWarmUp.IDLE_COMPILER_MS_PER_SECOND * members.size() * seconds * jobs.size();
     for (int pass = 0; pass < MAX_WARM_UP_PASSES; pass++) {
@@ -266,21 +258,18 @@ final class FleetBench extends RegistryPreset {
     }
   }
 
-  private void measure(Job job, ConnectedTarget connectedTarget, Work work) throws IOException {
-    List<Long> processes = connectedTarget.target.processes();
+  private void measure(Job job, Turn turn, Work work) throws IOException {
+    List<Long> processes = turn.target.processes();
     double cpuMs = ProcessUsage.of(processes).cpuMs();
     long beganNs = System.nanoTime();
     double count = await(work.get(), seconds + TIMEOUT_SECONDS).doubleValue();
-    job.rate.add(connectedTarget.name(), count * 1e9 / (System.nanoTime() - beganNs));
-    job.cpuTime.add(
-        connectedTarget.name(), 1e3 * (ProcessUsage.of(processes).cpuMs() - cpuMs) / count);
+    turn.record(job.rate, count * 1e9 / (System.nanoTime() - beganNs));
+    turn.record(job.cpuTime, 1e3 * (ProcessUsage.of(processes).cpuMs() - cpuMs) / count);
   }
 
   @Override
   List<Metric> mainMetrics() {
-    return normalLoad.isEnabled()
-        ? metrics.list().stream().map(metric -> metric.comparedWith(Targets.ETCD)).toList()
-        : metrics.list();
+    return normalLoad.isEnabled() ? metrics.comparedWith(Targets.ETCD) : metrics.list();
   }
 
   @Override

@@ -4,11 +4,10 @@ import static io.mooring.bench.RegistryScenario.await;
 
 import io.mooring.bench.Sampler.Period;
 import io.mooring.bench.load.ClientPool.PhaseListener;
-import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.OpenLoopTraffic.Request;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.load.TransientClients;
-import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.MetricTable;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.PrefixQuotas;
 import io.mooring.loadclient.Waits;
@@ -85,29 +84,30 @@ final class FleetLoads {
   }
 
   /** Warms up a target with all loads, measures every round, and stops it. */
-  void measureTarget(ConnectedTarget target, List<ConnectedTarget> allTargets) throws IOException {
-    try (RegistryScenario scenario = fleet.prepare(target)) {
+  void measure(Turn turn) throws IOException {
+    try (RegistryScenario scenario = fleet.prepare(turn)) {
       await(scenario.clients.connect(FleetBench.CONCURRENT_CONNECTS));
       scenario.populate();
-      fleet.progress.startStep("warming up " + target.name());
+      fleet.progress.startStep("warming up " + turn.name);
       IntPredicate warmingUp = Waits.during(fleet.warmUpSeconds);
       for (int i = 0; i < loads.size() || warmingUp.test(i); i++) {
         var unused = run(loads.get(i % loads.size()), scenario);
       }
-      fleet.resourceMeter.runAndMeasureInterference(
-          target, allTargets, () -> measureRounds(scenario));
+      turn.runAndMeasureInterference(() -> measureRounds(turn, scenario));
     }
-    target.servers().killAndForget();
+    turn.target.servers().killAndForget();
   }
 
-  private int measureRounds(RegistryScenario scenario) throws IOException {
-    for (int round = 0; round < fleet.roundRunner.rounds(); round++) {
-      fleet.roundRunner.announce(fleet.name(), round, scenario.cluster.name());
-      for (Load load : Rounds.order(round, loads)) {
-        report(load, scenario.cluster, run(load, scenario));
-      }
-    }
-    return fleet.roundRunner.rounds();
+  private int measureRounds(Turn turn, RegistryScenario scenario) throws IOException {
+    fleet.rounds.forEach(
+        fleet.name(),
+        turn.name,
+        round -> {
+          for (Load load : Rounds.order(round, loads)) {
+            report(load, turn, run(load, scenario));
+          }
+        });
+    return fleet.rounds.count();
   }
 
   /**
@@ -137,8 +137,8 @@ final class FleetLoads {
       ConnectedTarget.awaitIdle(List.of(target));
       if (load == Load.NEIGHBOR) {
         var unused =
-            put(
-                target,
+            target.putWithoutCompaction(
+                0,
                 2 * fleet.seconds,
                 (elapsed, accepted) ->
                     accepted >= NEIGHBOR_WRITES_PER_SECOND * (BURST_SECONDS + elapsed));
@@ -160,7 +160,7 @@ final class FleetLoads {
     ConnectedTarget target = scenario.cluster;
     Sampler sampler = new Sampler(scenario, fleet.progress);
     if (load.rate == 0) {
-      Recorder puts = put(target, fleet.seconds, PhaseListener.NONE);
+      Recorder puts = target.putWithoutCompaction(0, fleet.seconds, PhaseListener.NONE);
       fleet.warnings.addAll(target.failureWarnings(puts));
       return new Result(sampler.next(0), (double) puts.succeededCalls(), null);
     }
@@ -171,7 +171,7 @@ final class FleetLoads {
     scenario.traffic.start(load.request, rate(load), MAX_IN_FLIGHT);
     @Nullable Recorder neighbor = null;
     if (load == Load.NEIGHBOR) {
-      neighbor = put(target, fleet.seconds, PhaseListener.NONE);
+      neighbor = target.putWithoutCompaction(0, fleet.seconds, PhaseListener.NONE);
     } else {
       Waits.pause((long) (fleet.seconds * 1e3));
     }
@@ -180,51 +180,36 @@ final class FleetLoads {
     return new Result(period, period.responses() * period.seconds(), neighbor);
   }
 
-  private static Recorder put(ConnectedTarget target, double seconds, PhaseListener listener)
-      throws IOException {
-    return target.clientPool().run(Mix.parse("put", target.keySpace), 0, seconds, listener);
-  }
-
   private int rate(Load load) {
     return fleet.rate > 0 ? fleet.rate : load.rate;
   }
 
-  private void report(Load load, ConnectedTarget target, Result result) throws IOException {
-    String name = target.name();
+  private void report(Load load, Turn turn, Result result) throws IOException {
+    MetricTable metrics = fleet.metrics;
     Period period = result.period;
     double perSecond = result.count / period.seconds();
-    add(Metric.rate(load.title() + ": completed", load.operations), name, perSecond);
+    turn.record(metrics.rate(load.title() + ": completed", load.operations), perSecond);
     if (load.rate == 0) {
       double micros = 1e4 * period.cpuWithoutJit(0, fleet.members.count()) / perSecond;
-      add(
-          Metric.time(load.title() + ": CPU time per put", "all voters, without JIT"),
-          name,
-          micros);
+      turn.record(
+          metrics.time(load.title() + ": CPU time per put", "all voters, without JIT"), micros);
     } else {
-      fleet.addCpuByRole(fleet.metrics, load.title(), name, target.leader(), period);
+      fleet.addCpuByRole(metrics, load.title(), turn.name, turn.target.leader(), period);
     }
     if (load.request != null) {
-      add(
-          Metric.time(load.title() + ": p99", load.operations),
-          name,
-          period.latency(load.request, 99));
+      turn.record(
+          metrics.time(load.title() + ": p99", load.operations), period.latency(load.request, 99));
     }
     if (result.neighbor != null) {
-      long rejected = result.neighbor.failures().values().stream().mapToLong(count -> count).sum();
-      add(
-          Metric.rate("Neighbor: accepted puts", "of the limited team").unranked(),
-          name,
+      long rejected = result.neighbor.failedCalls();
+      turn.record(
+          metrics.rate("Neighbor: accepted puts", "of the limited team").unranked(),
           result.neighbor.succeededCalls() / fleet.seconds);
-      add(
-          Metric.rate("Neighbor: rejected puts", "of the limited team").unranked(),
-          name,
+      turn.record(
+          metrics.rate("Neighbor: rejected puts", "of the limited team").unranked(),
           rejected / fleet.seconds);
     }
-    fleet.addDetails(load.title(), name, period);
-  }
-
-  private void add(Metric metric, String target, double value) {
-    fleet.metrics.getOrAdd(metric).add(target, value);
+    fleet.addDetails(load.title(), turn.name, period);
   }
 
   String describe() {

@@ -29,38 +29,36 @@ final class HistoryBench extends RegistryPreset {
       description = "Duration of the warm-up, and of the measurement [60s]")
   private double seconds = 60;
 
-  private final Metric replaced = Metric.rate("Instances replaced", "delete, lease grant and put");
+  private final Metric replaced = metrics.rate("Instances replaced", "delete, lease grant and put");
 
   private int round;
 
   HistoryBench(WorkloadContext context) {
     super(context, Scope.OWN_MEMBERS_OF_ONE_ENGINE, 10_000);
-    uses(roundRunner);
+    uses(rounds);
     loadsKeys = true;
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
+  void measure(Turn turn) throws IOException {
     List<String> bySpaceFlags = List.of("--quota-backend-bytes=" + shape().smallQuotaBytes());
     List<String> byAgeFlags =
         List.of(
             "--auto-compaction-by-space=false",
             "--auto-compaction-retention=" + RETENTION_SECONDS + "s");
     if (round++ % 2 == 0) {
-      measure(connectedTarget, BY_SPACE, bySpaceFlags);
-      measure(connectedTarget, BY_AGE, byAgeFlags);
+      measure(turn, BY_SPACE, bySpaceFlags);
+      measure(turn, BY_AGE, byAgeFlags);
     } else {
-      measure(connectedTarget, BY_AGE, byAgeFlags);
-      measure(connectedTarget, BY_SPACE, bySpaceFlags);
+      measure(turn, BY_AGE, byAgeFlags);
+      measure(turn, BY_SPACE, bySpaceFlags);
     }
   }
 
-  private void measure(ConnectedTarget connectedTarget, String name, List<String> flags)
-      throws IOException {
+  private void measure(Turn turn, String name, List<String> flags) throws IOException {
     progress.showStatus(name);
     try (RegistryScenario scenario =
-        RegistryScenario.startProduction(this, connectedTarget, ALL_ENGINES, flags)) {
+        RegistryScenario.startProduction(this, turn.target, ALL_ENGINES, flags)) {
       scenario.addToReportAs(name);
       replaced.add(name, scenario.measurePeakRate(seconds));
       scenario.verify(name);

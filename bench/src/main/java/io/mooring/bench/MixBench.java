@@ -7,7 +7,6 @@ import io.mooring.bench.report.Criterion;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.MetricTable;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.DiskUsage;
@@ -58,16 +57,14 @@ final class MixBench extends TwoPhaseWorkload {
   /** Requests per second at which a running member served this mix; 0 if unknown. */
   double observedRate;
 
-  private final Metric median = latency("Median latency");
-  private final Metric p99 = latency("99th percentile").forCriterion(Criterion.LATENCY);
-  private final Metric p999 = latency("99.9th percentile");
+  private final Metric median = latency(metrics, "Median latency");
+  private final Metric p99 = latency(metrics, "99th percentile").forCriterion(Criterion.LATENCY);
+  private final Metric p999 = latency(metrics, "99.9th percentile");
   private final Metric engineFiles =
       Metric.bytes(
               "Engine's files",
               "after loading, excluding the Raft log; at least 3× the data for the memory engine")
           .forCriterion(Criterion.DISK);
-  private final MetricTable details = new MetricTable();
-  private final Latencies latencies = new Latencies("Requests at the fixed rate");
 
   /**
    * Creates the workload.
@@ -77,17 +74,22 @@ final class MixBench extends TwoPhaseWorkload {
   MixBench(String operations, WorkloadContext context) {
     super(context, Metric.rate("Throughput", ""), "request");
     uses(clients);
-    roundName = "round";
+    latencies = new Latencies("Requests at the fixed rate");
     this.operations = operations;
   }
 
-  private static Metric latency(String title) {
-    return Metric.time(title, "at the same request rate for all targets");
+  private static Metric latency(MetricTable table, String title) {
+    return table.time(title, "at the same request rate for all targets");
   }
 
   @Override
   String name() {
     return operations.equals(REGISTRY_MIX) ? "Calls of a service registry" : operations;
+  }
+
+  @Override
+  List<String> series() {
+    return List.of("round");
   }
 
   @Override
@@ -102,15 +104,15 @@ final class MixBench extends TwoPhaseWorkload {
 
   /** Runs the mix until the target reaches its full throughput, and records the warm-up curve. */
   @Override
-  void warmUp(ConnectedTarget connectedTarget) throws IOException {
-    connectedTarget.followLeader();
-    try (KeyWatchers unused = watch(connectedTarget)) {
+  void warmUp(Turn turn) throws IOException {
+    turn.target.followLeader();
+    try (KeyWatchers unused = turn.target.watch(watchers(), 0)) {
       warmUp.run(
-          connectedTarget.target,
+          turn.target,
           listener -> {
-            Recorder phase = connectedTarget.run(mix(), 0, warmUp.maxSeconds(), listener);
-            connectedTarget.takeCompactionWarnings(); // discard warnings from the warm-up
-            warnings.addAll(connectedTarget.failureWarnings(phase));
+            Recorder phase = turn.target.run(mix(), 0, warmUp.maxSeconds(), listener);
+            turn.target.takeCompactionWarnings(); // discard warnings from the warm-up
+            turn.check(phase);
           });
     }
   }
@@ -119,36 +121,20 @@ final class MixBench extends TwoPhaseWorkload {
     return context.isRegistry() ? Math.min(WATCHERS, store.data().count()) : 0;
   }
 
-  private KeyWatchers watch(ConnectedTarget connectedTarget) throws IOException {
-    return new KeyWatchers(
-        connectedTarget.connector,
-        connectedTarget.recipients(),
-        connectedTarget.keySpace,
-        watchers(),
-        0);
-  }
-
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    String target = connectedTarget.name();
-    connectedTarget.followLeader();
-    try (KeyWatchers unused = watch(connectedTarget)) {
-      measureFixedRatePhase(connectedTarget);
-      connectedTarget.compactAll();
-      ResourceMeter.FullLoad full = () -> run(connectedTarget, 0, seconds).succeededCalls();
-      throughput.add(
-          target,
-          resourceMeter.measureThroughput(
-              connectedTarget, allTargets, seconds, mix().writes(), full));
+  void measure(Turn turn) throws IOException {
+    turn.target.followLeader();
+    try (KeyWatchers unused = turn.target.watch(watchers(), 0)) {
+      measureFixedRatePhase(turn);
+      measureThroughput(turn, mix().writes(), () -> run(turn, 0, seconds).succeededCalls());
     }
-    if (connectedTarget.followLeader()) {
+    if (turn.target.followLeader()) {
       warnings.add(
-          target + " changed leader under load, so some requests went to the wrong member.");
+          turn.name + " changed leader under load, so some requests went to the wrong member.");
     }
-    @Nullable DiskUsage files = connectedTarget.diskUsageAfterLoad;
-    if (files != null && engineFiles.values(target).isEmpty()) {
-      engineFiles.add(target, files.engineBytes());
+    @Nullable DiskUsage files = turn.target.diskUsageAfterLoad;
+    if (files != null && engineFiles.values(turn.name).isEmpty()) {
+      turn.record(engineFiles, files.engineBytes());
     }
   }
 
@@ -156,23 +142,23 @@ final class MixBench extends TwoPhaseWorkload {
     return rate > 0 ? rate : warmUp.commonRate(1);
   }
 
-  private void measureFixedRatePhase(ConnectedTarget connectedTarget) throws IOException {
-    String target = connectedTarget.name();
+  private void measureFixedRatePhase(Turn turn) throws IOException {
     // Halve the default one-second phase if that gives enough samples, leaving time for more
     // rounds.
     double phaseSeconds = seconds == 1 && fixedRate() / 2 >= MIN_SAMPLES ? 0.5 : seconds;
-    Recorder recorder = run(connectedTarget, fixedRate(), phaseSeconds);
+    Recorder recorder = run(turn, fixedRate(), phaseSeconds);
     Histogram samples = recorder.allLatencies();
-    median.add(target, (double) samples.getValueAtPercentile(50));
-    p99.add(target, (double) samples.getValueAtPercentile(99));
-    p999.add(target, (double) samples.getValueAtPercentile(99.9));
-    latencies.add(target, samples);
-    addDetails(target, recorder);
+    turn.record(median, samples.getValueAtPercentile(50));
+    turn.record(p99, samples.getValueAtPercentile(99));
+    turn.record(p999, samples.getValueAtPercentile(99.9));
+    turn.recordLatencies(samples);
+    addDetails(turn, recorder);
     double planned = fixedRate() * phaseSeconds;
-    if (recording && recorder.unsentCalls() > MAX_UNSENT_FRACTION * planned) {
+    if (!turn.series.equals(Turn.WARM_UP)
+        && recorder.unsentCalls() > MAX_UNSENT_FRACTION * planned) {
       warnings.add(
           "In at least one round, %s could not keep up with %s."
-              .formatted(target, Unit.PER_SECOND.format(fixedRate())));
+              .formatted(turn.name, Unit.PER_SECOND.format(fixedRate())));
     }
     if (planned < MIN_SAMPLES) {
       warnings.add(
@@ -181,53 +167,44 @@ final class MixBench extends TwoPhaseWorkload {
     }
   }
 
-  private Recorder run(ConnectedTarget connectedTarget, double perSecond, double phaseSeconds)
-      throws IOException {
-    Recorder recorder = connectedTarget.run(mix(), perSecond, phaseSeconds, new Timeline(progress));
-    warnings.addAll(connectedTarget.failureWarnings(recorder));
-    return recorder;
+  private Recorder run(Turn turn, double perSecond, double phaseSeconds) throws IOException {
+    return turn.check(turn.target.run(mix(), perSecond, phaseSeconds, new Timeline(progress)));
   }
 
-  private void addDetails(String target, Recorder recorder) {
+  private void addDetails(Turn turn, Recorder recorder) {
     List<String> names = mix().names();
     for (int i = 0; i < names.size(); i++) {
       Histogram samples = recorder.latencies(i);
       if (samples.getTotalCount() > 0) {
         String operation = names.get(i);
-        detail(operation + ", median").add(target, (double) samples.getValueAtPercentile(50));
-        detail(operation + ", 99th percentile")
-            .add(target, (double) samples.getValueAtPercentile(99));
+        turn.record(latency(details, operation + ", median"), samples.getValueAtPercentile(50));
+        turn.record(
+            latency(details, operation + ", 99th percentile"), samples.getValueAtPercentile(99));
       }
     }
   }
 
-  private Metric detail(String title) {
-    return details.getOrAdd(latency(title));
-  }
-
   @Override
-  Section report() {
+  String describe() {
     Mix mix = mix();
     String registry =
         Text.format(
             ", attached to %,d leases, with %,d watchers", context.keySpace().leases(), watchers());
-    String description =
-        ("%s. The store holds %s. Throughput is measured with %s, each with one request in flight,"
-                + " and latency at %s for all targets.%s")
-            .formatted(
-                mix.describe(),
-                store.data().describe() + (context.isRegistry() ? registry : ""),
-                clients.describe(),
-                Unit.PER_SECOND.format(fixedRate()),
-                cluster.describe());
+    return ("%s. The store holds %s. Throughput is measured with %s, each with one request in"
+            + " flight, and latency at %s for all targets.%s")
+        .formatted(
+            mix.describe(),
+            store.data().describe() + (context.isRegistry() ? registry : ""),
+            clients.describe(),
+            Unit.PER_SECOND.format(fixedRate()),
+            cluster.describe());
+  }
+
+  @Override
+  List<Metric> mainMetrics() {
     throughput.withRequiredRate(rate > 0 ? rate : observedRate);
-    List<Metric> metrics = new ArrayList<>(List.of(throughput, median, p99, p999));
-    metrics.addAll(resourceMeter.metrics());
-    metrics.add(engineFiles);
-    return section(description, metrics)
-        .withDetails(details.list())
-        .withLatencies(latencies)
-        .withCurves(warmUp.curves())
-        .withWarnings(resourceMeter.warnings());
+    List<Metric> all = new ArrayList<>(super.mainMetrics());
+    all.add(engineFiles);
+    return all;
   }
 }

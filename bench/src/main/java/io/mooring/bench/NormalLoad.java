@@ -57,7 +57,7 @@ final class NormalLoad {
   void enable(boolean value) {
     enabled = value;
     if (value) {
-      fleet.roundRunner.setDefault(1);
+      fleet.rounds.setDefault(1);
     }
   }
 
@@ -76,17 +76,15 @@ final class NormalLoad {
   }
 
   /** Starts new members and measures the warm-up, the warm period and optionally a restart. */
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets, int seconds)
-      throws IOException {
+  void measure(Turn turn, int seconds) throws IOException {
     if (!generatorWarmedUp) {
-      warmUpLoadGenerator(connectedTarget, allTargets);
+      warmUpLoadGenerator(turn);
     }
-    String target = connectedTarget.name();
     int stepSeconds = stepSeconds(seconds);
     int warmUpSteps = fleet.warmUpSeconds / stepSeconds;
     int steps = warmUpSteps + seconds / stepSeconds;
     fleet.stepSeconds = stepSeconds;
-    try (RegistryScenario scenario = fleet.start(connectedTarget, allTargets)) {
+    try (RegistryScenario scenario = fleet.start(turn)) {
       populate(scenario);
       Sampler sampler = new Sampler(scenario, fleet.progress);
       scenario.traffic.start(rate(), Integer.MAX_VALUE);
@@ -94,21 +92,20 @@ final class NormalLoad {
       Map<String, Period> periods = new LinkedHashMap<>();
       periods.put("Warm", run.slice(warmUpSteps, steps));
       periods.put("First minute", run.slice(0, firstSeconds() / stepSeconds));
-      int leader = connectedTarget.leader();
+      int leader = turn.target.leader();
       if (restartsMember) {
         restartFollower(scenario, leader, seconds);
         periods.put("Restart", sampler.next(seconds));
       }
-      scenario.stopTraffic(target);
-      scenario.verify(target);
-      report(target, leader, run, periods);
+      scenario.stopTraffic(turn.name);
+      scenario.verify(turn.name);
+      report(turn.name, leader, run, periods);
     }
   }
 
   /** Warms up the load generator's JIT against a throwaway cluster. */
-  private void warmUpLoadGenerator(
-      ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets) throws IOException {
-    try (RegistryScenario scenario = fleet.start(connectedTarget, allTargets)) {
+  private void warmUpLoadGenerator(Turn turn) throws IOException {
+    try (RegistryScenario scenario = fleet.start(turn)) {
       populate(scenario);
       fleet.progress.showStatus("warming up the load generator");
       scenario.traffic.start(GENERATOR_WARM_UP_RATE_FACTOR * rate(), GENERATOR_WARM_UP_IN_FLIGHT);

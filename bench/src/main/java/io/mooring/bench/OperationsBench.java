@@ -7,7 +7,6 @@ import io.mooring.bench.load.GeneratedData;
 import io.mooring.bench.load.GeneratedData.Values;
 import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.ProcessUsage.ThreadUsage;
 import io.mooring.bench.target.ThreadTimes;
@@ -15,12 +14,12 @@ import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -34,6 +33,9 @@ import picocli.CommandLine.Option;
 final class OperationsBench extends Workload {
 
   private static final int VALUE_BYTES = 500;
+  private static final String READS = "reads";
+  private static final String WRITES = "writes";
+  private static final String EXPLANATION = "one client";
 
   @Option(names = "--keys", description = "Number of keys [100000]")
   private int keys = 100_000;
@@ -51,12 +53,10 @@ final class OperationsBench extends Workload {
   private List<String> only = new ArrayList<>();
 
   private final Map<ConnectedTarget, ApiSession.Store> stores = new HashMap<>();
-  private final Map<String, Metric> latencies = new LinkedHashMap<>();
-  private final Map<String, Metric> cpuTimes = new LinkedHashMap<>();
 
   OperationsBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS);
-    uses(members, roundRunner);
+    uses(members, rounds);
     loadsKeys = true;
     supportsProduction = false; // this workload toggles authentication itself
   }
@@ -85,19 +85,17 @@ final class OperationsBench extends Workload {
 
   @Override
   double expectedSeconds() {
-    return roundRunner.rounds() * seconds * selected().stream().mapToInt(Scenario::weight).sum();
+    return rounds.count() * seconds * selected().stream().mapToInt(Scenario::weight).sum();
   }
 
   @Override
-  void warmUp(ConnectedTarget connectedTarget) throws IOException {
-    if (connectedTarget.filled) {
-      connectedTarget.startEmpty();
+  void warmUp(Turn turn) throws IOException {
+    if (turn.target.filled) {
+      turn.target.startEmpty();
     }
-    progress.startStep(connectedTarget.name() + ": loading keys");
+    progress.startStep(turn.name + ": loading keys");
     GeneratedData data = new GeneratedData(keys, VALUE_BYTES, Values.RECORDS);
-    stores.put(
-        connectedTarget,
-        ApiSession.load(connectedTarget.connector, connectedTarget.endpoint(), data));
+    stores.put(turn.target, ApiSession.load(turn.target.connector, turn.target.endpoint(), data));
   }
 
   @Override
@@ -106,57 +104,52 @@ final class OperationsBench extends Workload {
     super.restore(connectedTarget);
   }
 
-  /** Runs all read rounds before any writes, so that every read round sees the same history. */
+  /** All read rounds run before any writes, so that every read round sees the same history. */
   @Override
-  void measure(List<ConnectedTarget> targets) throws IOException {
-    try (HttpCalls http = new HttpCalls(1)) {
-      for (boolean writes : List.of(false, true)) {
-        List<Scenario> phase = selected().stream().filter(it -> it.writes() == writes).toList();
-        if (!phase.isEmpty()) {
-          roundRunner.runAll(
-              writes ? "writes" : "reads", targets, it -> run(phase, it, targets, http));
-        }
+  List<String> series() {
+    return Stream.of(READS, WRITES).filter(series -> !scenariosOf(series).isEmpty()).toList();
+  }
+
+  private List<Scenario> scenariosOf(String series) {
+    return selected().stream().filter(it -> it.writes() == series.equals(WRITES)).toList();
+  }
+
+  @Override
+  void measure(Turn turn) throws IOException {
+    turn.awaitIdle();
+    ApiSession.Store store = Objects.requireNonNull(stores.get(turn.target));
+    try (HttpCalls http = new HttpCalls(1);
+        ApiSession session =
+            new ApiSession(turn.target.connector, turn.target.endpoint(), http, store)) {
+      for (Scenario scenario : scenariosOf(turn.series)) {
+        measure(turn, scenario, session);
       }
     }
   }
 
-  private void run(
-      List<Scenario> phase,
-      ConnectedTarget connectedTarget,
-      List<ConnectedTarget> allTargets,
-      HttpCalls http)
-      throws IOException {
-    ConnectedTarget.awaitIdle(allTargets);
-    ApiSession.Store store = Objects.requireNonNull(stores.get(connectedTarget));
-    try (ApiSession session =
-        new ApiSession(connectedTarget.connector, connectedTarget.endpoint(), http, store)) {
-      for (Scenario scenario : phase) {
-        progress.showStatus(scenario.name());
-        if (scenario.writes()) {
-          session.compact();
-        }
-        repeat(scenario, session); // warm-up
-        ThreadTimes before = ThreadTimes.of(connectedTarget.target.processes());
-        int runs = repeat(scenario, session);
-        long cpuMs =
-            ThreadTimes.of(connectedTarget.target.processes())
-                .since(before)
-                .sum(ThreadUsage::workMs);
-        if (!before.threads().isEmpty()) {
-          add(cpuTimes, scenario.name() + ": CPU time", connectedTarget, 1e3 * cpuMs / runs);
-        }
-        session
-            .percentilesUs(50)
-            .forEach((step, us) -> add(latencies, scenario.name() + step, connectedTarget, us));
-        if (scenario.reportsP99()) {
-          session
-              .percentilesUs(99)
-              .forEach(
-                  (step, us) ->
-                      add(latencies, scenario.name() + step + ", p99", connectedTarget, us));
-        }
-      }
+  private void measure(Turn turn, Scenario scenario, ApiSession session) throws IOException {
+    String title = scenario.name();
+    progress.showStatus(title);
+    if (scenario.writes()) {
+      session.compact();
     }
+    repeat(scenario, session); // warm-up
+    ThreadTimes before = ThreadTimes.of(turn.target.processes());
+    int runs = repeat(scenario, session);
+    long cpuMs = ThreadTimes.of(turn.target.processes()).since(before).sum(ThreadUsage::workMs);
+    if (!before.threads().isEmpty()) {
+      turn.record(details.time(title + ": CPU time", EXPLANATION), 1e3 * cpuMs / runs);
+    }
+    session.percentilesUs(50).forEach((step, us) -> recordLatency(turn, title + step, us));
+    if (scenario.reportsP99()) {
+      session
+          .percentilesUs(99)
+          .forEach((step, us) -> recordLatency(turn, title + step + ", p99", us));
+    }
+  }
+
+  private void recordLatency(Turn turn, String title, double microseconds) {
+    turn.record(metrics.time(title, EXPLANATION), microseconds);
   }
 
   /** Repeats a scenario for half of its time, and returns the number of runs. */
@@ -170,27 +163,23 @@ final class OperationsBench extends Workload {
     return runs;
   }
 
-  private static void add(
-      Map<String, Metric> table, String title, ConnectedTarget connectedTarget, double us) {
-    table
-        .computeIfAbsent(title, it -> Metric.time(it, "one client"))
-        .add(connectedTarget.name(), us);
+  @Override
+  String describe() {
+    return Text.format(
+        "The store holds %,d records of %d bytes. Half of them were then overwritten, and"
+            + " \"old\" is the revision before that. One client repeats each operation for %s"
+            + " s, and the figure is the median of the second half. CPU time is the servers'"
+            + " for all steps of an operation, excluding JIT compilation.",
+        keys, VALUE_BYTES, Text.decimal(seconds));
   }
 
   @Override
-  Section report() {
-    String description =
-        Text.format(
-            "The store holds %,d records of %d bytes. Half of them were then overwritten, and"
-                + " \"old\" is the revision before that. One client repeats each operation for %s"
-                + " s, and the figure is the median of the second half. CPU time is the servers'"
-                + " for all steps of an operation, excluding JIT compilation.",
-            keys, VALUE_BYTES, Text.decimal(seconds));
-    return section(description, comparedWithEtcd(latencies))
-        .withDetails(comparedWithEtcd(cpuTimes));
+  List<Metric> mainMetrics() {
+    return metrics.comparedWith(Targets.ETCD);
   }
 
-  private static List<Metric> comparedWithEtcd(Map<String, Metric> table) {
-    return table.values().stream().map(metric -> metric.comparedWith(Targets.ETCD)).toList();
+  @Override
+  List<Metric> detailMetrics() {
+    return details.comparedWith(Targets.ETCD);
   }
 }

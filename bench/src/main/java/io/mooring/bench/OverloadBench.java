@@ -7,11 +7,9 @@ import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RetryStorm;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.target.Recipients;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.List;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -24,7 +22,7 @@ import picocli.CommandLine.Option;
         "Measures peak put throughput, then offers twice that rate, and finally half. A put that"
             + " gets no response within one second is retried up to twice. Meanwhile, 1,000 leases"
             + " with a TTL of 5 s are kept alive.")
-final class OverloadBench extends RoundsWorkload {
+final class OverloadBench extends Workload {
 
   private static final int SATURATING_CLIENTS = 4_096;
   private static final int RECOVERY_SECONDS = 9;
@@ -39,96 +37,91 @@ final class OverloadBench extends RoundsWorkload {
   @Option(names = "--retry-refused", description = "Also retry rejected puts, after one second")
   private boolean retriesRefused;
 
-  private final Metric peak = Metric.rate("Best throughput", "4,096 clients");
+  private final Metric peak = metrics.rate("Best throughput", "4,096 clients");
   private final Metric offered =
-      Metric.percent(
+      metrics.percent(
           "Offered",
           "as a percentage of peak, including retries; below 200%, the load generator was the"
               + " bottleneck");
   private final Metric goodput =
-      Metric.percent(
+      metrics.percent(
           "Under overload", "puts completed within the deadline, as a percentage of peak");
-  private final Metric recovery = Metric.time("Recovery", "until puts stop failing");
-  private final Metric elections = Metric.count("Elections", "must be 0");
-  private final Metric expired = Metric.count("Expired leases", "must be 0");
+  private final Metric recovery = metrics.time("Recovery", "until puts stop failing");
+  private final Metric elections = metrics.count("Elections", "must be 0");
+  private final Metric expired = metrics.count("Expired leases", "must be 0");
 
   OverloadBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS);
-    uses(store, cluster, compaction, roundRunner);
+    uses(store, cluster, compaction, rounds);
     defaultMembers = 3;
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    ConnectedTarget.awaitIdle(allTargets);
+  void measure(Turn turn) throws IOException {
+    turn.awaitIdle();
     try (RegistryScenario scenario =
-        new RegistryScenario(this, connectedTarget, connectedTarget.connector, REGISTRY_SHAPE)) {
+        new RegistryScenario(this, turn.target, turn.target.connector, REGISTRY_SHAPE)) {
       scenario.populate();
-      overload(connectedTarget);
-      expired.add(connectedTarget.name(), (double) await(scenario.clients.outcome(1)).expired());
+      overload(turn);
+      turn.record(expired, await(scenario.clients.outcome(1)).expired());
       await(scenario.clients.finish());
     }
   }
 
-  private void overload(ConnectedTarget connectedTarget) throws IOException {
+  private void overload(Turn turn) throws IOException {
     Timeline puts = new Timeline(progress);
     try (ClientPool load =
         ClientPool.connect(
-            connectedTarget.connector,
-            connectedTarget.recipients(),
-            connectedTarget.keySpace,
+            turn.target.connector,
+            turn.target.recipients(),
+            turn.target.keySpace,
             SATURATING_CLIENTS,
             1)) {
       load.run(
-          Mix.parse("put", connectedTarget.keySpace),
+          Mix.parse("put", turn.target.keySpace),
           0,
           seconds,
-          connectedTarget.withPeriodicCompaction(seconds, puts));
+          turn.target.withPeriodicCompaction(seconds, puts));
     }
     double peakRate = puts.rate(seconds / 2.0, seconds);
     double[] rates =
         IntStream.range(0, seconds + RECOVERY_SECONDS)
             .mapToDouble(second -> second < seconds ? 2 * peakRate : peakRate / 2)
             .toArray();
-    long termBefore = term(connectedTarget);
+    long termBefore = term(turn);
 
     RetryStorm.Outcome storm =
         RetryStorm.run(
-            connectedTarget.connector,
-            connectedTarget.recipients(),
-            Mix.parse("put", connectedTarget.keySpace),
+            turn.target.connector,
+            turn.target.recipients(),
+            Mix.parse("put", turn.target.keySpace),
             rates,
             retriesRefused,
-            connectedTarget.withPeriodicCompaction(rates.length, ClientPool.PhaseListener.NONE));
+            turn.target.withPeriodicCompaction(rates.length, ClientPool.PhaseListener.NONE));
     int recoveredAtSecond =
         IntStream.range(seconds, rates.length)
                 .filter(second -> storm.failed()[second] > 0)
                 .max()
                 .orElse(seconds - 1)
             + 1;
-    String target = connectedTarget.name();
-    peak.add(target, peakRate);
-    offered.add(target, percentOf(peakRate, storm.sent()));
-    goodput.add(target, percentOf(peakRate, storm.succeeded()));
-    recovery.add(target, 1e6 * (recoveredAtSecond - seconds));
-    elections.add(target, (double) (term(connectedTarget) - termBefore));
+    turn.record(peak, peakRate);
+    turn.record(offered, percentOf(peakRate, storm.sent()));
+    turn.record(goodput, percentOf(peakRate, storm.succeeded()));
+    turn.record(recovery, 1e6 * (recoveredAtSecond - seconds));
+    turn.record(elections, term(turn) - termBefore);
   }
 
   private double percentOf(double rate, long[] countsBySecond) {
     return 100.0 * Arrays.stream(countsBySecond, 0, seconds).sum() / Math.max(1, seconds * rate);
   }
 
-  private static long term(ConnectedTarget connectedTarget) throws IOException {
-    return Recipients.status(connectedTarget.recipients().get(0), connectedTarget.admin)
-        .getRaftTerm();
+  private static long term(Turn turn) throws IOException {
+    return Recipients.status(turn.target.recipients().get(0), turn.target.admin).getRaftTerm();
   }
 
   @Override
-  Section report() {
-    String description =
-        "Puts are sent at twice the peak rate for %s s and then at half of it for %s s, on %s.%s"
-            .formatted(seconds, RECOVERY_SECONDS, store.data().describe(), cluster.describe());
-    return section(description, List.of(peak, offered, goodput, recovery, elections, expired));
+  String describe() {
+    return "Puts are sent at twice the peak rate for %s s and then at half of it for %s s, on %s.%s"
+        .formatted(seconds, RECOVERY_SECONDS, store.data().describe(), cluster.describe());
   }
 }

@@ -4,15 +4,12 @@ import com.google.protobuf.MessageLite;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.bench.load.ClientPool;
 import io.mooring.bench.load.KeySpace;
-import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.loadclient.Endpoint;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
@@ -28,7 +25,7 @@ import picocli.CommandLine.Option;
     description =
         "Measures put latency while one request deletes all keys, and while a compaction removes"
             + " them.")
-final class PurgeBench extends RoundsWorkload {
+final class PurgeBench extends Workload {
   private static final int MAX_SECONDS = 300;
 
   @Option(names = "--rate", description = "Puts per second [1000]")
@@ -42,106 +39,79 @@ final class PurgeBench extends RoundsWorkload {
   @Option(names = "--warm-up", description = "Time to send puts before the first round [15s]")
   private double warmUpSeconds = 15;
 
-  private final Latencies latencies = new Latencies("Puts during the delete and the compaction");
-  private final Metric slowestBaselinePut = Metric.time("Slowest put alone", "");
-  private final Phase delete = Phase.of("delete");
-  private final Phase compact = Phase.of("compaction");
+  private final Phase delete = phase("delete");
+  private final Phase compact = phase("compaction");
+  private final Metric slowestBaselinePut = metrics.time("Slowest put alone", "");
 
-  private record Phase(String name, Metric slowestPut, Metric medianPut, Metric duration) {
-    static Phase of(String name) {
-      return new Phase(
-          name,
-          Metric.time(
-              "Slowest put, " + name, "during the operation and for a few seconds afterward"),
-          Metric.time("Median put, " + name, "over the same period"),
-          Metric.time("The " + name + " itself", "from request to response"));
-    }
-  }
+  private record Phase(String name, Metric slowestPut, Metric medianPut, Metric duration) {}
 
   PurgeBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS);
-    uses(store, clients, cluster, roundRunner);
+    uses(store, clients, cluster, rounds);
+    latencies = new Latencies("Puts during the delete and the compaction");
+  }
+
+  private Phase phase(String name) {
+    return new Phase(
+        name,
+        metrics.time(
+            "Slowest put, " + name, "during the operation and for a few seconds afterward"),
+        metrics.time("Median put, " + name, "over the same period"),
+        metrics.time("The " + name + " itself", "from request to response"));
   }
 
   @Override
-  void warmUp(ConnectedTarget connectedTarget) throws IOException {
-    connectedTarget
-        .clientPool()
-        .run(
-            Mix.parse("put", connectedTarget.keySpace),
-            0,
-            warmUpSeconds,
-            ClientPool.PhaseListener.NONE);
+  void warmUp(Turn turn) throws IOException {
+    turn.target.putWithoutCompaction(0, warmUpSeconds, ClientPool.PhaseListener.NONE);
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    String target = connectedTarget.name();
-    ConnectedTarget.awaitIdle(allTargets);
-    Recorder puts = put(connectedTarget, seconds, ClientPool.PhaseListener.NONE);
-    slowestBaselinePut.add(target, (double) puts.allLatencies().getMaxValue());
-    measurePutsDuring(connectedTarget, delete, "DeleteRange", KeySpace.deleteAllRequest());
+  void measure(Turn turn) throws IOException {
+    turn.awaitIdle();
+    Recorder puts = put(turn, seconds, ClientPool.PhaseListener.NONE);
+    turn.record(slowestBaselinePut, puts.allLatencies().getMaxValue());
+    measurePutsDuring(turn, delete, "DeleteRange", KeySpace.deleteAllRequest());
     CompactionRequest physical =
         CompactionRequest.newBuilder()
-            .setRevision(connectedTarget.revision())
+            .setRevision(turn.target.revision())
             .setPhysical(true)
             .build();
-    measurePutsDuring(connectedTarget, compact, "Compact", physical);
-    connectedTarget.fill();
+    measurePutsDuring(turn, compact, "Compact", physical);
+    turn.target.fill();
   }
 
   @Override
-  Section report() {
-    String description =
-        Text.format(
-            "One request deletes %s, and another compacts the store. Meanwhile, %s send %,d puts"
-                + " per second to the same keys.%s",
-            store.data().describe(), clients.describe(), rate, cluster.describe());
-    List<Metric> metrics =
-        List.of(
-            delete.slowestPut,
-            delete.medianPut,
-            delete.duration,
-            compact.slowestPut,
-            compact.medianPut,
-            compact.duration,
-            slowestBaselinePut);
-    return section(description, metrics).withLatencies(latencies);
+  String describe() {
+    return Text.format(
+        "One request deletes %s, and another compacts the store. Meanwhile, %s send %,d puts"
+            + " per second to the same keys.%s",
+        store.data().describe(), clients.describe(), rate, cluster.describe());
   }
 
   /**
    * Sends a request while puts are running. The puts continue after its response, while the target
    * finishes the work in the background.
    */
-  private void measurePutsDuring(
-      ConnectedTarget connectedTarget, Phase phase, String method, MessageLite request)
+  private void measurePutsDuring(Turn turn, Phase phase, String method, MessageLite request)
       throws IOException {
-    String target = connectedTarget.name();
-    Endpoint member = connectedTarget.recipients().get(0);
+    Endpoint member = turn.target.recipients().get(0);
     RequestTrigger trigger =
         new RequestTrigger(
-            () -> connectedTarget.admin.send(member, "/etcdserverpb.KV/" + method, request));
-    Recorder puts = put(connectedTarget, MAX_SECONDS, trigger);
-    latencies.add(target, puts.allLatencies());
-    phase.slowestPut.add(target, (double) puts.allLatencies().getMaxValue());
-    phase.medianPut.add(target, (double) puts.allLatencies().getValueAtPercentile(50));
+            () -> turn.target.admin.send(member, "/etcdserverpb.KV/" + method, request));
+    Recorder puts = put(turn, MAX_SECONDS, trigger);
+    turn.recordLatencies(puts.allLatencies());
+    turn.record(phase.slowestPut, puts.allLatencies().getMaxValue());
+    turn.record(phase.medianPut, puts.allLatencies().getValueAtPercentile(50));
     if (trigger.succeeded) {
-      phase.duration.add(target, (trigger.respondedNs - trigger.sentNs) / 1_000.0);
+      turn.record(phase.duration, (trigger.respondedNs - trigger.sentNs) / 1_000.0);
     } else {
-      warnings.add("%s: the %s failed or timed out.".formatted(target, phase.name));
+      warnings.add("%s: the %s failed or timed out.".formatted(turn.name, phase.name));
     }
   }
 
-  private Recorder put(
-      ConnectedTarget connectedTarget, double seconds, ClientPool.PhaseListener listener)
+  private Recorder put(Turn turn, double seconds, ClientPool.PhaseListener listener)
       throws IOException {
-    Recorder puts =
-        connectedTarget
-            .clientPool()
-            .run(Mix.parse("put", connectedTarget.keySpace), rate, seconds, listener);
-    warnings.addAll(connectedTarget.failureWarnings(puts));
-    return puts;
+    return turn.check(turn.target.putWithoutCompaction(rate, seconds, listener));
   }
 
   /**

@@ -105,13 +105,13 @@ sealed class QuietBench extends RegistryPreset {
    * @param windowSteps the length of the "early" and "late" windows, in steps
    * @param earlyEnd the step at which the "early" window ends, exclusive
    */
-  private record Schedule(int stepSeconds, int steps, int windowSteps, int earlyEnd) {
-    static Schedule of(int seconds) {
+  private record Windows(int stepSeconds, int steps, int windowSteps, int earlyEnd) {
+    static Windows of(int seconds) {
       int stepSeconds = Math.max(1, Math.min(STEP_SECONDS, seconds / (2 * WINDOW_STEPS)));
       int steps = seconds / stepSeconds;
       int windowSteps = Math.max(1, Math.min(WINDOW_STEPS, steps / 2));
       int earlyEnd = Math.max(windowSteps, Math.min(EARLY_END_SECONDS / stepSeconds, steps / 2));
-      return new Schedule(stepSeconds, steps, windowSteps, earlyEnd);
+      return new Windows(stepSeconds, steps, windowSteps, earlyEnd);
     }
 
     int seconds() {
@@ -122,9 +122,9 @@ sealed class QuietBench extends RegistryPreset {
   QuietBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS, 5_000);
     latencies = new Latencies("Event delivery to each watcher");
-    uses(members, roundRunner);
+    uses(members, rounds);
     defaultMembers = 3;
-    roundRunner.setDefault(1);
+    rounds.setDefault(1);
   }
 
   @Override
@@ -145,7 +145,7 @@ sealed class QuietBench extends RegistryPreset {
   @Override
   String describe() {
     RegistryShape shape = shape();
-    Schedule schedule = Schedule.of(seconds);
+    Windows windows = Windows.of(seconds);
     return Text.format(
         "New members idle for %s s. Then %,d clients that imitate %s register %,d instances of %,d"
             + " services with a lease TTL of %d s, and start %,d watchers of one service each. For"
@@ -160,50 +160,44 @@ sealed class QuietBench extends RegistryPreset {
         shape.services(),
         shape.ttlSeconds(),
         shape.watchers(),
-        schedule.seconds(),
+        windows.seconds(),
         rate,
         hasFaults
             ? " The leader is killed and restarted a third of the way through, and all clients"
                 + " reconnect after two thirds."
             : "",
-        (schedule.earlyEnd - schedule.windowSteps) * schedule.stepSeconds,
-        schedule.earlyEnd * schedule.stepSeconds,
-        schedule.windowSteps * schedule.stepSeconds);
+        (windows.earlyEnd - windows.windowSteps) * windows.stepSeconds,
+        windows.earlyEnd * windows.stepSeconds,
+        windows.windowSteps * windows.stepSeconds);
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
+  void measure(Turn turn) throws IOException {
     // Kill the other targets, because even idle members use significant CPU relative to this
     // workload.
-    allTargets.forEach(one -> one.servers().killAll());
-    connectedTarget.startEmpty();
-    String target = connectedTarget.name();
-    try (RegistryScenario scenario = new RegistryScenario(this, connectedTarget)) {
+    turn.allTargets.forEach(one -> one.servers().killAll());
+    turn.target.startEmpty();
+    try (RegistryScenario scenario = new RegistryScenario(this, turn.target)) {
       List<Period> idle = sampleIdle(scenario);
       await(scenario.clients.connect(scenario.shape.concurrency()));
       double registrationUs = scenario.populate();
       Period run = runWorkload(scenario);
-      RegistryClients.Outcome outcome = scenario.verify(target);
-      reportLoad(target, run, connectedTarget.leader());
-      reportIdle(target, "first", idle.get(0));
-      reportIdle(target, "last", idle.get(2));
-      metrics
-          .getOrAdd(Metric.time("Registration, new members", "all instances"))
-          .add(target, registrationUs);
-      metrics
-          .getOrAdd(Metric.count("Missed events", "must be 0"))
-          .add(target, (double) outcome.missed());
-      metrics
-          .getOrAdd(Metric.count("Vanished instances", "expired despite renewals; must be 0"))
-          .add(target, (double) outcome.expired());
+      RegistryClients.Outcome outcome = scenario.verify(turn.name);
+      reportLoad(turn, run, turn.target.leader());
+      reportIdle(turn, "first", idle.get(0));
+      reportIdle(turn, "last", idle.get(2));
+      turn.record(metrics.time("Registration, new members", "all instances"), registrationUs);
+      turn.record(metrics.count("Missed events", "must be 0"), outcome.missed());
+      turn.record(
+          metrics.count("Vanished instances", "expired despite renewals; must be 0"),
+          outcome.expired());
       await(scenario.clients.finish());
     }
-    try (RegistryScenario again = new RegistryScenario(this, connectedTarget)) {
+    try (RegistryScenario again = new RegistryScenario(this, turn.target)) {
       await(again.clients.connect(again.shape.concurrency()));
-      metrics
-          .getOrAdd(Metric.time("Registration, warm members", "repeated after the workload"))
-          .add(target, again.register());
+      turn.record(
+          metrics.time("Registration, warm members", "repeated after the workload"),
+          again.register());
     }
   }
 
@@ -217,44 +211,45 @@ sealed class QuietBench extends RegistryPreset {
   }
 
   private Period runWorkload(RegistryScenario scenario) throws IOException {
-    ConnectedTarget connectedTarget = scenario.cluster;
-    Schedule schedule = Schedule.of(seconds);
-    stepSeconds = schedule.stepSeconds;
+    ConnectedTarget target = scenario.cluster;
+    Windows windows = Windows.of(seconds);
+    stepSeconds = windows.stepSeconds;
     Sampler.Faults faults =
         step -> {
-          if (hasFaults && step == schedule.steps / 3) {
-            int leader = connectedTarget.leader();
-            connectedTarget.servers().kill(leader);
-            connectedTarget.servers().startMember(leader);
+          if (hasFaults && step == windows.steps / 3) {
+            int leader = target.leader();
+            target.servers().kill(leader);
+            target.servers().startMember(leader);
           }
-          if (hasFaults && step == 2 * schedule.steps / 3) {
+          if (hasFaults && step == 2 * windows.steps / 3) {
             scenario.clients.reconnect();
           }
         };
     Sampler sampler = new Sampler(scenario, progress);
-    CompletableFuture<Void> restarts = scenario.clients.reregister(rate, schedule.seconds());
-    Period run = sampler.run(schedule.steps, stepSeconds, faults, resourceMeter);
+    CompletableFuture<Void> restarts = scenario.clients.reregister(rate, windows.seconds());
+    Period run = sampler.run(windows.steps, stepSeconds, faults, resourceMeter);
     await(restarts);
     if (hasFaults) {
-      connectedTarget.awaitRestart();
+      target.awaitRestart();
     }
     return run;
   }
 
-  private void reportLoad(String target, Period run, int leader) {
-    MAIN_FIGURES.forEach(figure -> report(metrics, figure, target, run));
-    detailFigures(leader).forEach(figure -> report(details, figure, target, run));
-    run.steps().forEach(step -> latencies.add(target, step.events()));
+  private void reportLoad(Turn turn, Period run, int leader) {
+    MAIN_FIGURES.forEach(figure -> report(metrics, figure, turn.name, run));
+    detailFigures(leader).forEach(figure -> report(details, figure, turn.name, run));
+    run.steps().forEach(step -> turn.recordLatencies(step.events()));
     if (run.generatorCpu() > GENERATOR_LIMIT_PERCENT) {
       warnings.add(
-          "The load generator saturated a core for %s and fell behind schedule.".formatted(target));
+          "The load generator saturated a core for %s and fell behind schedule."
+              .formatted(turn.name));
     }
   }
 
   private void report(MetricTable table, Figure figure, String target, Period run) {
-    Schedule schedule = Schedule.of(seconds);
-    Period early = run.slice(schedule.earlyEnd - schedule.windowSteps, schedule.earlyEnd);
-    Period late = run.slice(schedule.steps - schedule.windowSteps, schedule.steps);
+    Windows windows = Windows.of(seconds);
+    Period early = run.slice(windows.earlyEnd - windows.windowSteps, windows.earlyEnd);
+    Period late = run.slice(windows.steps - windows.windowSteps, windows.steps);
     figure.addTo(table, figure.title() + ", late", target, late);
     figure.addTo(table, figure.title() + ", early", target, early);
     addTimeline(target, figure, run);
@@ -274,20 +269,19 @@ sealed class QuietBench extends RegistryPreset {
     return all;
   }
 
-  private void reportIdle(String target, String when, Period idle) {
+  private void reportIdle(Turn turn, String when, Period idle) {
     String explanation =
         Text.format("all members, in the %s %.0f s without clients", when, idle.seconds());
-    metrics
-        .getOrAdd(new Metric("Idle CPU time at " + when, explanation, Unit.PERCENT, false))
-        .add(target, idle.cpu());
-    details
-        .getOrAdd(new Metric("Idle compilers at " + when, explanation, Unit.PERCENT, false))
-        .add(target, idle.compilerCpu());
-    details
-        .getOrAdd(new Metric("Idle wake-ups at " + when, explanation, Unit.PER_SECOND, false))
-        .add(target, idle.wakeUps());
-    details
-        .getOrAdd(Metric.bytes("Idle memory at " + when, explanation))
-        .add(target, idle.memory());
+    turn.record(
+        metrics.getOrAdd(new Metric("Idle CPU time at " + when, explanation, Unit.PERCENT, false)),
+        idle.cpu());
+    turn.record(
+        details.getOrAdd(new Metric("Idle compilers at " + when, explanation, Unit.PERCENT, false)),
+        idle.compilerCpu());
+    turn.record(
+        details.getOrAdd(
+            new Metric("Idle wake-ups at " + when, explanation, Unit.PER_SECOND, false)),
+        idle.wakeUps());
+    turn.record(details.bytes("Idle memory at " + when, explanation), idle.memory());
   }
 }

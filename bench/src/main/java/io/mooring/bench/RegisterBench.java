@@ -4,11 +4,9 @@ import static io.mooring.bench.RegistryScenario.await;
 
 import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
-import io.mooring.bench.report.Metric;
 import io.mooring.bench.support.Text;
 import io.mooring.loadclient.Waits;
 import java.io.IOException;
-import java.util.List;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -37,7 +35,7 @@ final class RegisterBench extends RegistryPreset {
 
   RegisterBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS, 1_000);
-    uses(members, roundRunner);
+    uses(members, rounds);
   }
 
   @Override
@@ -55,27 +53,24 @@ final class RegisterBench extends RegistryPreset {
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    ConnectedTarget.awaitIdle(allTargets);
-    connectedTarget.startEmpty();
-    String target = connectedTarget.name();
-    try (RegistryScenario scenario = new RegistryScenario(this, connectedTarget)) {
+  void measure(Turn turn) throws IOException {
+    turn.awaitIdle();
+    turn.target.startEmpty();
+    try (RegistryScenario scenario = new RegistryScenario(this, turn.target)) {
       RegistryClients registry = scenario.clients;
       await(registry.connect(scenario.shape.concurrency()));
       await(registry.watch());
       long startNs = System.nanoTime();
       await(registry.register());
       awaitWatchers(registry);
-      metrics
-          .getOrAdd(Metric.time("All instances register", "until all watchers have received them"))
-          .add(target, RegistryScenario.microsSince(startNs));
+      turn.record(
+          metrics.time("All instances register", "until all watchers have received them"),
+          RegistryScenario.microsSince(startNs));
       Waits.await(registry.updateAtRate(CHANGES_PER_SECOND, seconds), seconds + TIMEOUT_SECONDS);
       Histogram samples = awaitWatchers(registry);
-      latencies.add(target, samples);
-      metrics
-          .getOrAdd(Metric.time("Change to last watcher", "median"))
-          .add(target, (double) samples.getValueAtPercentile(50));
+      turn.recordLatencies(samples);
+      turn.record(
+          metrics.time("Change to last watcher", "median"), samples.getValueAtPercentile(50));
     }
   }
 

@@ -11,7 +11,6 @@ import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.Recipients;
 import io.mooring.bench.target.UsageMeter;
 import java.io.IOException;
-import java.util.List;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -43,29 +42,23 @@ final class RegistryBench extends RegistryPreset {
       description = "Number of watchers, each following all instances [200]")
   private int watchers = 200;
 
-  private final Metric medianDelivery =
-      metrics.getOrAdd(Metric.time("Change to last watcher", "median"));
+  private final Metric medianDelivery = metrics.time("Change to last watcher", "median");
   private final Metric p99Delivery =
-      metrics.getOrAdd(
-          Metric.time("Slowest 1 % of changes", "until the last watcher receives the event"));
+      metrics.time("Slowest 1 % of changes", "until the last watcher receives the event");
   private final Metric register =
-      metrics.getOrAdd(Metric.time("All instances register", "one lease and one key each"));
-  private final Metric renewals =
-      metrics.getOrAdd(Metric.rate("Renewals", "successful, from the deploy onward"));
+      metrics.time("All instances register", "one lease and one key each");
+  private final Metric renewals = metrics.rate("Renewals", "successful, from the deploy onward");
   private final Metric p99ExpiryDelay =
-      metrics.getOrAdd(
-          Metric.time(
-              "Slowest 1 % of expiries",
-              "from the end of a dead instance's TTL until the first watcher is notified"));
-  private final Metric cpu =
-      metrics.getOrAdd(Metric.time("CPU time", "all members, for the whole scenario"));
-  private final Metric missed = details.getOrAdd(Metric.count("Events that a watcher missed", ""));
-  private final Metric expired =
-      details.getOrAdd(Metric.count("Instances that vanished although renewed", ""));
+      metrics.time(
+          "Slowest 1 % of expiries",
+          "from the end of a dead instance's TTL until the first watcher is notified");
+  private final Metric cpu = metrics.time("CPU time", "all members, for the whole scenario");
+  private final Metric missed = details.count("Events that a watcher missed", "");
+  private final Metric expired = details.count("Instances that vanished although renewed", "");
 
   RegistryBench(WorkloadContext context) {
     super(context, Scope.ANY_SERVER, 1_000);
-    uses(store, members, roundRunner);
+    uses(store, members, rounds);
   }
 
   @Override
@@ -99,19 +92,18 @@ final class RegistryBench extends RegistryPreset {
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    String target = connectedTarget.name();
-    try (RegistryScenario scenario = new RegistryScenario(this, connectedTarget)) {
+  void measure(Turn turn) throws IOException {
+    try (RegistryScenario scenario = new RegistryScenario(this, turn.target)) {
       RegistryClients registry = scenario.clients;
-      UsageMeter meter = new UsageMeter(connectedTarget.target.processes());
-      register.add(target, scenario.populate());
+      UsageMeter meter = new UsageMeter(turn.target.processes());
+      turn.record(register, scenario.populate());
       await(registry.updateAtRate(CHANGES_PER_SECOND, UPDATE_PHASE_SECONDS));
       registry.deploy(deployedCount());
       int killed = -1;
       double cpuMs = 0;
-      if (members.count() > 2 && connectedTarget.target instanceof LocalServers servers) {
-        killed = connectedTarget.leader();
+      if (members.count() > 2 && turn.target.isLocal()) {
+        LocalServers servers = turn.target.servers();
+        killed = turn.target.leader();
         cpuMs = meter.read(servers.processes()).totalCpuMs(); // read before the leader is killed
         servers.kill(killed);
       }
@@ -121,28 +113,27 @@ final class RegistryBench extends RegistryPreset {
       // then.
       int seconds = scenario.shape.ttlSeconds() * 3 / 2;
       await(registry.updateAtRate(CHANGES_PER_SECOND, seconds));
-      renewals.add(
-          target, (registry.renewalCount() - renewedBefore) * 1e6 / microsSince(deployedAtNs));
-      RegistryClients.Outcome outcome = scenario.verify(target);
+      turn.record(
+          renewals, (registry.renewalCount() - renewedBefore) * 1e6 / microsSince(deployedAtNs));
+      RegistryClients.Outcome outcome = scenario.verify(turn.name);
       Histogram expiries =
           await(registry.stopRenewing(expiringCount(), RegistryScenario.LOSS_TIMEOUT_SECONDS));
       if (expiries.getTotalCount() > 0) {
-        p99ExpiryDelay.add(target, (double) expiries.getValueAtPercentile(99));
+        turn.record(p99ExpiryDelay, expiries.getValueAtPercentile(99));
       }
       await(registry.finish());
-      if (!connectedTarget.target.processes().isEmpty()) {
-        cpu.add(
-            target, 1_000 * (cpuMs + meter.read(connectedTarget.target.processes()).totalCpuMs()));
+      if (!turn.target.processes().isEmpty()) {
+        turn.record(cpu, 1_000 * (cpuMs + meter.read(turn.target.processes()).totalCpuMs()));
       }
       if (killed >= 0) {
-        connectedTarget.servers().startMember(killed);
-        connectedTarget.awaitRestart();
+        turn.target.servers().startMember(killed);
+        turn.target.awaitRestart();
       }
-      latencies.add(target, outcome.latencies());
-      medianDelivery.add(target, (double) outcome.latencies().getValueAtPercentile(50));
-      p99Delivery.add(target, (double) outcome.latencies().getValueAtPercentile(99));
-      missed.add(target, (double) outcome.missed());
-      expired.add(target, (double) outcome.expired());
+      turn.recordLatencies(outcome.latencies());
+      turn.record(medianDelivery, outcome.latencies().getValueAtPercentile(50));
+      turn.record(p99Delivery, outcome.latencies().getValueAtPercentile(99));
+      turn.record(missed, outcome.missed());
+      turn.record(expired, outcome.expired());
     }
   }
 }

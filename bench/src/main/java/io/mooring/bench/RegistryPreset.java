@@ -5,10 +5,7 @@ import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.MetricTable;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
-import java.util.List;
-import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import picocli.CommandLine.Option;
 
@@ -16,7 +13,7 @@ import picocli.CommandLine.Option;
  * A workload that runs a {@link RegistryScenario}. Each preset chooses the shape of the fleet, the
  * request rate and the faults, and adds its results to the report's tables.
  */
-abstract class RegistryPreset extends RoundsWorkload {
+abstract class RegistryPreset extends Workload {
 
   /** A quantity that can be computed for any sampled period. Lower is better. */
   record Figure(String title, String explanation, Unit unit, ToDoubleFunction<Period> value) {
@@ -44,30 +41,13 @@ abstract class RegistryPreset extends RoundsWorkload {
       description = "Number of instances, each with its own lease [${DEFAULT-VALUE}]")
   int instances;
 
-  final MetricTable metrics = new MetricTable();
-  final MetricTable details = new MetricTable();
-  final MetricTable timelines = new MetricTable();
-  final ResourceMeter resourceMeter;
-  Latencies latencies = new Latencies("Event delivery to the last watcher");
-
-  /** Interval between the points of the timelines. */
-  int stepSeconds;
-
   RegistryPreset(WorkloadContext context, Scope scope, int defaultInstances) {
     super(context, scope);
     instances = defaultInstances;
-    resourceMeter = new ResourceMeter("request", context.run());
+    latencies = new Latencies("Event delivery to the last watcher");
   }
 
   abstract RegistryShape shape();
-
-  /** Describes the workload for the report. */
-  abstract String describe();
-
-  /** Returns the main metrics, including derived ones. */
-  List<Metric> mainMetrics() {
-    return metrics.list();
-  }
 
   /**
    * Adds a timeline with the figure's value at each step. Only a target's first round is recorded.
@@ -79,14 +59,5 @@ abstract class RegistryPreset extends RoundsWorkload {
         curve.add(target, figure.value.applyAsDouble(run.slice(i, i + 1)));
       }
     }
-  }
-
-  @Override
-  final Section report() {
-    return section(describe(), mainMetrics())
-        .withDetails(details.list())
-        .withLatencies(latencies)
-        .withCurves(new Section.Curves(Map.of(), timelines.list(), 1_000L * stepSeconds))
-        .withWarnings(resourceMeter.interferenceWarnings());
   }
 }

@@ -6,22 +6,18 @@ import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/**
- * Runs rounds, in which each target gets one turn. A target that fails gets no more turns, and the
- * others continue. Declares the {@code --rounds} option.
- */
+/** The number and order of a workload's rounds. Declares the {@code --rounds} option. */
 final class Rounds {
 
-  /** One target's measurement in a round. */
   @FunctionalInterface
-  interface Turn<T> {
-    void run(T target) throws IOException;
+  interface Action<T> {
+    void run(T subject) throws IOException;
   }
 
   @Option(
       names = "--rounds",
       description = "Number of times each target is measured [${DEFAULT-VALUE}]")
-  private int rounds = 3;
+  private int count = 3;
 
   private final ProgressDisplay progress;
 
@@ -31,29 +27,23 @@ final class Rounds {
 
   /** Changes the default number of rounds. */
   void setDefault(int defaultRounds) {
-    rounds = defaultRounds;
+    count = defaultRounds;
   }
 
-  int rounds() {
-    return rounds;
+  int count() {
+    return count;
   }
 
   /**
-   * Runs all rounds.
+   * Runs all rounds within one target's turn.
    *
    * @param name the name of a round in progress messages
-   * @throws IOException if every target has failed
+   * @param action receives the round's index
    */
-  void runAll(String name, List<ConnectedTarget> connectedTargets, Turn<ConnectedTarget> turn)
-      throws IOException {
-    for (int round = 0; round < rounds; round++) {
-      int number = round;
-      runOnce(
-          order(round, connectedTargets),
-          connectedTarget -> {
-            announce(name, number, connectedTarget.name());
-            turn.run(connectedTarget);
-          });
+  void forEach(String name, String target, Action<Integer> action) throws IOException {
+    for (int round = 0; round < count; round++) {
+      announce(name, round, target);
+      action.run(round);
     }
   }
 
@@ -71,27 +61,6 @@ final class Rounds {
   }
 
   void announce(String name, int round, String target) {
-    progress.startStep("%s %s of %s, %s".formatted(name, round + 1, rounds, target));
-  }
-
-  /**
-   * Gives each remaining target one turn.
-   *
-   * @throws IOException if every target has failed
-   */
-  static void runOnce(List<ConnectedTarget> connectedTargets, Turn<ConnectedTarget> turn)
-      throws IOException {
-    for (ConnectedTarget connectedTarget :
-        connectedTargets.stream().filter(it -> !it.hasFailed).toList()) {
-      try {
-        turn.run(connectedTarget);
-        connectedTarget.checkAlive();
-      } catch (IOException e) {
-        IOException explained = connectedTarget.markFailed(e);
-        if (connectedTargets.stream().allMatch(it -> it.hasFailed)) {
-          throw explained;
-        }
-      }
-    }
+    progress.startStep("%s %s of %s, %s".formatted(name, round + 1, count, target));
   }
 }

@@ -2,14 +2,12 @@ package io.mooring.bench;
 
 import io.mooring.bench.report.Criterion;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.DiskUsage;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.loadclient.Waits;
 import java.io.IOException;
-import java.util.List;
 import picocli.CommandLine.Command;
 
 /** Measures the memory and disk usage of the loaded keys. */
@@ -25,26 +23,29 @@ final class SizeBench extends Workload {
   static final int SETTLE_MS = 4_000;
 
   private final Metric resident =
-      Metric.bytes("Resident memory", "including cached pages of the database files");
+      metrics.bytes("Resident memory", "including cached pages of the database files");
 
   // Titles are stable identifiers in the JSON report. Labels maps this one to "Anonymous RSS".
   private final Metric anonymousRss =
-      Metric.bytes("Memory of its own", "resident memory, excluding file-backed pages")
+      metrics
+          .bytes("Memory of its own", "resident memory, excluding file-backed pages")
           .forCriterion(Criterion.MEMORY);
-  private final Metric disk = Metric.bytes("Disk", "all files, including the Raft log");
+  private final Metric disk = metrics.bytes("Disk", "all files, including the Raft log");
   private final Metric perKey =
-      Metric.bytes("Disk for a key", "all files, divided by the number of keys");
+      metrics.bytes("Disk for a key", "all files, divided by the number of keys");
   private final Metric engine =
-      Metric.bytes(
+      metrics
+          .bytes(
               "Engine's files",
               "excluding the Raft log; at least 3× the data for the memory engine")
           .forCriterion(Criterion.DISK);
-  private final Metric log = Metric.bytes("Log", "truncated periodically").unranked();
+  private final Metric log = metrics.bytes("Log", "truncated periodically").unranked();
 
   SizeBench(WorkloadContext context) {
     super(context, Scope.STARTED_SERVERS);
     uses(store, clients, members);
     supportsQuick = true;
+    schedule = Runner.Schedule.ONE_TURN;
     unusedOptions.add("--distribution");
   }
 
@@ -54,37 +55,34 @@ final class SizeBench extends Workload {
   }
 
   @Override
-  void measure(List<ConnectedTarget> targets) throws IOException {
+  void beforeTurns() throws IOException {
     progress.startStep("waiting for background writes to finish");
     Waits.pause(SETTLE_MS);
-    super.measure(targets);
   }
 
   @Override
-  void measureTarget(ConnectedTarget target, List<ConnectedTarget> all) throws IOException {
-    target.checkAlive();
-    if (target.target instanceof LocalServers servers) {
-      String name = servers.name();
+  void measure(Turn turn) throws IOException {
+    turn.target.checkAlive();
+    if (turn.target.isLocal()) {
+      LocalServers servers = turn.target.servers();
       ProcessUsage usage = servers.usage();
       DiskUsage files = servers.diskUsage(store.totalBytes());
-      resident.add(name, usage.residentKib() * 1_024.0);
-      anonymousRss.add(name, usage.anonymousKib() * 1_024.0);
-      disk.add(name, files.totalBytes());
-      perKey.add(name, files.totalBytes() / store.data().count());
-      engine.add(name, files.engineBytes());
-      log.add(name, files.logBytes());
+      turn.record(resident, usage.residentKib() * 1_024.0);
+      turn.record(anonymousRss, usage.anonymousKib() * 1_024.0);
+      turn.record(disk, files.totalBytes());
+      turn.record(perKey, files.totalBytes() / store.data().count());
+      turn.record(engine, files.engineBytes());
+      turn.record(log, files.logBytes());
     }
   }
 
   @Override
-  Section report() {
-    String description =
-        Text.format(
-            "%s and %,d leases, measured %d s after the last write.%s",
-            store.data().describe(),
-            store.leases(clients.count()),
-            SETTLE_MS / 1_000,
-            members.count() > 1 ? " Figures are totals for all members." : "");
-    return section(description, List.of(resident, anonymousRss, disk, perKey, engine, log));
+  String describe() {
+    return Text.format(
+        "%s and %,d leases, measured %d s after the last write.%s",
+        store.data().describe(),
+        store.leases(clients.count()),
+        SETTLE_MS / 1_000,
+        members.count() > 1 ? " Figures are totals for all members." : "");
   }
 }

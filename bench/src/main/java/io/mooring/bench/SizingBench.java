@@ -1,7 +1,6 @@
 package io.mooring.bench;
 
 import io.mooring.bench.load.RegistryShape;
-import io.mooring.bench.report.Metric;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.LiveHeap;
 import io.mooring.bench.target.LocalServers;
@@ -32,19 +31,17 @@ final class SizingBench extends RegistryPreset {
 
   SizingBench(WorkloadContext context) {
     super(context, Scope.OWN_MEMBERS, 10_000);
-    uses(roundRunner);
+    uses(rounds);
     loadsKeys = true;
-    roundRunner.setDefault(1);
+    rounds.setDefault(1);
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
-    allTargets.forEach(one -> one.servers().killAndForget());
-    String target = connectedTarget.name();
-    List<String> engines = Collections.nCopies(MEMBERS, target.replaceFirst(":.*", ""));
+  void measure(Turn turn) throws IOException {
+    turn.killAllTargets();
+    List<String> engines = Collections.nCopies(MEMBERS, turn.name.replaceFirst(":.*", ""));
     try (RegistryScenario scenario =
-        RegistryScenario.startProduction(this, connectedTarget, engines, List.of())) {
+        RegistryScenario.startProduction(this, turn.target, engines, List.of())) {
       LocalServers servers = scenario.cluster.servers();
       List<Long> pids = servers.processes();
       ConnectedTarget.awaitIdle(List.of(scenario.cluster));
@@ -54,31 +51,30 @@ final class SizingBench extends RegistryPreset {
         warnings.add(
             Text.format(
                 "%s: the heap is too small; the catalog holds only %,.0f instances.",
-                target, listed));
+                turn.name, listed));
       }
       addBytes(
           "Live heap",
           "with all clients connected, before there is any history",
-          target,
+          turn,
           member -> LiveHeap.bytes(pids.get(member), warnings));
       String estimate = "the catalog's own estimate; limited to an eighth of the heap by default";
-      metrics
-          .getOrAdd(Metric.bytes("Catalogue", estimate))
-          .add(target, atRest.applyAsDouble("mooring_catalogue_bytes"));
-      addBytes("Disk, at first", "before there is any history", target, servers::diskBytes);
-      metrics
-          .getOrAdd(Metric.rate("Instances replaced", "delete, lease grant and put"))
-          .add(target, scenario.measurePeakRate(seconds));
-      scenario.verify(target);
+      turn.record(
+          metrics.bytes("Catalogue", estimate), atRest.applyAsDouble("mooring_catalogue_bytes"));
+      addBytes("Disk, at first", "before there is any history", turn, servers::diskBytes);
+      turn.record(
+          metrics.rate("Instances replaced", "delete, lease grant and put"),
+          scenario.measurePeakRate(seconds));
+      scenario.verify(turn.name);
       scenario.cluster.checkAlive();
       MemberMeasurement memory =
           member -> 1_024 * ProcessUsage.of(List.of(pids.get(member))).anonymousKib();
-      addBytes("Memory", "after the workload", target, memory);
-      addBytes("Disk, after the load", "including the Raft log", target, servers::diskBytes);
+      addBytes("Memory", "after the workload", turn, memory);
+      addBytes("Disk, after the load", "including the Raft log", turn, servers::diskBytes);
       String counted = "keys, values and history; for the memory engine, the heap they use";
-      details
-          .getOrAdd(Metric.bytes("Quota used, after the load", counted))
-          .add(target, scenario.scrapeMetrics(0).applyAsDouble("mooring_quota_used_bytes"));
+      turn.record(
+          details.bytes("Quota used, after the load", counted),
+          scenario.scrapeMetrics(0).applyAsDouble("mooring_quota_used_bytes"));
     }
   }
 
@@ -87,13 +83,13 @@ final class SizingBench extends RegistryPreset {
   }
 
   /** Measures every member and reports the largest value. */
-  private void addBytes(String title, String explanation, String target, MemberMeasurement figure)
+  private void addBytes(String title, String explanation, Turn turn, MemberMeasurement figure)
       throws IOException {
     double largest = 0;
     for (int member = 0; member < MEMBERS; member++) {
       largest = Math.max(largest, figure.measure(member));
     }
-    metrics.getOrAdd(Metric.bytes(title, explanation)).add(target, largest);
+    turn.record(metrics.bytes(title, explanation), largest);
   }
 
   @Override

@@ -51,13 +51,11 @@ final class SoakBench extends RegistryPreset {
   private String memberEngines = String.join(",", ALL_ENGINES);
 
   private final Metric rejected =
-      metrics.getOrAdd(
-          Metric.count("Refused calls", "because of the quota or overload; must be 0"));
+      metrics.count("Refused calls", "because of the quota or overload; must be 0");
   private final Metric expired =
-      metrics.getOrAdd(Metric.count("Vanished instances", "expired despite renewals; must be 0"));
-  private final Metric missed = metrics.getOrAdd(Metric.count("Missed events", "must be 0"));
-  private final Metric failedBackups =
-      metrics.getOrAdd(Metric.count("Failed backups", "must be 0"));
+      metrics.count("Vanished instances", "expired despite renewals; must be 0");
+  private final Metric missed = metrics.count("Missed events", "must be 0");
+  private final Metric failedBackups = metrics.count("Failed backups", "must be 0");
 
   private interface Work {
     void run() throws IOException;
@@ -66,7 +64,7 @@ final class SoakBench extends RegistryPreset {
   SoakBench(WorkloadContext context) {
     super(context, Scope.OWN_MEMBERS_OF_ONE_ENGINE, 10_000);
     loadsKeys = true;
-    roundRunner.setDefault(1);
+    rounds.setDefault(1);
   }
 
   @Override
@@ -107,20 +105,19 @@ final class SoakBench extends RegistryPreset {
   }
 
   @Override
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {
+  void measure(Turn turn) throws IOException {
     // Disable size-based compaction. Its safety margin grows with the write rate, so it would keep
     // half of the quota free during the fill.
     List<String> flags =
         List.of("--quota-backend-bytes=" + quota(), "--auto-compaction-by-space=false");
     try (RegistryScenario scenario =
-        RegistryScenario.startProduction(this, connectedTarget, engines(), flags)) {
+        RegistryScenario.startProduction(this, turn.target, engines(), flags)) {
       MaintenanceOperations maintenance = new MaintenanceOperations(scenario.cluster);
       HistoryFiller history = new HistoryFiller(scenario, progress);
-      Metric newRate = metrics.getOrAdd(Metric.rate("Best rate, new store", "instances replaced"));
+      Metric newRate = metrics.rate("Best rate, new store", "instances replaced");
       history.measurePeakRates(peakRateSeconds()).forEach(it -> newRate.add(TARGET, it));
       String compacting = "including the time to compact the same amount of history";
-      Metric fullRate = metrics.getOrAdd(Metric.rate("Best rate, full history", compacting));
+      Metric fullRate = metrics.rate("Best rate, full history", compacting);
       history.fill();
       // Send every watcher an event, or it would resume from a revision before the fill.
       scenario.clients.deploy(shape().services());
@@ -257,9 +254,7 @@ final class SoakBench extends RegistryPreset {
   }
 
   private void addTime(String title, double microseconds) {
-    metrics
-        .getOrAdd(Metric.time(title, "with the quota full of history"))
-        .add(TARGET, microseconds);
+    metrics.time(title, "with the quota full of history").add(TARGET, microseconds);
   }
 
   @Override

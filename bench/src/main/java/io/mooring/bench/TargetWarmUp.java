@@ -8,7 +8,6 @@ import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.ProcessUsage;
-import io.mooring.bench.target.Target;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -87,7 +86,7 @@ final class TargetWarmUp {
     return mostSeconds.doubleValue();
   }
 
-  void run(Target target, FullLoad load) throws IOException {
+  void run(ConnectedTarget target, FullLoad load) throws IOException {
     run(target.name(), () -> ProcessUsage.compilerMs(target.processes()), load);
   }
 

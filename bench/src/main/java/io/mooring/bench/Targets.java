@@ -213,7 +213,8 @@ final class Targets implements AutoCloseable {
         connectedTarget.fill();
       }
       ConnectedTarget.awaitIdle(connectedTargets);
-      firstWorkload.warmUp(connectedTarget);
+      firstWorkload.warmUp(
+          new Turn(firstWorkload, connectedTarget, connectedTargets, Turn.WARM_UP));
     } catch (IOException e) {
       String cause = explain(connectedTarget, e);
       close(connectedTarget);

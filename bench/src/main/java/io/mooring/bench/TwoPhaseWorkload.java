@@ -3,7 +3,9 @@ package io.mooring.bench;
 import io.mooring.bench.report.Criterion;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.ReliabilityIssue;
+import io.mooring.bench.report.Section;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +20,7 @@ import picocli.CommandLine.Option;
  * enough rounds to narrow the confidence intervals. Each target finishes its deferred work at the
  * end of its turn, and {@link ResourceMeter} charges it for that work.
  */
-abstract class TwoPhaseWorkload extends RoundsWorkload {
+abstract class TwoPhaseWorkload extends Workload {
 
   // Time budget per target for the warm-up rounds and measured rounds. A slow startup reduces it.
   private static final int DEFAULT_BUDGET_SECONDS = 59;
@@ -29,7 +31,6 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
   private static final int WARM_UP_SECONDS = 16;
   private static final int SETTLING_SECONDS = 2;
   private static final int MIN_ROUNDS = 3;
-  private static final int MAX_WARM_UP_ROUNDS = 4;
 
   @Option(
       names = "--seconds",
@@ -40,13 +41,9 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
       names = "--rounds",
       description =
           "Number of times each target is measured [as many as fit in a minute; at least 3]")
-  private @Nullable Integer rounds;
-
-  /** Whether the warm-up rounds are over, so that rounds are recorded. */
-  boolean recording;
+  private @Nullable Integer givenRounds;
 
   final Metric throughput;
-  final ResourceMeter resourceMeter;
 
   /**
    * Creates the workload.
@@ -54,9 +51,8 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
    * @param unit what the throughput counts, such as {@code request}
    */
   TwoPhaseWorkload(WorkloadContext context, Metric throughput, String unit) {
-    super(context, Scope.ANY_SERVER);
-    this.throughput = throughput.forCriterion(Criterion.SPEED);
-    this.resourceMeter = new ResourceMeter(unit, context.run());
+    super(context, Scope.ANY_SERVER, unit);
+    this.throughput = metrics.getOrAdd(throughput).forCriterion(Criterion.SPEED);
     uses(store, cluster, compaction, warmUp);
     supportsQuick = true;
     warmUp.setDefault(WARM_UP_SECONDS);
@@ -68,58 +64,50 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
     fitRounds(DEFAULT_BUDGET_SECONDS, 2.0 * seconds + SETTLING_SECONDS);
   }
 
-  private void fitRounds(double remainingSeconds, double turnSeconds) {
-    roundRunner.setDefault(
-        rounds != null ? rounds : Math.max(MIN_ROUNDS, (int) (remainingSeconds / turnSeconds)));
+  /** Returns each target's time for the warm-up rounds and the measured rounds. */
+  final double budgetSeconds(int targets) {
+    double remaining = BUDGET_WITH_STARTUP_SECONDS - (double) progress.elapsedSeconds() / targets;
+    return Math.max(MIN_BUDGET_SECONDS, Math.min(DEFAULT_BUDGET_SECONDS, remaining));
+  }
+
+  /** Chooses as many rounds as fit in the remaining time, unless {@code --rounds} is given. */
+  final void fitRounds(double remainingSeconds, double turnSeconds) {
+    rounds.setDefault(
+        givenRounds != null
+            ? givenRounds
+            : Math.max(MIN_ROUNDS, (int) (remainingSeconds / turnSeconds)));
   }
 
   @Override
   final double expectedSeconds() {
-    return warmUp.maxSeconds() + roundRunner.rounds() * (2.0 * seconds + SETTLING_SECONDS);
+    return warmUp.maxSeconds() + rounds.count() * (2.0 * seconds + SETTLING_SECONDS);
   }
 
-  /**
-   * Runs unrecorded rounds until the JIT compilers are idle, and then the measured rounds. The
-   * unrecorded rounds are needed because the earlier {@code --warm-up} phase runs only at full
-   * load, so the fixed-rate phase and the end of a turn trigger recompilation.
-   */
+  /** Compacts the history of the fixed-rate phase, and runs and records the phase at full load. */
+  final void measureThroughput(Turn turn, boolean writes, ResourceMeter.FullLoad load)
+      throws IOException {
+    turn.target.compactAll();
+    turn.record(
+        throughput,
+        resourceMeter.measureThroughput(turn.target, turn.allTargets, seconds, writes, load));
+  }
+
   @Override
-  final void measure(List<ConnectedTarget> targets) throws IOException {
-    Rounds.runOnce(
-        targets, ConnectedTarget::compactAll); // don't charge the warm-up's history to a turn
-    ConnectedTarget.awaitIdle(targets);
-    double warmUpSecondsPerRound =
-        4 * Math.max(1, seconds); // a shorter phase doesn't settle any faster
-    int warmUpRounds =
-        Math.min(MAX_WARM_UP_ROUNDS, (int) (warmUp.maxSeconds() / warmUpSecondsPerRound));
-    double remainingSeconds =
-        BUDGET_WITH_STARTUP_SECONDS - (double) progress.elapsedSeconds() / targets.size();
-    remainingSeconds =
-        Math.max(MIN_BUDGET_SECONDS, Math.min(DEFAULT_BUDGET_SECONDS, remainingSeconds));
-    boolean compiling = true;
-    for (int i = 0; i < warmUpRounds && compiling; i++) {
-      progress.startStep("warm-up round");
-      long startNs = System.nanoTime();
-      Rounds.runOnce(targets, connectedTarget -> measureTarget(connectedTarget, targets));
-      double turnSeconds = (System.nanoTime() - startNs) / 1e9 / targets.size();
-      compiling =
-          targets.stream()
-              .anyMatch(
-                  it -> warmUp.isCompiling(it.name(), TargetWarmUp.IDLE_COMPILER_MS_PER_SECOND));
-      remainingSeconds -= turnSeconds;
-      fitRounds(remainingSeconds, turnSeconds);
-      warmUp.onWarmUpRound();
-      report().clear();
-      resourceMeter.clear();
-    }
-    recording = true;
-    super.measure(targets);
+  List<Metric> mainMetrics() {
+    List<Metric> all = new ArrayList<>(metrics.list());
+    all.addAll(resourceMeter.metrics());
+    return all;
+  }
+
+  @Override
+  final Section.Curves curves() {
+    return warmUp.curves();
   }
 
   @Override
   final Map<ReliabilityIssue, String> reliabilityWarnings() {
     Map<ReliabilityIssue, String> warningsByIssue =
-        resourceMeter.reliabilityWarnings(roundRunner.rounds());
+        resourceMeter.reliabilityWarnings(rounds.count());
     if (warmUp.stillWarmingUp().stream().anyMatch(Targets::isEngine)) {
       warningsByIssue.put(ReliabilityIssue.WARMING_UP, warmUp.warnings().get(0));
     }

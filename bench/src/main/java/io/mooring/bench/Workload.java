@@ -5,7 +5,9 @@ import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.MemberOptions;
 import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.options.TopologyOptions;
+import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.MetricTable;
 import io.mooring.bench.report.ReliabilityIssue;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
@@ -23,7 +25,9 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /**
- * One workload on the command line, which produces one section of the report.
+ * One workload on the command line, which produces one section of the report. A subclass declares
+ * its options and metrics, and describes the load of one {@link Turn}. The {@link Runner} schedules
+ * the turns, and {@link #report} assembles the section.
  *
  * <p>Its name, help and options are declared with picocli annotations. The options are its own
  * annotated fields plus the groups that it {@link #uses}, and they are set after the constructor
@@ -51,7 +55,17 @@ abstract class Workload {
 
   final WorkloadContext context;
   final ProgressDisplay progress;
+  final ResourceMeter resourceMeter;
+
+  // The results. Metrics appear in the report in the order in which they are declared.
+  final MetricTable metrics = new MetricTable();
+  final MetricTable details = new MetricTable();
+  final MetricTable timelines = new MetricTable();
   final Set<String> warnings = new LinkedHashSet<>();
+  Latencies latencies = new Latencies("");
+
+  /** Interval between the points of the timelines. */
+  int stepSeconds;
 
   // Option groups. The last two belong to this workload; the others are shared through the
   // WorkloadContext.
@@ -60,7 +74,7 @@ abstract class Workload {
   final TopologyOptions cluster;
   final MemberOptions members;
   final CompactionOptions compaction;
-  final Rounds roundRunner;
+  final Rounds rounds;
   final TargetWarmUp warmUp;
 
   /**
@@ -70,6 +84,8 @@ abstract class Workload {
 
   /** Declared options that do not affect this workload's results. */
   final Set<String> unusedOptions = new HashSet<>();
+
+  Runner.Schedule schedule = Runner.Schedule.ROUNDS;
 
   /** The default cluster size. */
   int defaultMembers = 1;
@@ -90,16 +106,26 @@ abstract class Workload {
   private final List<Object> usedGroups = new ArrayList<>();
 
   Workload(WorkloadContext context, Scope scope) {
+    this(context, scope, "request");
+  }
+
+  /**
+   * Creates the workload.
+   *
+   * @param unit what the {@link #resourceMeter} counts
+   */
+  Workload(WorkloadContext context, Scope scope, String unit) {
     this.context = context;
     this.scope = scope;
     supportsProduction = !scope.startsOwnMembers();
     progress = context.progress();
+    resourceMeter = new ResourceMeter(unit, context.run());
     store = context.store();
     clients = context.clients();
     cluster = context.cluster();
     members = cluster.members();
     compaction = context.compaction();
-    roundRunner = new Rounds(progress);
+    rounds = new Rounds(progress);
     warmUp = new TargetWarmUp(progress);
   }
 
@@ -134,16 +160,21 @@ abstract class Workload {
   }
 
   /** Prepares one target. For the first workload, this runs right after the target starts. */
-  void warmUp(ConnectedTarget connectedTarget) throws IOException {}
+  void warmUp(Turn turn) throws IOException {}
 
-  /** Measures all targets. By default, each gets one {@link #measureTarget}. */
-  void measure(List<ConnectedTarget> targets) throws IOException {
-    Rounds.runOnce(targets, connectedTarget -> measureTarget(connectedTarget, targets));
+  /** Runs once, after all targets have warmed up. */
+  void beforeTurns() throws IOException {}
+
+  /**
+   * Names the series of rounds in progress messages. All rounds of one series run before the next
+   * series starts.
+   */
+  List<String> series() {
+    return List.of(name());
   }
 
-  /** Measures one target once. A workload that overrides {@link #measure} may not need this. */
-  void measureTarget(ConnectedTarget connectedTarget, List<ConnectedTarget> allTargets)
-      throws IOException {}
+  /** Puts load on one target, and records the results. */
+  abstract void measure(Turn turn) throws IOException;
 
   /**
    * Restores the members and keys that this workload removed from a target. Called only if another
@@ -158,11 +189,22 @@ abstract class Workload {
     }
   }
 
-  /**
-   * Returns the results so far, without side effects. It is also called at each progress step of
-   * {@link #measure}, so that an interrupted run keeps its results.
-   */
-  abstract Section report();
+  /** Describes the workload for the report. */
+  abstract String describe();
+
+  /** Returns the metrics that the report shows as bars, including derived ones. */
+  List<Metric> mainMetrics() {
+    return metrics.list();
+  }
+
+  /** Returns the metrics that the report shows in a table. */
+  List<Metric> detailMetrics() {
+    return details.list();
+  }
+
+  Section.Curves curves() {
+    return new Section.Curves(Map.of(), timelines.list(), 1_000L * stepSeconds);
+  }
 
   /** Returns the warnings so far that can make the verdict unreliable. */
   Map<ReliabilityIssue, String> reliabilityWarnings() {
@@ -170,10 +212,10 @@ abstract class Workload {
   }
 
   /**
-   * Creates a report section with the warnings so far, and with the settings that every workload
-   * must mention.
+   * Returns the results so far. It is also called at each progress step, so that an interrupted run
+   * keeps its results.
    */
-  final Section section(String description, List<Metric> metrics) {
+  final Section report() {
     String settings =
         (usedGroups.contains(compaction) ? compaction.describe() : "")
             + (context.run().isProduction() ? ProductionSettings.DESCRIPTION : "");
@@ -182,9 +224,14 @@ abstract class Workload {
           " Traffic between members is delayed by %s in each direction."
               .formatted(Unit.MICROSECONDS.format(context.run().peerDelayNs() / 1e3));
     }
-    return Section.of(name(), description + settings, metrics)
+    return Section.of(name(), describe() + settings, mainMetrics())
+        .withDetails(detailMetrics())
+        .withLatencies(latencies)
+        .withCurves(curves())
         .withWarnings(reliabilityWarnings().values())
         .withWarnings(warnings)
-        .withWarnings(warmUp.warnings());
+        .withWarnings(warmUp.warnings())
+        .withWarnings(resourceMeter.interferenceWarnings())
+        .withWarnings(resourceMeter.warnings());
   }
 }

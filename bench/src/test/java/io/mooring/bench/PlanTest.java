@@ -284,14 +284,14 @@ class PlanTest {
     Plan usual = parse("fleet --normal-load");
     assertThat(sections(usual).get(0).description())
         .contains("1,000 clients", "5 of 250 services", "500 per second", "180 to 240 s");
-    assertThat(usual.steps.get(0).workloads().get(0).roundRunner.rounds()).isOne();
+    assertThat(usual.steps.get(0).workloads().get(0).rounds.count()).isOne();
 
     assertThat(sections(parse("fleet --normal-load --rate 0")).get(0).description())
         .contains("500 per second");
     Plan given = parse("fleet --rounds 2 --normal-load --warm-up 20 --seconds 10 --rate 70");
     assertThat(given.ignoredOptions).isEmpty();
     assertThat(sections(given).get(0).description()).contains("70 per second", "20 to 30 s");
-    assertThat(given.steps.get(0).workloads().get(0).roundRunner.rounds()).isEqualTo(2);
+    assertThat(given.steps.get(0).workloads().get(0).rounds.count()).isEqualTo(2);
   }
 
   @Test
@@ -304,7 +304,7 @@ class PlanTest {
   @ParameterizedTest
   @CsvSource({"'', 14", "watch, 14", "put --rounds 5, 5", "put --seconds 20, 3", "restart, 3"})
   void theRoundsFitTheTimeUnlessTheyAreGiven(String line, int rounds) {
-    assertThat(parse(line).steps.get(0).workloads().get(0).roundRunner.rounds()).isEqualTo(rounds);
+    assertThat(parse(line).steps.get(0).workloads().get(0).rounds.count()).isEqualTo(rounds);
   }
 
   @ParameterizedTest
@@ -318,7 +318,7 @@ class PlanTest {
     TwoPhaseWorkload load = (TwoPhaseWorkload) plan.steps.get(0).workloads().get(0);
     assertThat(load.warmUp.maxSeconds()).isEqualTo(warmUp);
     assertThat(load.seconds).isEqualTo(seconds);
-    assertThat(load.roundRunner.rounds()).isEqualTo(rounds);
+    assertThat(load.rounds.count()).isEqualTo(rounds);
     assertThat(plan.ignoredOptions).isEmpty();
     assertThat(plan.warnings).singleElement().asString().contains("can't tell");
   }
@@ -348,13 +348,28 @@ class PlanTest {
         step,
         new Workload(step.context(), Workload.Scope.ANY_SERVER) {
           @Override
-          Section report() {
+          void measure(Turn turn) {
+            throw new AssertionError("a report measures nothing");
+          }
+
+          @Override
+          String describe() {
+            return "";
+          }
+
+          @Override
+          String name() {
+            return "size";
+          }
+
+          @Override
+          List<Metric> mainMetrics() {
             List<Metric> sizes =
                 Stream.of(Criterion.MEMORY, Criterion.DISK)
                     .map(need -> Metric.bytes("", "").forCriterion(need))
                     .toList();
             ENGINES.forEach(engine -> sizes.forEach(size -> size.add(engine, 1)));
-            return Section.of("size", "", sizes);
+            return sizes;
           }
         });
     results.finish();
