@@ -200,7 +200,7 @@ public final class Commands {
       invocation.noteIgnored("an earlier " + option, "the last one counts");
     }
     try {
-      return command.run(invocation);
+      return invocation.host().run(command, invocation);
     } catch (StartupException e) {
       throw new StartupException(Hints.withRemedy(String.valueOf(e.getMessage())), e);
     }

@@ -87,9 +87,7 @@ public final class Main {
     CommandProcess host = new CommandProcess(() -> LocalCluster.defaultEndpoints(Path.of("")));
     Invocation invocation =
         new Invocation(System.in, OUT, ERR, System.getenv(), Clock.systemUTC(), host);
-    try (NativeLibraries unpacked = NativeLibraries.createExtractDirectory(Path.of(""))) {
-      return Commands.run(List.of(args), invocation);
-    }
+    return Commands.run(List.of(args), invocation);
   }
 
   /**

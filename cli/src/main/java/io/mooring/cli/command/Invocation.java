@@ -50,6 +50,11 @@ public record Invocation(
    */
   public interface Host {
 
+    /** Prepares the process for a command, runs the command, and returns its result. */
+    default int run(Command command, Invocation invocation) {
+      return command.run(invocation);
+    }
+
     /** Runs an action on SIGINT or SIGTERM instead of exiting. */
     default void onStopSignal(Runnable action) {}
 

@@ -2,10 +2,13 @@ package io.mooring.cli.process;
 
 import io.mooring.api.os.CurrentProcess;
 import io.mooring.api.os.Signals;
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.Console;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -19,6 +22,21 @@ public final class CommandProcess implements Invocation.Host {
   /** Creates a host. {@code defaultEndpoints} is called only if a command needs it. */
   public CommandProcess(Supplier<Optional<String>> defaultEndpoints) {
     this.defaultEndpoints = defaultEndpoints;
+  }
+
+  @Override
+  public int run(Command command, Invocation invocation) {
+    if (command instanceof ClientCommand) {
+      // The client uses the JDK's sockets and resolver, but Vert.x would still initialize Netty's.
+      System.setProperty("io.netty.transport.noNative", "true");
+      System.setProperty("vertx.disableDnsResolver", "true");
+      // A class archive cannot contain Netty's JFR event classes.
+      System.setProperty("io.netty.jfr.enabled", "false");
+      return command.run(invocation);
+    }
+    try (NativeLibraries unpacked = NativeLibraries.createExtractDirectory(Path.of(""))) {
+      return command.run(invocation);
+    }
   }
 
   @Override

@@ -103,6 +103,23 @@ class LauncherIT {
         .noneMatch(line -> line.contains(".jose."));
   }
 
+  @Test
+  void aClientCommandInitializesNeitherNettysResolverNorANativeLibrary() {
+    Path log = temp.resolve("jvm.log");
+    List<String> command = new ArrayList<>(ServerProcess.jvm());
+    command.addAll(
+        List.of("-Xlog:class+load,library:file=" + log, "-jar", ServerProcess.jar().toString()));
+    int port = Tools.freePort();
+    command.addAll(List.of("get", "a", "--endpoints=" + ServerProcess.url(port)));
+    try (ServerProcess get = ServerProcess.run(command, Map.of(), port)) {
+      assertThat(get.awaitEnd(TimeUnit.MINUTES.toSeconds(3))).as(get.output()).isOne();
+    }
+    assertThat(log)
+        .content()
+        .contains(" io.netty.channel.socket.nio.NioSocketChannel ")
+        .doesNotContain(" io.netty.resolver.dns.DnsNameResolverBuilder ", "libnetty");
+  }
+
   @ParameterizedTest
   @CsvSource({"LANG, ''", "LC_ALL, C"})
   void aPathBeyondAsciiWorksWithoutALocale(String variable, String value) throws Exception {
