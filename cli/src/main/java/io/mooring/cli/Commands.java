@@ -150,13 +150,13 @@ public final class Commands {
                   VersionCommand.class,
                   HelpCommand.class)));
 
-  /** The commands in the overview, plus the hidden one that the launcher runs. */
+  /** The commands in the overview, plus the hidden ones that train the JVM. */
   private static final List<Class<?>> ALL =
       Stream.<Class<?>>concat(
               GROUPS.stream()
                   .flatMap(group -> group.lines().stream())
                   .flatMap(line -> line.commands().stream()),
-              Stream.of(TrainingCommand.class))
+              Stream.of(TrainingCommand.class, ClientTrainingCommand.class))
           .toList();
 
   /**

@@ -7,6 +7,7 @@ import io.mooring.cli.process.JvmTraining;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
@@ -43,13 +44,23 @@ final class TrainingCommand implements Command {
       description = "Seconds to run a cluster under load (default: 0)")
   private int loadSeconds;
 
+  @Parameters(
+      index = "2..*",
+      paramLabel = "JAVA",
+      description = "Command line of a second JVM, which is trained for client commands only")
+  private List<String> clientJvm = new ArrayList<>();
+
   @Override
   public int run(Invocation invocation) {
-    JvmTraining.run(directory, loadSeconds, url -> runCommands(url, invocation), invocation.err());
+    JvmTraining.run(
+        directory, loadSeconds, clientJvm, url -> runCommands(url, invocation), invocation.err());
     return 0;
   }
 
-  /** Includes the client commands in the training, because JVM startup dominates their run time. */
+  /**
+   * Includes commands in the server's archive, which long-running commands use, as do all commands
+   * in the container image.
+   */
   private static void runCommands(String url, Invocation outer) {
     PrintStream nullOutput = new PrintStream(OutputStream.nullOutputStream());
     Invocation quiet =

@@ -37,7 +37,9 @@ class LauncherTest {
       echo half >"${1#*=}"
       echo "$PPID $(nice 2>/dev/null || ps -o nice= -p $$)" >>"$TEST_HOME/trainings"
       until [ -s "$TEST_HOME/exit" ]; do sleep 0.02; done
-      echo whole >"${1#*=}"
+      for word; do
+        case $word in -XX:*AtExit=* | -XX:AOTCacheOutput=*) echo whole >"${word#*=}" ;; esac
+      done
       exit "$(cat "$TEST_HOME/exit")"
       """;
 
@@ -98,7 +100,7 @@ class LauncherTest {
     letExit(0);
     awaitNoTraining();
     assertThat(trainings()).singleElement().asString().endsWith(" 19");
-    assertThat(files(".jsa")).singleElement().satisfies(it -> assertThat(it).hasContent("whole"));
+    assertThat(files(".jsa")).hasSize(2).allSatisfy(it -> assertThat(it).hasContent("whole"));
     assertThat(run("", "--name=a")).contains(USES_ARCHIVE);
     assertThat(run("off", "get", "a")).contains(USES_ARCHIVE);
   }
@@ -115,6 +117,29 @@ class LauncherTest {
     assertThat(trainings()).isEmpty();
     assertThat(run("", "bench")).contains(USES_ARCHIVE);
     assertThat(trainings()).hasSize(1);
+  }
+
+  @Test
+  void shortCommandsHaveTheirOwnArchiveAndCollector() throws Exception {
+    letExit(0);
+    assertThat(run("wait", "get", "a"))
+        .contains(".short.jsa ", "+UseSerialGC")
+        .doesNotContain("+UseParallelGC");
+    // Its members inherit the options.
+    assertThat(run("", "cluster", "start"))
+        .contains(USES_ARCHIVE, "+UseParallelGC")
+        .doesNotContain(".short.jsa", "+UseSerialGC");
+    environment.put("MOORING_JAVA_OPTS", "-XX:+UseG1GC");
+    assertThat(run("", "get", "a")).doesNotContain("+UseSerialGC");
+  }
+
+  @Test
+  void trainingReplacesAMissingArchiveForShortCommands() throws Exception {
+    letExit(0);
+    run("only");
+    Files.delete(files(".short.jsa").get(0));
+    assertThat(run("", "get", "a")).doesNotContain(USES_ARCHIVE);
+    assertThat(run("wait", "get", "a")).contains(".short.jsa ");
   }
 
   @Test
@@ -175,7 +200,7 @@ class LauncherTest {
     assertThat(trainings()).hasSize(1);
     Files.setLastModifiedTime(files(".failed").get(0), ago(Duration.ofMinutes(62)));
     run("");
-    until(() -> !files(".jsa").isEmpty());
+    until(() -> files(".jsa").size() == 2);
     assertThat(files(".failed")).isEmpty();
   }
 
@@ -198,7 +223,7 @@ class LauncherTest {
     children.forEach(ProcessHandle::destroyForcibly);
     letExit(0);
     assertThat(run("wait")).contains(USES_ARCHIVE);
-    assertThat(files("")).hasSize(2);
+    assertThat(files("")).hasSize(3);
   }
 
   @Test

@@ -45,8 +45,13 @@ import java.util.stream.IntStream;
  *       are then restarted to cover store recovery, and a warm-up covers client TLS and
  *       authentication.
  * </ul>
+ *
+ * <p>Meanwhile, a second JVM runs client commands and writes a much smaller archive for them.
  */
 public final class JvmTraining {
+
+  /** The hidden command that the second JVM runs. */
+  public static final String CLIENT_COMMAND = "rehearse-client";
 
   /**
    * Bounds the training, during which the launcher holds a lock. Long enough for a run at the
@@ -63,11 +68,17 @@ public final class JvmTraining {
    *
    * @param directory a missing or empty directory, which the caller deletes afterward
    * @param loadSeconds how long to run the cluster under load, or 0 to skip the cluster
+   * @param clientJvm the command line of the second JVM, without program arguments, or an empty
+   *     list to skip it
    * @param commands runs client commands against the member at the given URL
    * @param terminal see {@link MemberProcess#run}
    */
   public static void run(
-      Path directory, int loadSeconds, Consumer<String> commands, PrintStream terminal) {
+      Path directory,
+      int loadSeconds,
+      List<String> clientJvm,
+      Consumer<String> commands,
+      PrintStream terminal) {
     CompletableFuture<Void> watchdog =
         CompletableFuture.runAsync(
             () -> Runtime.getRuntime().halt(1),
@@ -84,6 +95,12 @@ public final class JvmTraining {
     // then stays idle.
     NodeConfig first = config(engines, "--data-dir=" + directory.resolve("process"));
     MemberProcess.run(first, List.of(), terminal);
+    CompletableFuture<Void> clientTraining =
+        clientJvm.isEmpty()
+            ? CompletableFuture.completedFuture(null)
+            : CompletableFuture.runAsync(
+                () -> trainClient(engines, directory.resolve("client"), clientJvm),
+                JvmTraining::run);
     Vertx vertx = Vertx.vertx(VertxLoop.options());
     for (String engine : engines.names()) {
       NodeConfig config =
@@ -96,12 +113,35 @@ public final class JvmTraining {
         }
       }
     }
+    clientTraining.join();
     if (loadSeconds > 0) {
       runClusterUnderLoad(engines, directory, loadSeconds);
       RequestWarmUp.run("lmdb", TlsProvider.AUTO, RequestWarmUp.Length.TRAINING, () -> true);
     }
     BlockingFutures.await(vertx.close(), "closing");
     watchdog.cancel(false);
+  }
+
+  /** Runs the second JVM against a member that accepts both plaintext and TLS. */
+  private static void trainClient(Engines engines, Path directory, List<String> clientJvm) {
+    Path certificates = CertCommand.createForLoopback(directory.resolve("certs"));
+    NodeConfig config =
+        config(
+            engines,
+            "--storage-engine=memory",
+            "--data-dir=" + directory.resolve("data"),
+            "--listen-client-urls=http://127.0.0.1:0,https://127.0.0.1:0",
+            "--cert-file=" + certificates.resolve("server.crt"),
+            "--key-file=" + certificates.resolve("server.key"),
+            "--bcrypt-cost=4");
+    try (RunningMember node = start(config)) {
+      List<String> command = new ArrayList<>(clientJvm);
+      command.add(CLIENT_COMMAND);
+      command.add("http://127.0.0.1:" + node.clientPorts().get(0));
+      command.add("https://127.0.0.1:" + node.clientPorts().get(1));
+      command.add(certificates.toString());
+      runProcess(command);
+    }
   }
 
   private static RunningMember start(NodeConfig config) {
@@ -195,6 +235,10 @@ public final class JvmTraining {
             String.join(",", clientUrls),
             String.join(",", eurekaUrls),
             String.join(",", consulUrls));
+    runProcess(command);
+  }
+
+  private static void runProcess(List<String> command) {
     try {
       int status = new ProcessBuilder(command).inheritIO().start().onExit().join().exitValue();
       Check.that(status == 0, "the JVM training clients failed", status);

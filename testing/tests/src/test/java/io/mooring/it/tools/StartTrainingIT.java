@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.mooring.it.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +33,23 @@ class StartTrainingIT {
           .filteredOn(line -> line.contains("this is member m0"))
           .hasSize(2);
     }
+  }
+
+  @Test
+  void theSecondJvmRunsCommandsWithTlsAndLoadsNoMember() {
+    Path classes = directory.resolve("classes");
+    List<String> arguments =
+        new ArrayList<>(List.of("rehearse", directory.resolve("data").toString(), "0", "--"));
+    arguments.addAll(ServerProcess.jvm());
+    arguments.addAll(
+        List.of("-Xlog:class+load:file=" + classes, "-jar", ServerProcess.jar().toString()));
+    try (ServerProcess training = ServerProcess.bare(Map.of(), arguments)) {
+      assertThat(training.awaitEnd(TimeUnit.MINUTES.toSeconds(5))).as(training.output()).isZero();
+    }
+    assertThat(classes)
+        .content()
+        .contains(" sun.security.ssl.Finished ")
+        .doesNotContain(" io.mooring.member.RunningMember ");
   }
 
   @Test
