@@ -6,6 +6,7 @@ import io.mooring.raft.core.EntryId;
 import io.mooring.snapshot.EngineDirectories;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -54,6 +55,9 @@ public final class EngineGenerations implements EngineDirectories {
 
   /** The index in INHERITED, or 0 if the file doesn't exist. */
   private volatile long inheritedIndex;
+
+  /** Looked up once, because a lookup reads the mount table and a load asks after every chunk. */
+  private volatile @Nullable FileStore disk;
 
   /** Makes file creations and renames in a directory durable. */
   interface DirectorySync {
@@ -180,7 +184,12 @@ public final class EngineGenerations implements EngineDirectories {
 
   @Override
   public long freeBytes() throws IOException {
-    return Files.getFileStore(member).getUsableSpace();
+    FileStore known = disk;
+    if (known == null) {
+      known = Files.getFileStore(member);
+      disk = known;
+    }
+    return known.getUsableSpace();
   }
 
   @Override
