@@ -5,9 +5,9 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferResponse;
+import io.mooring.net.vertx.VertxAdapters;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.grpc.common.CodecException;
 import io.vertx.grpc.common.GrpcMessage;
 import io.vertx.grpc.common.GrpcMessageDecoder;
@@ -147,9 +147,8 @@ final class PeerGrpc {
     return new GrpcMessageDecoder<>() {
       @Override
       public T decode(GrpcMessage message) throws CodecException {
-        Buffer payload = message.payload();
         try {
-          return parser.parseFrom(payload.getBytes());
+          return parser.parseFrom(VertxAdapters.view(message.payload()));
         } catch (IOException e) {
           if (fallback == null) {
             throw new CodecException(e);

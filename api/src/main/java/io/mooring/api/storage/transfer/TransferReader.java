@@ -204,15 +204,24 @@ public final class TransferReader implements AutoCloseable {
       if (complete()) {
         throw TransferFormat.corrupt("records after the end marker");
       }
-      int start = in.position();
       byte kind = in.get();
-      readRecord(kind, in);
-      if (kind != TransferFormat.END) {
-        if (digest != null) {
-          digest.update(chunk, start, in.position() - start);
-        }
+      if (kind == TransferFormat.END) {
+        digestRecords(chunk, in.position() - 1);
+      } else {
         records++;
       }
+      readRecord(kind, in);
+    }
+    if (!complete()) {
+      digestRecords(chunk, end);
+    }
+  }
+
+  /** Hashes a chunk's records in one call, which is faster than one call per record. */
+  private void digestRecords(byte[] chunk, int end) {
+    if (digest != null) {
+      digest.update(
+          chunk, TransferFormat.CHUNK_HEADER_BYTES, end - TransferFormat.CHUNK_HEADER_BYTES);
     }
   }
 

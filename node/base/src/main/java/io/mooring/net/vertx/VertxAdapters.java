@@ -12,6 +12,7 @@ import io.vertx.core.internal.http.HttpServerRequestWrapper;
 import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.client.GrpcClientOptions;
 import io.vertx.grpc.client.impl.GrpcClientImpl;
+import java.nio.ByteBuffer;
 
 /** Creates Vert.x objects that have no public factory method. */
 public final class VertxAdapters {
@@ -26,6 +27,11 @@ public final class VertxAdapters {
   /** Wraps the readable bytes of a heap buffer that does not need to be released. */
   public static Buffer wrap(ByteBuf bytes) {
     return BufferInternal.buffer(bytes.slice());
+  }
+
+  /** Returns a view of a buffer's bytes. {@link Buffer#getBytes()} would copy them. */
+  public static ByteBuffer view(Buffer buffer) {
+    return ((BufferInternal) buffer).getByteBuf().nioBuffer();
   }
 
   /**
