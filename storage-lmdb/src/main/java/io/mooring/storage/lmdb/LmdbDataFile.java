@@ -40,7 +40,7 @@ final class LmdbDataFile implements Closeable {
   private static final int META_BYTES = COMMIT_AT + Long.BYTES;
   private static final int MAX_PAGE_BYTES = 64 << 10;
 
-  /** One commit may free millions of pages, so their numbers are read in chunks of this size. */
+  /** The size limit for reading a run of pages, or the numbers of the pages that a commit freed. */
   private static final int READ_CHUNK_BYTES = 64 << 10;
 
   /** The contents of a meta page, which describe the file after a commit. */
@@ -61,6 +61,11 @@ final class LmdbDataFile implements Closeable {
   private final Path path;
   private final RandomAccessFile file;
   private final int pageBytes;
+
+  /** The consecutive pages that were read last. */
+  private ByteBuffer run = ByteBuffer.allocate(0);
+
+  private long runFirstPage;
 
   /** Opens a file and validates the meta page fields that commits never change. */
   LmdbDataFile(Path path) throws IOException {
@@ -145,10 +150,10 @@ final class LmdbDataFile implements Closeable {
 
   /**
    * Reads a page of a commit, and checks that its page number and flags are as expected and that no
-   * rows are missing.
+   * rows are missing. Pages are buffered, so all calls must be for the same commit.
    */
   ByteBuffer readPage(Meta meta, long number, int flags) throws IOException {
-    ByteBuffer page = read(checkPageNumber(meta, number) * pageBytes, pageBytes);
+    ByteBuffer page = readAhead(checkPageNumber(meta, number));
     if (page.getLong(0) != number || page.getChar(LmdbPageFormat.FLAGS_AT) != flags) {
       throw corrupt(number, "has an invalid header");
     }
@@ -156,6 +161,24 @@ final class LmdbDataFile implements Closeable {
       throw corrupt(number, "has lost or misplaced rows");
     }
     return page;
+  }
+
+  /**
+   * Returns a page, from the last run of pages if possible. Appended rows fill consecutive pages,
+   * so each run that directly follows the last one is twice as long.
+   */
+  private ByteBuffer readAhead(long number) throws IOException {
+    long runPages = run.capacity() / pageBytes;
+    if (number < runFirstPage || number >= runFirstPage + runPages) {
+      long pages = 1;
+      if (number == runFirstPage + runPages) {
+        long maxPages = Math.min(READ_CHUNK_BYTES / pageBytes, pageCount() - number);
+        pages = Math.max(1, Math.min(2 * runPages, maxPages));
+      }
+      run = read(number * pageBytes, (int) pages * pageBytes);
+      runFirstPage = number;
+    }
+    return run.slice((int) (number - runFirstPage) * pageBytes, pageBytes).order(run.order());
   }
 
   /** Reads a row of the free page tree, whose value is {@code | count 8 | each page number 8 |}. */
