@@ -1,6 +1,7 @@
 package io.mooring.raft;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.BackPressure;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
@@ -21,10 +22,11 @@ import java.util.List;
  *   confirmed  until the confirmed index, or an entry of a later term, has been applied
  * </pre>
  *
- * <p>A read that arrives during a round waits for the next one, because the leader may have
- * confirmed the round before the read arrived. An overdue round stays open alongside the next one,
- * because on a slow link every response is late. A response also confirms the reads of all earlier
- * rounds (R13).
+ * <p>A read that arrives during a round needs another one, because the leader may have confirmed
+ * the round before the read arrived. While few reads are in flight, that round begins immediately.
+ * Under load, it begins when the earlier ones are confirmed, so that many reads share it. An
+ * overdue round stays open alongside the next one, because on a slow link every response is late. A
+ * response also confirms the reads of all earlier rounds (R13).
  *
  * <p>A <i>probe</i> is a round that no read requested. Like any round, it tells the {@link
  * LagDetector} how old this member's state is.
@@ -36,6 +38,9 @@ final class ReadQueue {
 
   /** Maximum number of open rounds. */
   private static final int MAX_ROUNDS = 64;
+
+  /** With this many reads in flight, new reads wait instead of beginning their own round. */
+  private static final int MAX_PIPELINED_READS = 4;
 
   private final DriverConfig config;
   private final ReplyBatch replies;
@@ -119,15 +124,16 @@ final class ReadQueue {
   }
 
   /**
-   * Begins a round if one is needed, unless reads are still waiting for a recent round. A round
+   * Begins a round if one is needed, unless many reads are still waiting for recent rounds. A round
    * with no response for 500 ms may have been lost, and is followed by another with a new context
    * (R13).
    */
   void maybeBeginRound(Raft raft, long nowNs) {
+    int inFlight = unconfirmedReads();
     boolean due =
-        hasUnconfirmedReads()
-            ? nowNs - rounds.getLast().beganNs >= RETRY_NS
-            : probeRequested || !waiting.isEmpty();
+        inFlight == 0
+            ? probeRequested || !waiting.isEmpty()
+            : nowNs - rounds.getLast().beganNs >= RETRY_NS || mayPipeline(inFlight);
     if (due && raft.readIndex(++lastContext) == null) {
       if (rounds.size() == MAX_ROUNDS) {
         waiting.addAll(rounds.remove().reads);
@@ -138,13 +144,19 @@ final class ReadQueue {
     }
   }
 
-  private boolean hasUnconfirmedReads() {
+  /** A read replica never pipelines, because its purpose is to take load off the leader. */
+  private boolean mayPipeline(int inFlight) {
+    return !waiting.isEmpty()
+        && inFlight < MAX_PIPELINED_READS
+        && !ReplicaIds.isReplica(config.core().memberId());
+  }
+
+  private int unconfirmedReads() {
+    int count = 0;
     for (Round round : rounds) {
-      if (!round.reads.isEmpty()) {
-        return true;
-      }
+      count += round.reads.size();
     }
-    return false;
+    return count;
   }
 
   /**
@@ -152,7 +164,7 @@ final class ReadQueue {
    * stale (R13).
    */
   void onLeaderChanged() {
-    if (hasUnconfirmedReads()) {
+    if (unconfirmedReads() > 0) {
       meter.failedReads.increment();
     }
     probeRequested |= !rounds.isEmpty();
@@ -172,7 +184,10 @@ final class ReadQueue {
     Round round;
     do {
       round = rounds.remove();
-      if (round.context == response.context() && !rounds.isEmpty() && !round.reads.isEmpty()) {
+      if (round.context == response.context()
+          && !round.reads.isEmpty()
+          && !rounds.isEmpty()
+          && rounds.getLast().beganNs - round.beganNs >= RETRY_NS) {
         meter.slowReads.increment(); // the round had already been retried
       }
       round.reads.removeIf(this::confirmIfNotWaitingForApply);
