@@ -170,7 +170,8 @@ final class ClientApi {
     NodeConfig.Logs.SlowThresholds slow = opened.config.logs().slow();
     ServiceStats serviceStats =
         new ServiceStats(
-            new SlowRequestLog(slow.requestNs(), slow.applyNs(), activity::recordSlowRequest));
+            new SlowRequestLog(
+                slow.requestNs(), slow.applyNs(), activity::recordSlowRequest, System::nanoTime));
     this.traffic =
         new TrafficSampler(
             serviceStats, grpcStats, httpTraffic, () -> System.nanoTime() - startedNs);

@@ -25,6 +25,8 @@ import io.mooring.testing.TestNode;
 import io.vertx.core.Future;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -96,6 +98,23 @@ class SlowRequestLogTest {
                   + STAGES
                   + ", refused: etcdserver: mvcc: required revision is a future revision"
                   + FROM);
+    }
+  }
+
+  @Test
+  void aFloodOfSlowRequestsIsOnlySampled() {
+    AtomicInteger reports = new AtomicInteger();
+    AtomicLong nowNs = new AtomicLong();
+    SlowRequestLog slow =
+        new SlowRequestLog(1, 1, request -> reports.incrementAndGet(), nowNs::get);
+    Command command = Command.newBuilder().setPut(PutRequest.newBuilder().setKey(KEY)).build();
+    Future<Outcome> result = Future.succeededFuture(Outcome.done(1));
+    for (int second = 1; second <= 2; second++) {
+      nowNs.set(second * 1_000_000_000L);
+      for (int i = 0; i < 1_000; i++) {
+        slow.recordWrite(ClientIdentity.MEMBER, command, 2, new WriteTimes() {}, result);
+      }
+      assertThat(reports).hasValue(second * SlowRequestLog.MAX_REPORTS_PER_SECOND);
     }
   }
 

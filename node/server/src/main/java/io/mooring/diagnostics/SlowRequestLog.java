@@ -6,20 +6,25 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.LogThrottle;
 import io.mooring.eventloop.ClientIdentity;
+import io.mooring.eventloop.Clock;
 import io.mooring.machine.Outcome;
 import io.mooring.raft.WriteTimes;
 import io.mooring.read.ReplyBuffer;
 import io.vertx.core.AsyncResult;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs each slow request and its cause. A fast request costs only a comparison. The server log
- * rate-limits these lines. Thread-safe.
+ * Logs each slow request and its cause. A fast request costs only a comparison. Under overload,
+ * every request is slow, so only the first {@value #MAX_REPORTS_PER_SECOND} in each second are
+ * described, which is more than the server log and the console keep. Thread-safe.
  */
 public final class SlowRequestLog {
 
@@ -28,11 +33,16 @@ public final class SlowRequestLog {
   /** Longer keys are truncated in the log. */
   private static final int MAX_KEY_BYTES = 128;
 
+  static final int MAX_REPORTS_PER_SECOND = 200;
+
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
   private final long requestThresholdNs;
   private final long readThresholdNs;
   private final Consumer<SlowRequest> listener;
+  private final LongSupplier nowNs;
+  private final LogThrottle newSecond = new LogThrottle(TimeUnit.SECONDS.toNanos(1));
+  private final AtomicInteger slowInThisSecond = new AtomicInteger();
 
   /**
    * Creates a slow request log.
@@ -41,7 +51,7 @@ public final class SlowRequestLog {
    * @param readThresholdNs the threshold for executing a read, once it is allowed to begin
    */
   public SlowRequestLog(long requestThresholdNs, long readThresholdNs) {
-    this(requestThresholdNs, readThresholdNs, request -> {});
+    this(requestThresholdNs, readThresholdNs, request -> {}, Clock.SYSTEM::nowNs);
   }
 
   /**
@@ -50,7 +60,11 @@ public final class SlowRequestLog {
    * @param listener receives each slow request, on that request's event loop
    */
   public SlowRequestLog(
-      long requestThresholdNs, long readThresholdNs, Consumer<SlowRequest> listener) {
+      long requestThresholdNs,
+      long readThresholdNs,
+      Consumer<SlowRequest> listener,
+      LongSupplier nowNs) {
+    this.nowNs = nowNs;
     this.listener = listener;
     this.requestThresholdNs = requestThresholdNs;
     this.readThresholdNs = readThresholdNs;
@@ -63,7 +77,7 @@ public final class SlowRequestLog {
       long tookNs,
       WriteTimes times,
       AsyncResult<Outcome> result) {
-    if (tookNs > requestThresholdNs) {
+    if (shouldReport(tookNs, 0)) {
       WireError rejection = result.succeeded() ? result.result().rejection() : null;
       SlowRequest slow =
           new SlowRequest(
@@ -91,7 +105,7 @@ public final class SlowRequestLog {
       long tookNs,
       long readingNs,
       AsyncResult<ReplyBuffer> reply) {
-    if (isSlow(tookNs, readingNs)) {
+    if (shouldReport(tookNs, readingNs)) {
       reportRead(
           client,
           "RANGE",
@@ -109,13 +123,19 @@ public final class SlowRequestLog {
       long tookNs,
       long readingNs,
       AsyncResult<ReplyBuffer> reply) {
-    if (isSlow(tookNs, readingNs)) {
+    if (shouldReport(tookNs, readingNs)) {
       reportRead(client, "read-only TXN", describeOperations(request), tookNs, readingNs, reply);
     }
   }
 
-  private boolean isSlow(long tookNs, long readingNs) {
-    return tookNs > requestThresholdNs || readingNs > readThresholdNs;
+  private boolean shouldReport(long tookNs, long readingNs) {
+    if (tookNs <= requestThresholdNs && readingNs <= readThresholdNs) {
+      return false;
+    }
+    if (newSecond.tryAcquire(nowNs.getAsLong())) {
+      slowInThisSecond.set(0);
+    }
+    return slowInThisSecond.incrementAndGet() <= MAX_REPORTS_PER_SECOND;
   }
 
   private void reportRead(
