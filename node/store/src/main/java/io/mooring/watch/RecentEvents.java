@@ -46,13 +46,13 @@ final class RecentEvents {
   /** Adds the next revision, and evicts the oldest ones to stay within the limits. */
   void add(RevisionEvents added) {
     revisions.addLast(added);
-    bytes += sizeBytes(added);
+    bytes += added.sizeBytes();
     if (!prevKvKnown(added)) {
       prevKvKnownFrom = added.revision() + 1;
     }
     while (revisions.size() > maxRevisions || bytes > maxBytes) {
       RevisionEvents oldest = revisions.removeFirst();
-      bytes -= sizeBytes(oldest);
+      bytes -= oldest.sizeBytes();
       coveredFrom = oldest.revision() + 1;
     }
   }
@@ -92,14 +92,5 @@ final class RecentEvents {
       }
     }
     return true;
-  }
-
-  static long sizeBytes(RevisionEvents revision) {
-    long size = 48;
-    List<ChangeEvent> events = revision.events();
-    for (int i = 0; i < events.size(); i++) {
-      size += events.get(i).sizeBytes();
-    }
-    return size;
   }
 }

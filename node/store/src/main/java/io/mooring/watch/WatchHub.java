@@ -252,7 +252,7 @@ public final class WatchHub implements EventSink {
         RevisionEvents next = batch.revisions().get(backlogPosition++);
         if (next.revision() > revision) {
           rows += next.events().size() + match(next);
-          bytes += RecentEvents.sizeBytes(next);
+          bytes += next.sizeBytes();
           revisions++;
         }
       }
@@ -281,8 +281,7 @@ public final class WatchHub implements EventSink {
       return 0;
     }
     matchedEventCount = 0;
-    oversized |=
-        events.events().size() > 1 && RecentEvents.sizeBytes(events) > limits.maxRevisionBytes();
+    oversized |= events.events().size() > 1 && events.sizeBytes() > limits.maxRevisionBytes();
     for (ChangeEvent change : events.events()) {
       SharedEvent event = new SharedEvent(revision, change);
       synced.visit(change.key(), watcher -> match(watcher, event));
@@ -417,7 +416,7 @@ public final class WatchHub implements EventSink {
     long size = 64;
     List<RevisionEvents> revisions = batch.revisions();
     for (int i = 0; i < revisions.size(); i++) {
-      size += RecentEvents.sizeBytes(revisions.get(i));
+      size += revisions.get(i).sizeBytes();
     }
     return size;
   }
