@@ -31,6 +31,8 @@ record AttemptFailure(
   enum Remedy {
     NONE,
     RETRY,
+    /** The member is overloaded, so a prompt retry needs the {@link RetryBudget}. */
+    RETRY_WITHIN_BUDGET,
     OTHER_MEMBER,
     NEW_TOKEN
   }
@@ -85,7 +87,8 @@ record AttemptFailure(
     return switch (error) {
       case NO_LEADER, LEARNER_UNSUPPORTED, NOT_CAPABLE ->
           Classification.notApplied(Remedy.OTHER_MEMBER);
-      case TOO_MANY_REQUESTS, PROPOSAL_DROPPED, NOT_PRIMARY_LESSOR, UNHEALTHY_CLUSTER ->
+      case TOO_MANY_REQUESTS -> Classification.notApplied(Remedy.RETRY_WITHIN_BUDGET);
+      case PROPOSAL_DROPPED, NOT_PRIMARY_LESSOR, UNHEALTHY_CLUSTER ->
           Classification.notApplied(Remedy.RETRY);
       case INVALID_TOKEN, OLD_AUTH_REVISION, USER_EMPTY ->
           new Classification(Remedy.NEW_TOKEN, Reason.UNAUTHENTICATED, false);
@@ -136,7 +139,7 @@ record AttemptFailure(
       case NO_DISK_SPACE, TOO_LITTLE_SPACE -> Classification.rejected(Reason.NO_SPACE);
       case REPLICA_FULL -> Classification.notApplied(Remedy.OTHER_MEMBER);
       case TOO_MANY_LARGE_REQUESTS, TOO_MANY_REPLY_BYTES, TOO_MANY_WATCHERS, WRITE_RATE_EXCEEDED ->
-          Classification.notApplied(Remedy.RETRY);
+          Classification.notApplied(Remedy.RETRY_WITHIN_BUDGET);
     };
   }
 

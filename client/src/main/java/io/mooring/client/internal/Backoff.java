@@ -18,6 +18,15 @@ public final class Backoff {
   public static long delayNs(int failures) {
     long ceiling =
         Math.min(MAX_DELAY_NS, INITIAL_DELAY_NS << Math.min(Math.max(failures - 1, 0), 16));
+    return withJitter(ceiling);
+  }
+
+  /** Returns a delay like that after many failures. */
+  static long longestDelayNs() {
+    return withJitter(MAX_DELAY_NS);
+  }
+
+  private static long withJitter(long ceiling) {
     return ThreadLocalRandom.current().nextLong(ceiling / 2, ceiling + 1);
   }
 }

@@ -260,6 +260,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     if (!finish()) {
       return;
     }
+    transport().retryBudget.onSuccess();
     respondedBy = attempt.connection.endpoint;
     successfulAttemptStartNs = attempt.startedNs;
     if (method.needsLeader()) {

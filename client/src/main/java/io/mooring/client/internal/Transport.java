@@ -47,6 +47,7 @@ public final class Transport {
   final ConnectionManager connectionManager;
   final Authenticator authenticator;
   final RestoreDetector restoreDetector = new RestoreDetector(this);
+  final RetryBudget retryBudget = new RetryBudget(System.nanoTime());
 
   private final Dialer dialer;
   private final CallbackPool pool = new CallbackPool();
@@ -503,17 +504,32 @@ public final class Transport {
     return failure.remedy() != AttemptFailure.Remedy.NONE;
   }
 
-  /** Retries an operation: immediately the first time, and with backoff after that. */
+  /**
+   * Retries an operation: immediately the first time, and with backoff after that. If the member is
+   * overloaded, the {@link RetryBudget} also applies.
+   */
   void retry(Operation operation) {
     stats.retries.increment();
     operation.onWaiting();
     wakeAt(operation.deadlineNs);
-    if (operation.failures++ == 0) {
+    AttemptFailure failure = operation.lastFailure;
+    boolean overBudget =
+        failure != null
+            && failure.remedy() == AttemptFailure.Remedy.RETRY_WITHIN_BUDGET
+            && !retryBudget.tryAcquire(System.nanoTime());
+    int earlierFailures = operation.failures++;
+    if (earlierFailures == 0 && !overBudget) {
       loop.execute(() -> dispatch(operation));
-    } else {
-      long delayNs = Math.min(Backoff.delayNs(operation.failures - 1), operation.maxBackoffNs);
-      loop.schedule(delayNs, () -> dispatch(operation));
+      return;
     }
+    // Leave time for the next attempt, so that the budget alone never makes a call time out.
+    long delayNs =
+        Math.max(
+            Backoff.delayNs(earlierFailures),
+            overBudget
+                ? Math.min(Backoff.longestDelayNs(), (operation.deadlineNs - System.nanoTime()) / 2)
+                : 0);
+    loop.schedule(Math.min(delayNs, operation.maxBackoffNs), () -> dispatch(operation));
   }
 
   /** Ensures that the operations are swept by the given time. */
