@@ -26,12 +26,6 @@ public record RegistryShape(
 
   private static final int MAX_RENEWALS_PER_SECOND = 200_000;
 
-  /**
-   * The limit when each renewal is a separate call. It gives 100,000 instances a TTL of 90 s, as in
-   * Eureka.
-   */
-  private static final int MAX_RENEWAL_CALLS_PER_SECOND = 3_333;
-
   private static final int WATCHERS_PER_SERVICE = 10;
 
   /** One per member. */
@@ -102,15 +96,10 @@ public record RegistryShape(
 
   /**
    * Like {@link #production(int)}, but with one client per host of 200 instances, so that the
-   * members spend their time on the store rather than on connections. For the same reason, the TTL
-   * grows with very large instance counts.
+   * members spend their time on the store rather than on connections.
    */
   public static RegistryShape productionOnHosts(int instances) {
-    RegistryShape shape = production(instances, 200, 1);
-    return shape.withTtl(
-        Math.max(
-            shape.ttlSeconds,
-            instances * Renewals.RENEWALS_PER_TTL / MAX_RENEWAL_CALLS_PER_SECOND));
+    return production(instances, 200, 1);
   }
 
   /**
