@@ -4,7 +4,7 @@ kind: Kustomization
 resources:
   - mooring.yaml
 # Keep this equal to the size of the cluster, also after "kubectl scale": applying a lower count
-# deletes pods and their claims. Before you lower it, run "mooring member remove".
+# deletes pods but keeps their claims. Before you lower it, run "mooring member remove".
 replicas:
   - {name: mooring, count: 3}
 images:
