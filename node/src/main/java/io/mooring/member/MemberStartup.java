@@ -309,7 +309,11 @@ final class MemberStartup {
     background.serve();
     core.network()
         .leaderRequests()
-        .open(core.raft(), background.storeTasks.leases(), api.clusterService(), api.joinService());
+        .open(
+            core.raft(),
+            background.storeTasks.leases().renewals(),
+            api.clusterService(),
+            api.joinService());
     core.network().peers().serve(PeerMethods.INQUIRE, api::handlePeerQuery);
   }
 

@@ -1,7 +1,7 @@
 package io.mooring.eventloop;
 
 import java.util.ArrayList;
-import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplyBatch {
 
-  private final IdentityHashMap<Loop, List<Runnable>> byLoop = new IdentityHashMap<>();
+  /** Ordered, because a {@link Strand} may run its task at once, and simulations must repeat. */
+  private final Map<Loop, List<Runnable>> byLoop = new LinkedHashMap<>();
 
   public <T> void succeed(Reply<T> reply, @Nullable T value) {
     add(reply.loop(), () -> reply.promise().tryComplete(value));

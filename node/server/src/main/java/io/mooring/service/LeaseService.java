@@ -14,7 +14,7 @@ import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.mooring.api.internalpb.Command;
-import io.mooring.lease.LeaseExpiry;
+import io.mooring.lease.Renewals;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.lease.Lease;
@@ -170,7 +170,7 @@ public final class LeaseService {
     long id = request.getID();
     Lease lease = view.leases().get(id);
     LeaseTimeToLiveResponse.Builder response = LeaseTimeToLiveResponse.newBuilder().setID(id);
-    if (lease == null || remainingNs == LeaseExpiry.UNKNOWN) {
+    if (lease == null || remainingNs == Renewals.UNKNOWN) {
       return reply(response.setTTL(-1).build(), view);
     }
     response.setTTL(TimeUnit.NANOSECONDS.toSeconds(remainingNs)).setGrantedTTL(lease.ttlSeconds());

@@ -17,7 +17,7 @@ import io.mooring.api.internalpb.ReplicaVerdict;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemberUrl;
 import io.mooring.eventloop.Loop;
-import io.mooring.lease.LeaseExpiry;
+import io.mooring.lease.Renewals;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
 import io.mooring.membership.JoinService;
@@ -56,7 +56,7 @@ public final class LeaderRequestHandler {
   private volatile @Nullable Services services;
 
   private record Services(
-      Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService joinService) {}
+      Consensus consensus, Renewals renewals, ClusterService cluster, JoinService joinService) {}
 
   LeaderRequestHandler(
       Loop loop,
@@ -71,8 +71,8 @@ public final class LeaderRequestHandler {
 
   /** Starts accepting requests for the leader. Thread-safe. */
   public void open(
-      Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService joinService) {
-    services = new Services(consensus, leases, cluster, joinService);
+      Consensus consensus, Renewals renewals, ClusterService cluster, JoinService joinService) {
+    services = new Services(consensus, renewals, cluster, joinService);
   }
 
   void register(PeerNetwork peers) {
@@ -152,7 +152,7 @@ public final class LeaderRequestHandler {
     long[] ids = new long[leases.getIdsCount()];
     Arrays.setAll(ids, leases::getIds);
     return leader
-        .leases
+        .renewals
         .renewForwarded(caller, ids, memberId, leases.getTerm())
         .map(LeaderRequestHandler::renewedResponse)
         .recover(LeaderRequestHandler::reject);
@@ -170,7 +170,7 @@ public final class LeaderRequestHandler {
       case RENEW_LEASES -> renew(loop, request.getGreeting().getFrom(), request.getRenewLeases());
       case LEASE_TTL_QUERY ->
           leader
-              .leases
+              .renewals
               .remainingNs(loop, request.getLeaseTtlQuery().getId())
               .map(LeaderRequestHandler::remainingTtlResponse);
       case PROMOTE_LEARNER -> {

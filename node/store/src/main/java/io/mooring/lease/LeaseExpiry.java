@@ -2,17 +2,15 @@ package io.mooring.lease;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
-import io.mooring.api.internalpb.Command;
 import io.mooring.apply.LeaseDelta;
 import io.mooring.apply.LeaseSink;
-import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
-import io.mooring.machine.CommandCodec;
+import io.mooring.eventloop.Strand;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.outage.DeferralPolicy;
@@ -24,12 +22,7 @@ import io.mooring.raft.RaftStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -37,66 +30,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renews leases while this member is the leader, and revokes those that were not renewed in time.
- * Other members track no deadlines.
+ * Revokes the leases that were not renewed in time, while this member is the leader. Other members
+ * track no deadlines. This class promotes and demotes the {@link Lessor} that holds the deadlines,
+ * keeps it in step with grants and revocations, and drives it with a periodic tick. {@link
+ * Renewals} extends the deadlines.
  *
- * <p>Renewals are not written to the Raft log. Instead, the leader confirms its leadership with one
- * ReadIndex for all waiting requests, and then extends the deadlines in its {@link Lessor}. A lease
- * is revoked only after a ReadIndex that was requested after its deadline. By then every renewal
- * that arrived in time has been served, so none is missed.
- *
- * <p>A ReadIndex waits until the state machine has applied all committed entries, and deleting a
- * million keys keeps the state machine busy for seconds. After waiting for one tick, renewals
- * therefore bypass the state machine; see {@link #bypassStateMachine}.
- *
- * <p>Renewals forwarded by a follower usually {@linkplain #renewForwarded confirm the leadership
- * themselves}, and are served on arrival. The package comment has a diagram.
- *
- * <p>Runs on one event loop. The public methods may be called on any thread.
+ * <p>Runs on one {@link Strand}. The public methods may be called on any thread.
  */
 public final class LeaseExpiry implements LeaseSink {
-
-  /** The result of a renewal that arrived too late: the lease has expired and is being revoked. */
-  public static final long EXPIRING = -1;
-
-  /** The remaining time reported for a lease that does not exist. */
-  public static final long UNKNOWN = Long.MIN_VALUE;
 
   private static final long SETTLE_POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private static final long MAX_STARTUP_EXTENSION_NS = TimeUnit.SECONDS.toNanos(30);
-
-  private enum Kind {
-    /** Renews the leases. See {@link Lessor#renew} for the results. */
-    RENEW,
-    /** Reads the leases' remaining time. See {@link Lessor#remainingNs} for the results. */
-    REMAINING
-  }
-
-  /**
-   * A request that is waiting for leadership to be confirmed.
-   *
-   * @param ids the lease IDs; must not be modified
-   * @param requestedNs when the request was made, on the lease deadline clock
-   * @param deadlineNs when the request stops waiting for a leader, on the event loop's clock
-   * @param confirmation the request's own leadership confirmation, or null if it needs a ReadIndex
-   * @param reply receives one result per ID
-   */
-  @SuppressWarnings("ArrayRecordComponent") // the array is never modified or compared
-  private record Request(
-      Kind kind,
-      long[] ids,
-      long requestedNs,
-      long deadlineNs,
-      @Nullable Confirmation confirmation,
-      Reply<long[]> reply) {}
-
-  /**
-   * A leadership confirmation that is valid for a single request.
-   *
-   * @param unapplied see {@link Consensus#unappliedCommands}
-   */
-  private record Confirmation(long term, List<byte[]> unapplied) {}
 
   private final Loop loop;
   private final Clock clock;
@@ -104,7 +49,6 @@ public final class LeaseExpiry implements LeaseSink {
   private final long memberId;
   private final LeaseTiming timing;
   private final Mailbox<LeaseDelta> deltas;
-  private final Mailbox<Request> requests;
 
   /** Set when {@link #deltas} overflows, which makes the next tick reload the leases. */
   private final AtomicBoolean deltasLost = new AtomicBoolean();
@@ -128,31 +72,25 @@ public final class LeaseExpiry implements LeaseSink {
   private final Lessor lessor;
   private final PauseDetector pauses;
   private final RevocationWaiters revocationWaiters;
-  private ArrayDeque<Request> waiting = new ArrayDeque<>();
-
-  /** The requests covered by the ReadIndex in flight. */
-  private ArrayDeque<Request> confirming = new ArrayDeque<>();
+  private final Renewals renewals;
 
   // The total process pause time and total clock offset that detectPauseOrJump has already handled.
   private long pausedNs;
   private long offsetNs;
 
-  private long readIndexRequestedNs;
-  private boolean readIndexInFlight;
-  private boolean bypassInFlight;
   private boolean stopped;
 
   /**
    * Creates the lease expiry task. Nothing runs until {@link #start} is called.
    *
-   * @param loop the event loop on which everything runs
+   * @param loop the strand on which everything runs
    * @param clock the clock for lease deadlines
    * @param proposals used to propose expiries and checkpoints
    * @param memberId this member's ID
    * @param expiryApplyNs returns the total time that this member has spent applying expiries
    */
   public LeaseExpiry(
-      Loop loop,
+      Strand loop,
       Clock clock,
       Consensus consensus,
       Proposals proposals,
@@ -165,7 +103,6 @@ public final class LeaseExpiry implements LeaseSink {
     this.memberId = memberId;
     this.timing = timing;
     this.deltas = new Mailbox<>(loop, timing.maxWaiting(), this::onDeltas);
-    this.requests = new Mailbox<>(loop, timing.maxWaiting(), this::onRequests);
     this.lessor =
         new Lessor(
             loop,
@@ -178,6 +115,12 @@ public final class LeaseExpiry implements LeaseSink {
             this::detectPauseOrJump);
     this.pauses = new PauseDetector(loop, timing.tickNs());
     this.revocationWaiters = new RevocationWaiters(replies, timing.maxWaiting());
+    this.renewals =
+        new Renewals(loop, clock, consensus, memberId, timing, lessor, this::detectPauseOrJump);
+  }
+
+  public Renewals renewals() {
+    return renewals;
   }
 
   /**
@@ -236,8 +179,7 @@ public final class LeaseExpiry implements LeaseSink {
           stopped = true;
           pauses.stop();
           demote(EtcdError.STOPPED);
-          waiting.forEach(request -> replies.fail(request.reply, EtcdError.STOPPED.exception()));
-          waiting.clear();
+          renewals.stop();
           replies.flush();
         });
   }
@@ -257,54 +199,6 @@ public final class LeaseExpiry implements LeaseSink {
     if (wantsDeltas && !deltas.offer(delta)) {
       deltasLost.set(true);
     }
-  }
-
-  /**
-   * Renews leases.
-   *
-   * @param caller the event loop on which the future completes
-   * @param ids must not be modified after this call
-   * @return for each lease, its TTL in seconds, 0 if it does not exist, or {@link #EXPIRING}
-   */
-  public Future<long[]> renew(Loop caller, long[] ids) {
-    return submit(caller, Kind.RENEW, ids, clock.nowNs(), null);
-  }
-
-  /**
-   * Like {@link #renew}, for renewals forwarded by a follower. If the follower and this leader form
-   * a quorum, the follower's message confirms the leadership (R13). The message may have been
-   * delayed, so it confirms nothing for other renewals, and never allows an expiry.
-   *
-   * @param term the follower's term, read after the renewals arrived there
-   */
-  public Future<long[]> renewForwarded(Loop caller, long[] ids, long followerId, long term) {
-    long requestedNs = clock.nowNs(); // the Raft event loop may take a while to respond
-    return consensus
-        .unappliedCommands(caller, followerId, term)
-        .map(unapplied -> unapplied == null ? null : new Confirmation(term, unapplied))
-        .compose(confirmation -> submit(caller, Kind.RENEW, ids, requestedNs, confirmation));
-  }
-
-  /**
-   * Reads a lease's remaining time.
-   *
-   * @param caller the event loop on which the future completes
-   * @return the time in nanoseconds, which is negative after the deadline, or {@link #UNKNOWN} if
-   *     the lease does not exist
-   */
-  public Future<Long> remainingNs(Loop caller, long leaseId) {
-    return submit(caller, Kind.REMAINING, new long[] {leaseId}, clock.nowNs(), null)
-        .map(results -> results[0]);
-  }
-
-  private Future<long[]> submit(
-      Loop caller, Kind kind, long[] ids, long requestedNs, @Nullable Confirmation confirmation) {
-    Reply<long[]> reply = Reply.on(caller);
-    long deadlineNs = loop.nowNs() + timing.requestTimeoutNs();
-    if (!requests.offer(new Request(kind, ids, requestedNs, deadlineNs, confirmation, reply))) {
-      reply.promise().fail(BackPressure.Reason.RENEWALS.exception());
-    }
-    return reply.promise().future();
   }
 
   /**
@@ -439,7 +333,7 @@ public final class LeaseExpiry implements LeaseSink {
 
   /**
    * Returns the number of leases with a deadline, or 0 if this member is not the leader. Must be
-   * called on the event loop.
+   * called on the strand.
    */
   int size() {
     return lessor.size();
@@ -449,7 +343,7 @@ public final class LeaseExpiry implements LeaseSink {
     expireDue();
     long nowNs = loop.nowNs();
     revocationWaiters.sweep(nowNs, consensus.status().term(), consensus.view().leases());
-    failStrandedRequests(nowNs);
+    renewals.failStrandedRequests(nowNs);
     replies.flush();
   }
 
@@ -488,12 +382,7 @@ public final class LeaseExpiry implements LeaseSink {
         lessor.reload();
       }
       lessor.processDue();
-      if (lessor.awaitsConfirmation()) {
-        confirmLeadership();
-      }
-      if (readIndexInFlight && loop.nowNs() - readIndexRequestedNs >= timing.tickNs()) {
-        bypassStateMachine();
-      }
+      renewals.onLeaderTick();
     }
   }
 
@@ -523,7 +412,7 @@ public final class LeaseExpiry implements LeaseSink {
       deltasLost.set(false);
       wantsDeltas = true;
       lessor.promote(leadingTerm, Math.min(startupNs, MAX_STARTUP_EXTENSION_NS));
-      confirmIfRequestsWaiting();
+      renewals.confirmIfRequestsWaiting();
     }
   }
 
@@ -550,298 +439,5 @@ public final class LeaseExpiry implements LeaseSink {
       lessor.advanceKnownIndex(delta.appliedIndex());
     }
     replies.flush();
-  }
-
-  private void onRequests(List<Request> drained) {
-    int leases = 0;
-    for (Request request : drained) {
-      leases += request.ids.length;
-      if (leases - request.ids.length >= timing.leasesPerTask() || !tryServeConfirmed(request)) {
-        waiting.add(request);
-      }
-    }
-    while (waiting.size() > timing.maxWaiting()) {
-      replies.fail(waiting.removeLast().reply, BackPressure.Reason.RENEWALS.exception());
-    }
-    replies.flush();
-    confirmIfRequestsWaiting();
-  }
-
-  private boolean tryServeConfirmed(Request request) {
-    Confirmation confirmation = request.confirmation;
-    if (confirmation == null || !isLeaderIn(confirmation.term)) {
-      return false;
-    }
-    detectPauseOrJump();
-    return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));
-  }
-
-  private boolean isLeaderIn(long term) {
-    return term == lessor.term() && term == consensus.status().term();
-  }
-
-  private void confirmIfRequestsWaiting() {
-    if (!waiting.isEmpty()) {
-      confirmLeadership();
-    }
-  }
-
-  /**
-   * Requests one ReadIndex for all currently waiting requests, and serves them when it completes.
-   * Requests that arrive in the meantime wait for the next one.
-   */
-  private void confirmLeadership() {
-    long term = lessor.term();
-    if (readIndexInFlight || term == 0) {
-      return;
-    }
-    readIndexInFlight = true;
-    long requestedNs = clock.nowNs();
-    ArrayDeque<Request> batch = waiting;
-    confirming = batch;
-    readIndexRequestedNs = loop.nowNs();
-    waiting = new ArrayDeque<>();
-    consensus
-        .linearizable(loop, loop.nowNs() + timing.requestTimeoutNs())
-        .onComplete(
-            readIndex -> {
-              if (readIndex.failed()) {
-                extendAndFail(batch, term, readIndex.cause());
-                onReadIndexDone();
-              } else if (consensus.status().term() != term) {
-                requeue(batch); // the ReadIndex was requested in a term that has ended
-                onReadIndexDone();
-              } else {
-                serveConfirmedBatch(batch, term, requestedNs);
-              }
-            });
-  }
-
-  private void onReadIndexDone() {
-    readIndexInFlight = false;
-    confirming.clear();
-    replies.flush();
-    confirmIfRequestsWaiting();
-  }
-
-  /**
-   * Serves a confirmed batch, spread over several tasks so that the event loop stays responsive.
-   */
-  private void serveConfirmedBatch(ArrayDeque<Request> batch, long term, long requestedNs) {
-    if (term != lessor.term()) {
-      requeue(batch);
-      onReadIndexDone();
-      return;
-    }
-    detectPauseOrJump();
-    serveSlice(batch);
-    if (!batch.isEmpty()) {
-      replies.flush();
-      loop.execute(() -> serveConfirmedBatch(batch, term, requestedNs));
-      return;
-    }
-    lessor.onLeadershipConfirmed(requestedNs);
-    // If no expiry was waiting for this ReadIndex, leave the due leases to the next tick, which
-    // revokes them in one proposal instead of one per ReadIndex.
-    if (lessor.awaitsConfirmation()) {
-      lessor.processDue();
-    }
-    onReadIndexDone();
-  }
-
-  /**
-   * Serves requests from the head of a queue. If a lease has a checkpoint, the next leader would
-   * restart it with the checkpointed TTL. The checkpoint is therefore cleared before the lease is
-   * renewed. Otherwise, the renewal would promise more time than the lease might get (P18).
-   */
-  private void serveSlice(ArrayDeque<Request> batch) {
-    ArrayDeque<Request> checkpointed = new ArrayDeque<>();
-    List<Long> toClear = new ArrayList<>();
-    for (int leases = 0; !batch.isEmpty() && leases < timing.leasesPerTask(); ) {
-      Request request = batch.remove();
-      leases += request.ids.length;
-      int before = toClear.size();
-      int[] slots = lessor.findOrAddSlots(request.ids);
-      if (request.kind == Kind.RENEW) {
-        for (int i = 0; i < slots.length; i++) {
-          if (lessor.hasCheckpoint(slots[i])) {
-            toClear.add(request.ids[i]);
-          }
-        }
-      }
-      if (toClear.size() == before) {
-        serve(request, slots);
-      } else {
-        checkpointed.add(request);
-      }
-    }
-    if (!toClear.isEmpty()) {
-      clearCheckpointsAndServe(toClear, checkpointed);
-    }
-  }
-
-  private void clearCheckpointsAndServe(List<Long> toClear, ArrayDeque<Request> batch) {
-    long term = lessor.term();
-    batch.forEach(request -> lessor.pin(request.ids));
-    lessor
-        .clearCheckpoints(toClear)
-        .onComplete(
-            done -> {
-              if (term == lessor.term()) {
-                batch.forEach(request -> lessor.unpin(request.ids));
-              }
-              if (done.failed()) {
-                extendAndFail(batch, term, done.cause());
-              } else if (term != lessor.term()) {
-                requeue(batch);
-              } else {
-                detectPauseOrJump();
-                batch.forEach(request -> serve(request, lessor.findOrAddSlots(request.ids)));
-              }
-              replies.flush();
-              confirmIfRequestsWaiting();
-            });
-  }
-
-  /**
-   * Serves renewals while the state machine is busy. A quorum confirms the leader as usual, and the
-   * unapplied commands are then searched for grants and revocations. For any lease that those
-   * commands do not affect, the current view is as good as a newer one (P20), because the lessor
-   * itself proposed this term's expiries and checkpoints, and has flagged the leases involved.
-   */
-  private void bypassStateMachine() {
-    if (bypassInFlight || (confirming.isEmpty() && waiting.isEmpty())) {
-      return;
-    }
-    bypassInFlight = true;
-    long term = lessor.term();
-    long requestedNs = clock.nowNs();
-    consensus
-        .unappliedCommands(loop, loop.nowNs() + timing.requestTimeoutNs())
-        .onComplete(done -> bypassInFlight = false)
-        .onSuccess(commands -> serveUnaffected(grantedOrRevoked(commands), term, requestedNs));
-  }
-
-  private static Set<Long> grantedOrRevoked(List<byte[]> commands) {
-    Set<Long> ids = new HashSet<>();
-    for (byte[] command : commands) {
-      Command.BodyCase kind = CommandCodec.kind(command);
-      if (kind == Command.BodyCase.LEASE_GRANT) {
-        ids.add(CommandCodec.decode(command).getLeaseGrant().getID());
-      } else if (kind == Command.BodyCase.LEASE_REVOKE) {
-        ids.add(CommandCodec.decode(command).getLeaseRevoke().getID());
-      }
-    }
-    return ids;
-  }
-
-  /**
-   * Serves the renewals that arrived before the confirmation was requested and that need not wait
-   * for the state machine.
-   */
-  private void serveUnaffected(Set<Long> affected, long term, long requestedNs) {
-    if (!isLeaderIn(term)) {
-      return;
-    }
-    detectPauseOrJump();
-    int leases = 0;
-    for (ArrayDeque<Request> queue : List.of(confirming, waiting)) {
-      for (Iterator<Request> rest = queue.iterator();
-          rest.hasNext() && leases < timing.leasesPerTask(); ) {
-        Request request = rest.next();
-        if (request.requestedNs - requestedNs < 0 && tryServeUnaffected(request, affected)) {
-          rest.remove();
-          leases += request.ids.length;
-        }
-      }
-    }
-    replies.flush();
-    if (leases >= timing.leasesPerTask()) {
-      loop.execute(() -> serveUnaffected(affected, term, requestedNs));
-    }
-  }
-
-  /**
-   * Serves a renewal unless one of its leases is in {@code affected} or has a checkpoint to clear.
-   * Returns whether it was served.
-   */
-  private boolean tryServeUnaffected(Request request, Set<Long> affected) {
-    if (request.kind != Kind.RENEW) {
-      return false;
-    }
-    int[] slots = lessor.findOrAddSlots(request.ids);
-    for (int i = 0; i < slots.length; i++) {
-      if (affected.contains(request.ids[i]) || lessor.hasCheckpoint(slots[i])) {
-        return false;
-      }
-    }
-    serve(request, slots);
-    return true;
-  }
-
-  private void serve(Request request, int[] slots) {
-    long[] results = new long[slots.length];
-    for (int i = 0; i < results.length; i++) {
-      results[i] =
-          request.kind == Kind.RENEW
-              ? lessor.renew(slots[i], request.requestedNs)
-              : lessor.remainingNs(slots[i]);
-    }
-    replies.succeed(request.reply, results);
-  }
-
-  private void requeue(ArrayDeque<Request> batch) {
-    if (stopped) {
-      fail(batch, EtcdError.STOPPED.exception());
-    } else {
-      waiting.addAll(batch);
-    }
-  }
-
-  /**
-   * Fails requests that this leader could not serve. Renewals still extend their deadlines, because
-   * they arrived in time and their retries might not.
-   */
-  private void extendAndFail(ArrayDeque<Request> batch, long term, Throwable cause) {
-    if (term == lessor.term()) {
-      detectPauseOrJump();
-      for (Request request : batch) {
-        if (request.kind == Kind.RENEW) {
-          for (int slot : lessor.findOrAddSlots(request.ids)) {
-            lessor.extend(slot, request.requestedNs);
-          }
-        }
-      }
-    }
-    fail(batch, cause);
-  }
-
-  private void fail(ArrayDeque<Request> batch, Throwable cause) {
-    batch.forEach(request -> replies.fail(request.reply, cause));
-  }
-
-  /**
-   * Fails requests that are waiting while this member is not the leader. They fail immediately if
-   * another member is the leader, because the caller can retry there, and otherwise after the
-   * request timeout.
-   */
-  private void failStrandedRequests(long nowNs) {
-    if (lessor.term() != 0) {
-      return; // the ReadIndex in flight has its own timeout
-    }
-    long leaderId = consensus.status().leaderId();
-    boolean anotherMemberIsLeader = leaderId != 0 && leaderId != memberId;
-    WireError reason =
-        anotherMemberIsLeader
-            ? EtcdError.LEADER_CHANGED
-            : leaderId == 0 ? EtcdError.NO_LEADER : EtcdError.TIMEOUT;
-    Iterator<Request> all = waiting.iterator();
-    while (all.hasNext()) {
-      Request request = all.next();
-      if (anotherMemberIsLeader || nowNs - request.deadlineNs >= 0) {
-        all.remove();
-        replies.fail(request.reply, reason.exception());
-      }
-    }
   }
 }

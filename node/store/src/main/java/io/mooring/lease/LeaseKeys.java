@@ -38,8 +38,8 @@ public interface LeaseKeys {
    * Looks up leases in the current state. Never blocks.
    *
    * @param leaseIds must not be modified after this call
-   * @return the summaries, in the order of the IDs. Completes on the lease event loop; a failure
-   *     may be transient
+   * @return the summaries, in the order of the IDs. Completes on the strand of lease expiry; a
+   *     failure may be transient
    */
   Future<List<Summary>> lookUp(long[] leaseIds);
 }

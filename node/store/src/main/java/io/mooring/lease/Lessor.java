@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>If a proposal fails or is only partly applied, the remaining leases become due again. Confined
- * to the event loop of {@link LeaseExpiry}.
+ * to the strand of {@link LeaseExpiry}.
  */
 final class Lessor {
 
@@ -311,8 +311,7 @@ final class Lessor {
    *
    * @param requestedNs when the renewal was requested. This decides whether it was in time, because
    *     the confirmation may have taken longer than the lease had left
-   * @return the granted TTL in seconds, 0 if the lease does not exist, or {@link
-   *     LeaseExpiry#EXPIRING}
+   * @return the granted TTL in seconds, 0 if the lease does not exist, or {@link Renewals#EXPIRING}
    */
   long renew(int slot, long requestedNs) {
     long ttlSeconds = extend(slot, requestedNs);
@@ -331,12 +330,12 @@ final class Lessor {
       return 0;
     }
     if (queue.hasFlag(slot, REVOKING)) {
-      return LeaseExpiry.EXPIRING;
+      return Renewals.EXPIRING;
     }
     long nowNs = clock.nowNs();
     if (queue.deadlineNs(slot) - requestedNs <= 0) {
       if (!isExpiryDeferred(slot, nowNs)) {
-        return LeaseExpiry.EXPIRING;
+        return Renewals.EXPIRING;
       }
       guard.onLateRenewal(slot, nowNs);
     }
@@ -352,10 +351,10 @@ final class Lessor {
     return ttlSeconds;
   }
 
-  /** Returns a lease's remaining nanoseconds, or {@link LeaseExpiry#UNKNOWN}. */
+  /** Returns a lease's remaining nanoseconds, or {@link Renewals#UNKNOWN}. */
   long remainingNs(int slot) {
     if (slot == DeadlineQueue.NOT_FOUND) {
-      return LeaseExpiry.UNKNOWN;
+      return Renewals.UNKNOWN;
     }
     long nowNs = clock.nowNs();
     long remainingNs = queue.deadlineNs(slot) - nowNs;
@@ -434,6 +433,11 @@ final class Lessor {
    */
   void onLeadershipConfirmed(long requestedNs) {
     confirmedNs = requestedNs - confirmedNs > 0 ? requestedNs : confirmedNs;
+    // If no expiry was waiting for this ReadIndex, leave the due leases to the next tick, which
+    // revokes them in one proposal instead of one per ReadIndex.
+    if (awaitsConfirmation) {
+      scheduleContinuation();
+    }
   }
 
   /**
@@ -472,7 +476,13 @@ final class Lessor {
     if (!due.checkpoints.isEmpty()) {
       checkpointer.propose(due.checkpoints, knownIndex);
     }
-    if (!due.mustWait && !continuationScheduled && queue.isDue(clock.nowNs())) {
+    if (!due.mustWait && queue.isDue(clock.nowNs())) {
+      scheduleContinuation();
+    }
+  }
+
+  private void scheduleContinuation() {
+    if (!continuationScheduled) {
       continuationScheduled = true;
       loop.execute(this::continueDue); // lets queued renewals run first
     }

@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * A bounded set of callers that are waiting for an expired lease to be revoked. Confined to the
- * event loop of {@link LeaseExpiry}.
+ * strand of {@link LeaseExpiry}.
  */
 final class RevocationWaiters {
 

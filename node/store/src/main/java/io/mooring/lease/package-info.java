@@ -3,12 +3,13 @@
  * remaining TTL of long ones, and proposes the revocation of expired ones. Start with {@link
  * io.mooring.lease.LeaseExpiry}.
  *
- * <p>Everything runs on one event loop, and times are nanoseconds on the member's {@code Clock}.
- * This package never modifies a lease directly: the set of leases is replicated state ({@code
- * machine.lease}), and changes only through consensus.
+ * <p>Everything runs on one {@code Strand}: periodic work on the lease event loop, and renewals on
+ * the thread that delivers them, unless the strand is busy. Times are nanoseconds on the member's
+ * {@code Clock}. This package never modifies a lease directly: the set of leases is replicated
+ * state ({@code machine.lease}), and changes only through consensus.
  *
  * <p>The diagram shows a renewal sent to a follower. A renewal sent to the leader goes straight to
- * {@code LeaseExpiry}, where it shares a ReadIndex with the other waiting renewals.
+ * {@code Renewals}, which requests a ReadIndex for it.
  *
  * <pre>
  *   follower                                    leader
@@ -18,7 +19,7 @@
  *                  per batch, with the Raft term
  *   raft loop    PeerNetwork -- Raft stream --&gt; raft loop   RaftDriver: same term? a quorum?
  *                (also gRPC if it is late)                    which commands are unapplied?
- *                                               lease loop  LeaseExpiry: renew now, if confirmed
+ *                                               strand      Renewals: renew now, if confirmed
  *                                                             and no such command affects the
  *                                                             leases; otherwise ReadIndex first
  *   client loop &lt;-- raft loop &lt;---- TTLs ------ raft loop

@@ -38,7 +38,7 @@ public final class LeaseKeysReader implements LeaseKeys {
   private final List<GuardedPrefix> prefixes;
   private final KeyClassifier classifier;
 
-  /** Creates a reader whose futures complete on {@code loop}, the lease event loop. */
+  /** Creates a reader whose futures complete on {@code loop}, the strand of lease expiry. */
   public LeaseKeysReader(
       Loop loop,
       ReaderPool readers,

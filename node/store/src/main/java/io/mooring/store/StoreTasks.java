@@ -18,6 +18,7 @@ import io.mooring.background.RemovalDetector;
 import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Strand;
 import io.mooring.lease.ExpiryGuardSettings;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseKeys;
@@ -53,7 +54,7 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
   private record Task(Runnable start, Runnable stop) {}
 
   private final ReplicatedStore store;
-  private final Loop loop;
+  private final Strand leaseStrand;
   private final ReaderPool readers;
   private final LeaseExpiry leases;
   private final AutoCompaction compaction;
@@ -68,7 +69,6 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
       @Nullable CompactionSampleFile samples,
       Runnable onRemoved) {
     this.store = store;
-    this.loop = loop;
     this.readers = restored.environment.threads().readers();
     StoreConfig config = restored.config;
     long memberId = config.memberId();
@@ -79,9 +79,16 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
     DiskSpaceMonitor disk = store.disk();
     Admission admission = new Admission(store.admission(), 0);
 
+    leaseStrand = new Strand(loop);
     leases =
         new LeaseExpiry(
-            loop, clock, raft, admission, memberId, config.leases(), apply.meter()::totalExpiryNs);
+            leaseStrand,
+            clock,
+            raft,
+            new Admission(store.admission(), 0),
+            memberId,
+            config.leases(),
+            apply.meter()::totalExpiryNs);
     whileServing.add(new Task(leases::start, leases::stop));
 
     StoreConfig.Retention retention = config.retention();
@@ -159,7 +166,8 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
       int minLeases,
       List<GuardedPrefix> prefixes,
       LeaseKeysReader.KeyClassifier classifier) {
-    LeaseKeys keys = new LeaseKeysReader(loop, readers, store.raft()::view, prefixes, classifier);
+    LeaseKeys keys =
+        new LeaseKeysReader(leaseStrand, readers, store.raft()::view, prefixes, classifier);
     leases.enableGuard(new ExpiryGuardSettings(percent, minLeases, keys, store.outages()));
   }
 

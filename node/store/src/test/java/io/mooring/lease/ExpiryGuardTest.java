@@ -62,7 +62,7 @@ class ExpiryGuardTest {
       LeaseWorld.Member member = world.member(LeaseTiming.of(SECOND));
       LeaseKeys keys =
           new LeaseKeysReader(
-              member.loop,
+              member.strand,
               this::offerRead,
               member::view,
               prefixes,
@@ -115,7 +115,7 @@ class ExpiryGuardTest {
 
   /** Renews leases, which takes one second. */
   private void renew(LongStream ids) {
-    Future<long[]> renewed = leases().renew(world.client, ids.toArray());
+    Future<long[]> renewed = leases().renewals().renew(world.client, ids.toArray());
     world.sim.advance(SECOND);
     assertThat(LongStream.of(renewed.result())).allMatch(ttl -> ttl == ttlSeconds);
   }
@@ -134,7 +134,7 @@ class ExpiryGuardTest {
     run(TWO_SERVICES, 200);
     assertThat(world.expired).isEmpty();
     assertThat(leases().meter().held()).isEqualTo(2 * INSTANCES);
-    Future<Long> remaining = leases().remainingNs(world.client, 1);
+    Future<Long> remaining = leases().renewals().remainingNs(world.client, 1);
     run(TWO_SERVICES, 1);
     assertThat(remaining.result()).isZero();
 

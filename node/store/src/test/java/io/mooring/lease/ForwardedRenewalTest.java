@@ -23,19 +23,21 @@ class ForwardedRenewalTest {
   private static final long LEASE = 7;
 
   private LeaseWorld world;
-  private LeaseExpiry leader;
+  private Renewals leader;
 
   /** Heartbeats get no responses, so only a follower's own message can confirm the leader. */
   @BeforeEach
   void lead(@TempDir Path directory) {
     world = new LeaseWorld(1, directory);
     leader =
-        world.member(
+        world
+            .member(
                 ConfigBuilder.from(LeaseWorld.timing())
                     .with(LeaseTiming::maxCheckpointIntervalNs, 4 * SECOND)
                     .with(LeaseTiming::minCheckpointTtlSeconds, 120)
                     .build())
-            .expiry;
+            .expiry
+            .renewals();
     world.lead(1);
     world.sim.advance(20 * SECOND);
     world.apply(Commands.grant(LEASE, 60), world.term);

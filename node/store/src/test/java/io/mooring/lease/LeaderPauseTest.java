@@ -71,7 +71,7 @@ class LeaderPauseTest {
     world.sim.advance(10 * MS);
     pause(2 * SECOND);
     world.sim.advance(SECOND);
-    Future<long[]> renewed = leader.expiry.renew(world.client, new long[] {1});
+    Future<long[]> renewed = leader.expiry.renewals().renew(world.client, new long[] {1});
     world.sim.advance(SECOND);
     assertThat(renewed.result()).containsExactly(5);
   }

@@ -64,7 +64,8 @@ class LeaseExpirySimTest {
     granted(world, 2, 2);
     world.holdProofs(true);
     world.sim.advance(SECOND);
-    Future<long[]> renewed = world.members.get(0).expiry.renew(world.client, new long[] {1});
+    Future<long[]> renewed =
+        world.members.get(0).expiry.renewals().renew(world.client, new long[] {1});
     world.sim.advance(5 * SECOND);
     assertThat(world.proposals).noneMatch(Command::hasExpireLeases);
 
@@ -90,7 +91,7 @@ class LeaseExpirySimTest {
     LeaseWorld.Member member = world.members.get(0);
     member.loop.pause(30 * SECOND);
     world.sim.advance(30 * SECOND + SECOND / 2);
-    Future<long[]> renewed = member.expiry.renew(world.client, new long[] {1});
+    Future<long[]> renewed = member.expiry.renewals().renew(world.client, new long[] {1});
     settle(world, renewed);
     assertThat(renewed.result()).containsExactly(10);
     world.sim.advance(8 * SECOND);
@@ -207,6 +208,7 @@ class LeaseExpirySimTest {
       Set<Long> revokedBefore = Set.copyOf(revoked);
       LeaseExpiry expiry = leader().expiry;
       expiry
+          .renewals()
           .renew(world.client, ids)
           .onSuccess(
               ttls -> {
@@ -309,7 +311,7 @@ class LeaseExpirySimTest {
     settle(world, member.propose(world.client, revoke, world.sim.nowNs() + SECOND));
     granted(world, 5, 100);
     if (renews) {
-      Future<long[]> renewal = member.expiry.renew(world.client, new long[] {5});
+      Future<long[]> renewal = member.expiry.renewals().renew(world.client, new long[] {5});
       settle(world, renewal);
       assertThat(renewal.result()).containsExactly(100);
     }
@@ -337,11 +339,12 @@ class LeaseExpirySimTest {
 
     world.lead(2);
     world.sim.advance(SECOND);
-    Future<Long> rest = world.members.get(1).expiry.remainingNs(world.client, 7);
+    Future<Long> rest = world.members.get(1).expiry.renewals().remainingNs(world.client, 7);
     settle(world, rest);
     assertThat(rest.result() / SECOND).isBetween(398L, 402L);
 
-    Future<long[]> renewal = world.members.get(1).expiry.renew(world.client, new long[] {7});
+    Future<long[]> renewal =
+        world.members.get(1).expiry.renewals().renew(world.client, new long[] {7});
     settle(world, renewal);
     assertThat(renewal.result()).containsExactly(1000);
     assertThat(Check.present(world.view().leases().get(7), "lease 7").remainingSeconds()).isZero();
@@ -401,7 +404,8 @@ class LeaseExpirySimTest {
     granted(world, 7, 600);
     for (int i = 0; i < 20; i++) {
       world.sim.advance(200 * SECOND);
-      Future<long[]> renewal = world.members.get(0).expiry.renew(world.client, new long[] {7});
+      Future<long[]> renewal =
+          world.members.get(0).expiry.renewals().renew(world.client, new long[] {7});
       settle(world, renewal);
       assertThat(renewal.result()).containsExactly(600);
     }
@@ -415,7 +419,8 @@ class LeaseExpirySimTest {
     granted(world, 7, 120);
     for (int i = 0; i < 3; i++) {
       world.sim.advance(40 * SECOND);
-      Future<long[]> renewal = world.members.get(0).expiry.renew(world.client, new long[] {7});
+      Future<long[]> renewal =
+          world.members.get(0).expiry.renewals().renew(world.client, new long[] {7});
       settle(world, renewal);
       assertThat(renewal.result()).containsExactly(120);
     }
@@ -442,9 +447,9 @@ class LeaseExpirySimTest {
       world.sim.advance(SECOND);
       granted(world, 9, 5);
       world.sim.runUntil(() -> !expiries(world).isEmpty(), 100_000); // the revocation is in flight
-      Future<long[]> late = member.expiry.renew(world.client, new long[] {9});
+      Future<long[]> late = member.expiry.renewals().renew(world.client, new long[] {9});
       settle(world, late);
-      if (late.result()[0] == LeaseExpiry.EXPIRING) {
+      if (late.result()[0] == Renewals.EXPIRING) {
         waited++;
         Future<Long> gone = member.expiry.awaitRevocation(world.client, 9, world.term);
         settle(world, gone);
@@ -505,7 +510,7 @@ class LeaseExpirySimTest {
     for (int second = 0; second < 60; second++) {
       // A renewal must not wait until all expired leases are revoked.
       long requestedNs = world.sim.nowNs();
-      Future<long[]> renewed = member.expiry.renew(world.client, new long[] {count + 1});
+      Future<long[]> renewed = member.expiry.renewals().renew(world.client, new long[] {count + 1});
       settle(world, renewed);
       assertThat(renewed.result()).containsExactly(1_000);
       slowestNs = Math.max(slowestNs, world.sim.nowNs() - requestedNs);

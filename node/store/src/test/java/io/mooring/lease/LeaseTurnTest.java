@@ -78,7 +78,7 @@ class LeaseTurnTest {
             15,
             ExpiryGuardSettings.MIN_LEASES,
             new LeaseKeysReader(
-                member.loop,
+                member.strand,
                 readers,
                 member::view,
                 List.of(),
@@ -105,7 +105,10 @@ class LeaseTurnTest {
   private static void renewAll(LeaseWorld world, LeaseWorld.Member member) {
     for (long first = 1; first <= HELD_LEASES; first += 1_000) {
       var ignored =
-          member.expiry.renew(world.client, LongStream.range(first, first + 1_000).toArray());
+          member
+              .expiry
+              .renewals()
+              .renew(world.client, LongStream.range(first, first + 1_000).toArray());
     }
   }
 

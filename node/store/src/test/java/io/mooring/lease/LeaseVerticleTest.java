@@ -3,6 +3,7 @@ package io.mooring.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.eventloop.Clock;
+import io.mooring.eventloop.Strand;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.Commands;
 import io.mooring.net.http.DirectConsensus;
@@ -37,7 +38,9 @@ class LeaseVerticleTest {
     Tasks(VertxLoop loop, Consensus consensus) {
       this.loop = loop;
       LeaseTiming timing = LeaseTiming.of(TimeUnit.SECONDS.toNanos(1));
-      leases = new LeaseExpiry(loop, Clock.SYSTEM, consensus, consensus, MEMBER, timing, () -> 0);
+      leases =
+          new LeaseExpiry(
+              new Strand(loop), Clock.SYSTEM, consensus, consensus, MEMBER, timing, () -> 0);
     }
 
     @Override
@@ -62,7 +65,9 @@ class LeaseVerticleTest {
         new LeaseVerticle<>((where, cause) -> fatal.add(cause), loop -> new Tasks(loop, consensus));
     vertx
         .deployVerticle(verticle)
-        .compose(id -> verticle.tasks().leases.renew(verticle.tasks().loop, new long[] {LEASE}))
+        .compose(
+            id ->
+                verticle.tasks().leases.renewals().renew(verticle.tasks().loop, new long[] {LEASE}))
         .compose(
             ttlSeconds -> {
               context.verify(() -> assertThat(ttlSeconds).containsExactly(60));

@@ -12,6 +12,7 @@ import io.mooring.apply.LeaseDelta;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Reply;
+import io.mooring.eventloop.Strand;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Effects;
@@ -129,7 +130,7 @@ public final class LeaseWorld {
   /** Whether proofs of leadership are delayed, as by a disk that hangs. */
   private boolean proofsHeld;
 
-  private final List<Runnable> heldProofs = new ArrayList<>();
+  final List<Runnable> heldProofs = new ArrayList<>();
 
   public long term = 1;
   public long leader;
@@ -258,6 +259,7 @@ public final class LeaseWorld {
 
     public final long id;
     public final SimScheduler.SimLoop loop;
+    public final Strand strand;
     public final Clock clock;
     public final LeaseExpiry expiry;
     public final OutageHistory outages;
@@ -267,8 +269,9 @@ public final class LeaseWorld {
     Member(long id, LeaseTiming timing) {
       this.id = id;
       this.loop = sim.loop("background-" + id);
+      this.strand = new Strand(loop);
       this.clock = new Clock(loop::nowNs, () -> aheadNs);
-      this.expiry = new LeaseExpiry(loop, clock, this, this, id, timing, () -> expiryNs);
+      this.expiry = new LeaseExpiry(strand, clock, this, this, id, timing, () -> expiryNs);
       this.outages = new OutageHistory(clock, this, links, () -> MEMBERS, id, 2 * SECOND);
       this.maxWaiting = timing.maxWaiting();
     }
@@ -354,7 +357,9 @@ public final class LeaseWorld {
 
     @Override
     public RaftStatus status() {
-      return new RaftStatus(term, leader, 0, 0, 0, 0);
+      long appliedIndex = view().appliedIndex();
+      long lastIndex = view.appliedIndex() + unapplied.size();
+      return new RaftStatus(term, leader, lastIndex, lastIndex, appliedIndex, 0);
     }
   }
 

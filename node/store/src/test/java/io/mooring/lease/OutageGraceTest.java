@@ -64,7 +64,7 @@ class OutageGraceTest {
     LeaseWorld.Member member = world.member(LeaseTiming.of(SECOND));
     LeaseKeys keys =
         new LeaseKeysReader(
-            member.loop,
+            member.strand,
             task -> {
               world.raft.timer(20 * LeaseWorld.MS, task);
               return true;
@@ -87,7 +87,7 @@ class OutageGraceTest {
 
   /** Renews leases, which takes one second. */
   private void renew(long... ids) {
-    Future<long[]> renewed = leases().renew(world.client, ids);
+    Future<long[]> renewed = leases().renewals().renew(world.client, ids);
     run(1);
     assertThat(renewed.result()).containsOnly(TTL);
   }
@@ -219,7 +219,7 @@ class OutageGraceTest {
   @ValueSource(ints = {-10, 0, 10, 30, 60, 100, 150, 1_000})
   void skippedTimeThatEndsNearTheDeadlineKeepsTheGrace(int leftMs) {
     world.unreachable.add(3L);
-    Future<Long> remainingNs = leases().remainingNs(world.client, INSTANCE);
+    Future<Long> remainingNs = leases().renewals().remainingNs(world.client, INSTANCE);
     run(1);
     world.promisedUntilNs.clear(); // they were made by the loop's time, which does not jump
     Future<Boolean> led = world.jump(remainingNs.result() - SECOND - leftMs * LeaseWorld.MS);

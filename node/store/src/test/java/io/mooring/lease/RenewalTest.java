@@ -52,7 +52,7 @@ class RenewalTest {
   }
 
   private Future<long[]> renew(long... ids) {
-    return leader.expiry.renew(world.client, ids);
+    return leader.expiry.renewals().renew(world.client, ids);
   }
 
   private long replicatedSeconds(long id) {
@@ -135,6 +135,37 @@ class RenewalTest {
     Future<long[]> repeated = renew(OTHER);
     world.sim.advance(SECOND);
     assertThat(repeated.result()).containsExactly(3);
+  }
+
+  @Test
+  void aRenewalDoesNotWaitForAnEarlierReadIndexBeforeRequestingItsOwn() {
+    start(100 * MS);
+    grant(OTHER, 60);
+    world.holdProofs(true);
+    for (int i = 1; i <= 3; i++) {
+      var unused = renew(OTHER);
+      world.sim.advance(MS);
+      assertThat(world.heldProofs).hasSize(i);
+    }
+  }
+
+  /** The ReadIndex that allows the expiry completes before the renewal's own. */
+  @Test
+  @Covers("P17")
+  void anExpiryDoesNotOvertakeARenewalThatCameInTime() {
+    start(100 * MS);
+    grant(OTHER, 2);
+    world.sim.advance(SECOND);
+    world.holdProofs(true);
+    Future<long[]> renewal = renew(OTHER);
+    world.sim.advance(2 * SECOND);
+    Runnable ownProof = world.heldProofs.remove(0);
+    assertThat(world.heldProofs).isNotEmpty();
+    world.holdProofs(false);
+    world.sim.advance(SECOND);
+    ownProof.run();
+    world.sim.advance(100 * MS);
+    assertThat(renewal.result()).containsExactly(2);
   }
 
   @Test

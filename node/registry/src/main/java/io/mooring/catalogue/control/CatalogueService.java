@@ -4,7 +4,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.base.MemberInfo;
 import io.mooring.catalogue.InstanceFilter;
 import io.mooring.catalogue.store.Keys;
-import io.mooring.lease.LeaseExpiry;
+import io.mooring.lease.Renewals;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.AuthTable;
@@ -180,7 +180,7 @@ public final class CatalogueService {
   /**
    * Asks the leader for the remaining time of each lease. Never fails.
    *
-   * @return the times by lease ID, as in {@link LeaseExpiry#remainingNs}, omitting leases that no
+   * @return the times by lease ID, as in {@link Renewals#remainingNs}, omitting leases that no
    *     longer exist or for which no response arrived in time
    */
   public Future<Map<Long, Long>> remainingNs(CallContext context, Set<Long> leaseIds) {
@@ -213,7 +213,7 @@ public final class CatalogueService {
         .remainingNs(deadlineNs, id)
         .compose(
             remainingNs -> {
-              if (remainingNs != LeaseExpiry.UNKNOWN) {
+              if (remainingNs != Renewals.UNKNOWN) {
                 times.put(id, remainingNs);
               }
               return queryEach(ids, deadlineNs, times);

@@ -20,14 +20,14 @@ public interface LeaderClient {
    *
    * @param loop the event loop on which the future completes
    * @param term this member's term, read after the renewals arrived
-   * @return the same as {@link io.mooring.lease.LeaseExpiry#renew}
+   * @return the same as {@link io.mooring.lease.Renewals#renew}
    */
   Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs);
 
   /**
    * Returns a lease's remaining time.
    *
-   * @return the same as {@link io.mooring.lease.LeaseExpiry#remainingNs}
+   * @return the same as {@link io.mooring.lease.Renewals#remainingNs}
    */
   Future<Long> remainingNs(Loop loop, long leaderId, long leaseId, long timeoutNs);
 

@@ -2,6 +2,7 @@ package io.mooring.service.leader;
 
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseExpiry;
+import io.mooring.lease.Renewals;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
@@ -102,7 +103,7 @@ public final class RenewalForwarder {
         .call(
             loop,
             Long.MAX_VALUE,
-            () -> localExpiry.renew(loop, ids),
+            () -> localExpiry.renewals().renew(loop, ids),
             (leader, leaderId, timeoutNs) -> leader.renew(loop, leaderId, term, ids, timeoutNs))
         .onComplete(
             done -> {
@@ -126,7 +127,7 @@ public final class RenewalForwarder {
    * leader.
    */
   private void completeRenewal(long leaseId, long term, long ttlSeconds, Promise<Long> promise) {
-    if (ttlSeconds == LeaseExpiry.EXPIRING) {
+    if (ttlSeconds == Renewals.EXPIRING) {
       localExpiry
           .awaitRevocation(loop, leaseId, term)
           .recover(
@@ -137,12 +138,12 @@ public final class RenewalForwarder {
     }
   }
 
-  /** Gets a lease's remaining time from the leader; see {@link LeaseExpiry#remainingNs}. */
+  /** Gets a lease's remaining time from the leader; see {@link Renewals#remainingNs}. */
   public Future<Long> remainingNs(long deadlineNs, long leaseId) {
     return leaderRouter.callUnlessDemoted(
         loop,
         deadlineNs,
-        () -> localExpiry.remainingNs(loop, leaseId),
+        () -> localExpiry.renewals().remainingNs(loop, leaseId),
         (leader, leaderId, timeoutNs) -> leader.remainingNs(loop, leaderId, leaseId, timeoutNs));
   }
 

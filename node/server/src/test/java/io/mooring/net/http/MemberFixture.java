@@ -28,6 +28,7 @@ import io.mooring.diagnostics.DebugVariables;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Strand;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseTiming;
@@ -175,7 +176,7 @@ public final class MemberFixture implements AutoCloseable {
 
   private LeaseExpiry noExpiry() {
     return new LeaseExpiry(
-        leaseLoop,
+        new Strand(leaseLoop),
         Clock.of(leaseLoop),
         consensus,
         consensus,

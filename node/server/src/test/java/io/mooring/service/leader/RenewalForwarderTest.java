@@ -104,7 +104,7 @@ class RenewalForwarderTest {
     @Override
     public Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs) {
       messages.add(ids.length);
-      return world.members.get((int) leaderId - 1).expiry.renew(loop, ids);
+      return world.members.get((int) leaderId - 1).expiry.renewals().renew(loop, ids);
     }
 
     @Override

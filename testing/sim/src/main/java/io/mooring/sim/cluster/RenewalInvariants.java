@@ -34,6 +34,7 @@ final class RenewalInvariants {
             leader.world.nowNs(), leader.raft.status().term(), leader.raft.coreAppliedIndex());
     return leader
         .leaseExpiry
+        .renewals()
         .renewForwarded(leader.peerLoop, renewals.ids, renewals.followerId, renewals.term)
         .onSuccess(
             leader.world.failRunOnException(

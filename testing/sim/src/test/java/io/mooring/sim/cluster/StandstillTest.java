@@ -103,7 +103,7 @@ class StandstillTest {
           member,
           (life, context) ->
               renews && life.raft.status().leaderId() == member.id
-                  ? life.leaseExpiry.renew(context.loop(), new long[] {LEASE})
+                  ? life.leaseExpiry.renewals().renew(context.loop(), new long[] {LEASE})
                   : Future.failedFuture(EtcdError.NOT_LEADER.exception()),
           answer -> renewedNs = answer.ok() ? world.nowNs() : renewedNs);
     }

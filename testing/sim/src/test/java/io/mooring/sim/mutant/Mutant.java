@@ -541,13 +541,13 @@ enum Mutant {
   FORWARDED_RENEWAL_OF_OTHER_TERM(
       "a forwarded renewal confirms the leader whatever its term is",
       "R13",
-      "lease.LeaseExpiry",
+      "lease.Renewals",
       "long followerId, long term) {",
       "long followerId, long ignored) { long term = consensus.status().term();"),
   FORWARDED_RENEWAL_OVERLOOKS_GRANT(
       "a forwarded renewal returns a TTL of 0 for a lease whose grant the leader has not applied",
       "L6",
-      "lease.LeaseExpiry",
+      "lease.Renewals",
       "return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));",
       """
       Set<Long> affected = grantedOrRevoked(confirmation.unapplied);
@@ -557,7 +557,7 @@ enum Mutant {
   FORWARDED_RENEWAL_OVERLOOKS_REVOKE(
       "a forwarded renewal succeeds for a lease whose revocation the leader has not applied",
       "P20",
-      "lease.LeaseExpiry",
+      "lease.Renewals",
       "return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));",
       """
       Set<Long> affected = grantedOrRevoked(confirmation.unapplied);
@@ -567,7 +567,7 @@ enum Mutant {
   FORWARDED_RENEWAL_ALLOWS_EXPIRY(
       "a forwarded renewal counts as the proof of leadership that an expiry needs",
       "R13|P18",
-      "lease.LeaseExpiry",
+      "lease.Renewals",
       "return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));",
       """
       lessor.onLeadershipConfirmed(request.requestedNs);
