@@ -39,7 +39,7 @@ final class ReadQueue {
   /** Maximum number of open rounds. */
   private static final int MAX_ROUNDS = 64;
 
-  /** With this many reads in flight, new reads wait instead of beginning their own round. */
+  /** With this many reads or rounds in flight, new reads wait instead of beginning a round. */
   private static final int MAX_PIPELINED_READS = 4;
 
   private final DriverConfig config;
@@ -147,7 +147,7 @@ final class ReadQueue {
   /** A read replica never pipelines, because its purpose is to take load off the leader. */
   private boolean mayPipeline(int inFlight) {
     return !waiting.isEmpty()
-        && inFlight < MAX_PIPELINED_READS
+        && Math.max(inFlight, rounds.size()) < MAX_PIPELINED_READS
         && !ReplicaIds.isReplica(config.core().memberId());
   }
 

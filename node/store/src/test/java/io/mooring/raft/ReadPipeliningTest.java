@@ -57,6 +57,19 @@ class ReadPipeliningTest {
     assertThat(reads).allMatch(Future::succeeded);
   }
 
+  /** Each expired read leaves an empty round, and too many rounds would evict the first one. */
+  @Test
+  void impatientReadsDoNotStarveAPatientOne() {
+    Future<View> patient = read();
+    for (int i = 0; i < 100; i++) {
+      var unused = follower.driver.linearizable(follower.client, follower.client.nowNs() + 1);
+      receive(new Message.Heartbeat(LEADER, MEMBER, 1, 1, i));
+      follower.scheduler.advance(RaftFixture.SECOND_NS / 19);
+    }
+    confirm(requests().get(0));
+    assertThat(patient.succeeded()).isTrue();
+  }
+
   private Future<View> read() {
     Future<View> read = follower.driver.linearizable(follower.client, Long.MAX_VALUE);
     follower.scheduler.runReady();
