@@ -58,7 +58,10 @@ public final class LeaseVerticle<T extends LeaseVerticle.Tasks> extends Verticle
     return Future.succeededFuture();
   }
 
-  /** Completes once all tasks have stopped and all waiting requests have failed. */
+  /**
+   * Completes once the tasks on the event loop have stopped. Lease expiry fails its waiting
+   * requests slightly later if its strand is busy.
+   */
   @Override
   public Future<?> stop() {
     tasks().stop();
