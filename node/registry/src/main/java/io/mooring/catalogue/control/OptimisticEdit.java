@@ -1,6 +1,5 @@
 package io.mooring.catalogue.control;
 
-
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.catalogue.RegistrationAdmission;

@@ -1,6 +1,5 @@
 package io.mooring.catalogue.control;
 
-
 import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.admission.QuotaAdmission;
 import io.mooring.api.error.Code;

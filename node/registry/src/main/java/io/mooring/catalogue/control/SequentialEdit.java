@@ -1,6 +1,5 @@
 package io.mooring.catalogue.control;
 
-
 import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.catalogue.RegistrationAdmission;
 import io.mooring.catalogue.store.Transactions;
