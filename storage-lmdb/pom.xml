@@ -15,7 +15,7 @@
   <description>The default storage engine, on LMDB</description>
 
   <properties>
-    <lmdbjava.version>0.9.3</lmdbjava.version>
+    <lmdbjava.version>0.10.0</lmdbjava.version>
   </properties>
 
   <dependencies>

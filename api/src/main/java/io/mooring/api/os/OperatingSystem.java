@@ -1,8 +1,6 @@
 package io.mooring.api.os;
 
 import java.io.File;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.util.Set;
 
 /** Describes the current operating system in terms of its capabilities. */
@@ -27,15 +25,6 @@ public final class OperatingSystem {
 
   /** The stdin for a child process that takes no input. */
   public static final File NULL_DEVICE = new File(WINDOWS ? "NUL" : "/dev/null");
-
-  /**
-   * The charset for file names passed to native code. On Windows, this is the charset that native
-   * libraries convert from.
-   */
-  public static final Charset PATH_CHARSET =
-      WINDOWS
-          ? StandardCharsets.UTF_8
-          : Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
 
   private static final int ENOSPC = 28;
   private static final int EDQUOT = LINUX ? 122 : 69;

@@ -43,10 +43,14 @@ final class LmdbDatabases {
 
   LmdbDatabases(Env<ByteBuffer> env) {
     for (Space space : Space.values()) {
-      bySpace.put(space, env.openDbi(space.storedName(), DbiFlags.MDB_CREATE));
+      bySpace.put(space, open(env, space.storedName()));
     }
-    longKeys = env.openDbi(LONG_KEYS, DbiFlags.MDB_CREATE);
+    longKeys = open(env, LONG_KEYS);
     geometry = new LeafPage.Geometry(env.stat().pageSize);
+  }
+
+  private static Dbi<ByteBuffer> open(Env<ByteBuffer> env, String name) {
+    return env.dbiBuilder().name(name).nativeComparator().flags(DbiFlags.MDB_CREATE).open();
   }
 
   /**

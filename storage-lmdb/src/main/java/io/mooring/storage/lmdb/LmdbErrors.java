@@ -44,8 +44,8 @@ final class LmdbErrors {
     if (!(cause instanceof LmdbNativeException nativeError)) {
       return false;
     }
-    return OperatingSystem.DISK_FULL_ERRORS.contains(nativeError.getResultCode())
-        || (nativeError.getResultCode() == EIO
+    return OperatingSystem.DISK_FULL_ERRORS.contains(nativeError.resultCode())
+        || (nativeError.resultCode() == EIO
             && directory.toFile().getUsableSpace() < MIN_FREE_BYTES);
   }
 
@@ -59,8 +59,7 @@ final class LmdbErrors {
 
   /** Whether the OS could not provide the address space for the map. */
   static boolean isOutOfAddressSpace(LmdbException cause) {
-    return cause instanceof LmdbNativeException nativeError
-        && nativeError.getResultCode() == ENOMEM;
+    return cause instanceof LmdbNativeException nativeError && nativeError.resultCode() == ENOMEM;
   }
 
   private static Kind kind(RuntimeException cause) {

@@ -1,16 +1,12 @@
 package io.mooring.storage.lmdb;
 
 import io.mooring.api.os.OperatingSystem;
-import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.ordered.OrderedStore;
 import io.mooring.api.storage.ordered.StoreTxn;
-import java.io.File;
 import java.nio.ByteBuffer;
-import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -133,11 +129,13 @@ final class LmdbStore implements OrderedStore {
       long mapBytes = FileSpace.mapBytes(directory, limitBytes);
       try {
         Env<ByteBuffer> env =
-            Env.create(proxy)
-                .setMapSize(mapBytes)
-                .setMaxDbs(LmdbDatabases.COUNT)
-                .setMaxReaders(readerSlots(Runtime.getRuntime().availableProcessors()))
-                .open(encodePathForBinding(directory), PRIVATE_FILE_MODE, flags);
+            Env.builder(proxy)
+                .mapSize(mapBytes)
+                .maxDbs(LmdbDatabases.COUNT)
+                .maxReaders(readerSlots(Runtime.getRuntime().availableProcessors()))
+                .filePermissions(PRIVATE_FILE_MODE)
+                .flags(flags)
+                .open(directory);
         try {
           if (!env.isReadOnly()) {
             warnIfMapLimited(requestedMapBytes, limitBytes, mapBytes);
@@ -157,23 +155,6 @@ final class LmdbStore implements OrderedStore {
         limitBytes /= 2;
       }
     }
-  }
-
-  /**
-   * Re-encodes a path for the binding, which uses the default charset even if file names use a
-   * different one.
-   */
-  private static File encodePathForBinding(Path directory) {
-    byte[] pathBytes = directory.toAbsolutePath().toString().getBytes(OperatingSystem.PATH_CHARSET);
-    String reencoded = new String(pathBytes, Charset.defaultCharset());
-    if (!Arrays.equals(reencoded.getBytes(Charset.defaultCharset()), pathBytes)) {
-      String advice = "; use an ASCII-only path, or the JVM option -Dfile.encoding=";
-      throw new EngineException(
-          EngineException.Kind.IO,
-          "LMDB cannot encode the path " + directory + advice + OperatingSystem.PATH_CHARSET,
-          null);
-    }
-    return new File(reencoded);
   }
 
   private static void warnIfMapLimited(long requestedBytes, long limitBytes, long mapBytes) {
@@ -334,7 +315,7 @@ final class LmdbStore implements OrderedStore {
   void copyTo(Path target) {
     addUser(false);
     try {
-      env.copy(encodePathForBinding(target), CopyFlags.MDB_CP_COMPACT);
+      env.copy(target, CopyFlags.MDB_CP_COMPACT);
     } catch (RuntimeException e) {
       throw LmdbErrors.of(directory, e);
     } finally {

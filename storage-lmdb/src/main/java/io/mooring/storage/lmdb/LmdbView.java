@@ -50,7 +50,7 @@ final class LmdbView implements StoreView {
 
   /** Returns the LMDB transaction ID of the commit that this view reads. */
   long commitId() {
-    return transaction.txn.getId();
+    return transaction.txn.id();
   }
 
   void onCursorClosed(LmdbCursor cursor) {

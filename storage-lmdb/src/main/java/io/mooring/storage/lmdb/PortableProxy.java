@@ -7,6 +7,7 @@ import java.util.Comparator;
 import jnr.ffi.Pointer;
 import org.lmdbjava.BufferProxy;
 import org.lmdbjava.ByteBufferProxy;
+import org.lmdbjava.DbiFlagSet;
 
 /**
  * Passes direct buffers to and from LMDB without using JDK internals, for processes started without
@@ -52,13 +53,18 @@ final class PortableProxy extends BufferProxy<ByteBuffer> {
   }
 
   @Override
-  protected Comparator<ByteBuffer> getSignedComparator() {
-    return Comparator.naturalOrder();
+  public Comparator<ByteBuffer> getComparator(DbiFlagSet flags) {
+    return Space::compareKeys;
   }
 
   @Override
-  protected Comparator<ByteBuffer> getUnsignedComparator() {
-    return Space::compareKeys;
+  protected boolean containsPrefix(ByteBuffer buffer, ByteBuffer prefix) {
+    throw new UnsupportedOperationException("the engine doesn't use lmdbjava's prefix iteration");
+  }
+
+  @Override
+  protected ByteBuffer prefixSuccessor(ByteBuffer prefix) {
+    throw new UnsupportedOperationException("the engine doesn't use lmdbjava's prefix iteration");
   }
 
   @Override
