@@ -1,7 +1,7 @@
 # Builds the image from a clone: docker build -t mooring .
 # conf/packages/image/build decides what is in it. .ci/platforms runs the RUN lines, and
 # compares the settings at the end with those of that script.
-FROM maven:3.9-eclipse-temurin-25-noble AS build
+FROM maven:3.10-eclipse-temurin-25-noble AS build
 WORKDIR /src
 COPY . .
 RUN mvn -B -q -Pprogram -pl cli -am package

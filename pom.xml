@@ -70,7 +70,7 @@
     <!-- Libraries of several modules. The pom of a module has those that it uses alone. -->
     <vertx.version>5.2.3</vertx.version>
     <!-- Patch releases of the lines that Vert.x is built with. -->
-    <netty.version>4.2.21.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <jackson.version>2.21.9</jackson.version>
     <!-- The flavour on grpc-java, which only jetcd in the tests wants; it ended with this release. -->
     <vertx-grpc.version>5.0.7</vertx-grpc.version>
@@ -81,7 +81,7 @@
     <log4j.version>2.26.1</log4j.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- Optional: the meters of the client. -->
-    <micrometer.version>1.18.0</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <jspecify.version>1.0.1</jspecify.version>
     <!-- The charts of the console and of `mooring bench`; one file of 50 KB without dependencies. -->
     <uplot.version>1.6.30</uplot.version>
@@ -89,23 +89,23 @@
     <!-- Tests. -->
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <jetcd.version>0.8.7</jetcd.version>
 
-    <!-- Build. Newer releases of several of these need Java 21 or Maven 3.9. -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
-    <spotless-plugin.version>3.11.0</spotless-plugin.version>
-    <jacoco.version>0.8.14</jacoco.version>
+    <!-- Build. Newer releases of several plugins need Maven 3.9, and google-java-format 2 has another style. -->
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <google-java-format.version>1.36.1</google-java-format.version>
+    <spotless-plugin.version>3.12.0</spotless-plugin.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <surefire-plugin.version>3.6.1</surefire-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
     <exec-plugin.version>3.6.4</exec-plugin.version>
     <!-- Publishing: jars of sources and Javadoc; the comparison with the released API. -->
     <source-plugin.version>3.3.1</source-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
-    <japicmp.version>0.26.1</japicmp.version>
+    <japicmp.version>1.1.0</japicmp.version>
     <!-- A release: required properties, their values in the poms, signatures. conf/bom/pom.xml repeats these. -->
     <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
     <flatten-plugin.version>1.7.3</flatten-plugin.version>
@@ -320,22 +320,22 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
@@ -347,12 +347,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -843,7 +843,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Format, Error Prone and NullAway. It needs JDK 17 or 21: this google-java-format fails on 25. -->
+      <!-- Format, Error Prone and NullAway. It needs JDK 25. -->
       <id>checks</id>
       <properties>
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>

@@ -18,7 +18,7 @@
     <unpublished>true</unpublished>
     <bundled.licenses>licenses/*</bundled.licenses>
     <!-- The release that LMDB's binding brings. -->
-    <asm.version>9.7.1</asm.version>
+    <asm.version>9.11.1</asm.version>
     <log4j-transform.version>0.2.0</log4j-transform.version>
   </properties>
 

@@ -15,7 +15,7 @@
   <description>A storage engine on RocksDB</description>
 
   <properties>
-    <rocksdb.version>11.8.1</rocksdb.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
   </properties>
 
   <dependencies>

@@ -13,8 +13,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
     <mooring.version>0.3.0-SNAPSHOT</mooring.version>
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <spring-cloud.version>2026.0.0</spring-cloud.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-cloud.version>2026.0.1</spring-cloud.version>
     <!-- 4.0.4 needs a class that Boot 4.2 no longer has. -->
     <jasypt.version>3.0.5</jasypt.version>
     <other-boot>Boot3</other-boot>
@@ -76,7 +76,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <!-- The interface of a post-processor is in another package in each version. -->
           <testExcludes>

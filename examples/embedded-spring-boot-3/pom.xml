@@ -18,7 +18,7 @@
 
   <properties>
     <!-- Spring Boot 3.5 manages older versions than a member needs. -->
-    <netty.version>4.2.21.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <prometheus-client.version>1.10.0</prometheus-client.version>
   </properties>
 

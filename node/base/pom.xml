@@ -18,7 +18,7 @@
   <properties>
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
-    <fastutil.version>8.5.18</fastutil.version>
+    <fastutil.version>8.5.19</fastutil.version>
     <bouncycastle.version>1.87</bouncycastle.version>
   </properties>
 

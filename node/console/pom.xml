@@ -19,9 +19,9 @@
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
     <!-- The components of the console. Its class Assets and .ci/console/package.json repeat the versions. -->
-    <lit.version>3.3.1</lit.version>
-    <lit-element.version>4.2.1</lit-element.version>
-    <lit-reactive-element.version>2.1.1</lit-reactive-element.version>
+    <lit.version>3.3.2</lit.version>
+    <lit-element.version>4.2.2</lit-element.version>
+    <lit-reactive-element.version>2.1.2</lit-reactive-element.version>
   </properties>
 
   <dependencies>

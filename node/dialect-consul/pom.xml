@@ -17,7 +17,7 @@
   <properties>
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
-    <re2j.version>1.8</re2j.version>
+    <re2j.version>1.9</re2j.version>
     <test.forks>1</test.forks>
   </properties>
 

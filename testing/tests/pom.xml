@@ -19,10 +19,10 @@
     <unpublished>true</unpublished>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <archunit.version>1.5.0</archunit.version>
-    <blockhound.version>1.0.18.RELEASE</blockhound.version>
-    <selenium.version>4.53.0</selenium.version>
-    <axe.version>4.10.1</axe.version>
+    <archunit.version>1.5.1</archunit.version>
+    <blockhound.version>1.0.19.RELEASE</blockhound.version>
+    <selenium.version>4.55.0</selenium.version>
+    <axe.version>4.14.1</axe.version>
   </properties>
 
   <dependencies>

@@ -42,10 +42,10 @@ public final class Assets {
    */
   private static final Map<String, String> LIBRARIES =
       Map.of(
-          "lit", "lit/3.3.1/",
-          "lit-html", "lit-html/3.3.1/",
-          "lit-element", "lit-element/4.2.1/",
-          "reactive-element", "lit__reactive-element/2.1.1/",
+          "lit", "lit/3.3.2/",
+          "lit-html", "lit-html/3.3.2/",
+          "lit-element", "lit-element/4.2.2/",
+          "reactive-element", "lit__reactive-element/2.1.2/",
           "uplot", "uplot/1.6.30/dist/");
 
   private static final Map<String, String> CONTENT_TYPES =
