@@ -274,6 +274,7 @@ final class FleetBench extends RegistryPreset {
 
   @Override
   String describe() {
+    @SuppressWarnings("InlineFormatString") // too long to read well inline
     String topology =
         " The clients use %s read replicas, or gRPC proxies for etcd. Figures for all members"
             + " include them.";

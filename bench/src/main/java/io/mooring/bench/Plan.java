@@ -58,6 +58,7 @@ final class Plan {
    */
   private static final Map<String, String> QUICK_STORE = Map.of("--keys", "80000");
 
+  @SuppressWarnings("InlineFormatString") // too long to read well inline
   private static final String QUICK_RUN_WARNING =
       "A quick run shows only large differences. It can't tell steady-state throughput, tail"
           + " latency or RAM usage, or how a large store behaves, because it ends before the JIT"

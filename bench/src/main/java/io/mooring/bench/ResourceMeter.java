@@ -211,6 +211,7 @@ final class ResourceMeter {
 
   /** Returns a warning if the load generator was the bottleneck. */
   List<String> warnings() {
+    @SuppressWarnings("InlineFormatString") // too long to read well inline
     String warning =
         "The load generator was the bottleneck for %s. If there are idle cores, try --threads %s.";
     return generatorLimitedTargets.isEmpty()

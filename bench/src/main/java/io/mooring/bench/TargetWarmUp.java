@@ -215,13 +215,12 @@ final class TargetWarmUp {
   }
 
   List<String> warnings() {
-    String warning =
-        "Still getting faster after the warm-up: %s. Try --warm-up %s to measure steady-state"
-            + " speed.";
     return stillWarmingUp().isEmpty()
         ? List.of()
         : List.of(
-            warning.formatted(String.join(", ", stillWarmingUp()), Text.decimal(maxSeconds() * 4)));
+            ("Still getting faster after the warm-up: %s. Try --warm-up %s to measure steady-state"
+                    + " speed.")
+                .formatted(String.join(", ", stillWarmingUp()), Text.decimal(maxSeconds() * 4)));
   }
 
   /**

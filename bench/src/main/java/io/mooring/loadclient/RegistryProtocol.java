@@ -43,8 +43,11 @@ public enum RegistryProtocol {
 
     @Override
     public HttpCall heartbeat(int port, int number) {
-      String path = "/eureka/apps/%s/i%s?status=UP&lastDirtyTimestamp=1";
-      return new HttpCall(HttpMethod.PUT, port, path.formatted(serviceOf(number), number), "");
+      return new HttpCall(
+          HttpMethod.PUT,
+          port,
+          "/eureka/apps/%s/i%s?status=UP&lastDirtyTimestamp=1".formatted(serviceOf(number), number),
+          "");
     }
 
     @Override

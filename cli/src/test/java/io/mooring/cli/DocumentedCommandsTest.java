@@ -100,6 +100,7 @@ class DocumentedCommandsTest {
   }
 
   /** Follows the words down to a command, and looks for the flags there. */
+  @SuppressWarnings("ReferenceEquality") // the root command is a single instance
   private void check(String arguments, List<String> faults) {
     CommandLine command = program;
     List<String> words = List.of(arguments.strip().split(" +", -1));
@@ -139,6 +140,7 @@ class DocumentedCommandsTest {
         || (FlagCatalogue.instance().find(flag) != null && takesFlagsOfAMember(command, flag));
   }
 
+  @SuppressWarnings("ReferenceEquality") // the root command is a single instance
   private boolean takesFlagsOfAMember(CommandLine command, String flag) {
     if (command.getCommand() instanceof Command leaf) {
       return Stream.of(List.of("--" + flag, "1"), List.of("--", "--" + flag, "1"))

@@ -157,7 +157,6 @@ class ServicesCommandTest {
     start("--bcrypt-cost=4", "--catalogue-prefixes=go-zero=/rpc");
     api.put("/services/pay/a", "{'Addr':'h:1'}", 0);
     api.register("pay", "b", "east", 0);
-    String range = "{'name':'pay','perm':{'permType':'READ','key':'%s','range_end':'%s'}}";
     for (String name : List.of("root", "pay")) {
       api.rpc("auth/role/add", "{'name':'%s'}".formatted(name));
       api.rpc("auth/user/add", "{'name':'%s','password':'x'}".formatted(name));
@@ -165,7 +164,8 @@ class ServicesCommandTest {
     }
     api.rpc(
         "auth/role/grant",
-        range.formatted(JsonClient.base64("/services/pay/"), JsonClient.base64("/services/pay0")));
+        "{'name':'pay','perm':{'permType':'READ','key':'%s','range_end':'%s'}}"
+            .formatted(JsonClient.base64("/services/pay/"), JsonClient.base64("/services/pay0")));
     api.rpc("auth/enable", "{}");
 
     assertThat(listed("services pay --user pay:x", "id")).containsExactly("a");

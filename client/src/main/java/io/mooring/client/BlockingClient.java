@@ -151,10 +151,8 @@ public final class BlockingClient {
         new Iterator<>() {
           private Iterator<io.mooring.api.mvccpb.KeyValue> page = Collections.emptyIterator();
 
-          /**
-           * The page being fetched. It is kept across an interrupt, because the pager advances
-           * whether or not anyone is waiting.
-           */
+          // The page being fetched. It is kept across an interrupt, because the pager advances
+          // whether or not anyone is waiting.
           private @Nullable CompletableFuture<List<io.mooring.api.mvccpb.KeyValue>> reading;
 
           @Override

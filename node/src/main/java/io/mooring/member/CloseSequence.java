@@ -19,6 +19,7 @@ final class CloseSequence {
    *
    * @param action describes the step in the log message
    */
+  @SuppressWarnings("ReferenceEquality") // an exception cannot suppress itself
   CloseSequence then(String action, Runnable step) {
     try {
       step.run();

@@ -93,6 +93,7 @@ final class EngineEvents implements EngineListener {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // engines are compared by identity
   public void failed(EngineException cause) {
     ApplyDriver driver = apply;
     if (driver == null || driver.view().engine().base() == initialEngine.get()) {

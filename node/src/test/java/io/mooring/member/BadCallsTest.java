@@ -97,7 +97,7 @@ class BadCallsTest {
    *
    * @param ids the rules in testing/README.md that the call covers
    */
-  private record Bad(String ids, String method, Message request, Code code, String text) {
+  record Bad(String ids, String method, Message request, Code code, String text) {
     @Override
     public String toString() {
       return ids + " " + method + ": " + text;
@@ -241,7 +241,12 @@ class BadCallsTest {
   @Covers("B13")
   void acceptsUnknownComparesAsEtcdDoes() {
     Compare absurdResult =
-        Compare.newBuilder().setKey(K).setResultValue(9).setTargetValue(0).setVersion(1).build();
+        Compare.newBuilder()
+            .setKey(K)
+            .setResultValue(9)
+            .setTarget(Compare.CompareTarget.VERSION)
+            .setVersion(1)
+            .build();
     Compare absurdTarget = Compare.newBuilder().setKey(K).setTargetValue(9).build();
     for (Compare compare : new Compare[] {absurdResult, absurdTarget}) {
       RawClient.Reply<TxnResponse> reply =

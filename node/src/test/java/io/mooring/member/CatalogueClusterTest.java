@@ -104,12 +104,11 @@ class CatalogueClusterTest {
   }
 
   private static void register(CatalogueClient api, int service) {
-    String put = "{'request_put':{'key':'%s','value':'%s','lease':1}}";
     String value = JsonClient.base64("{\"Addr\":\"h:1\"}");
     List<String> puts =
         IntStream.range(0, 100)
             .mapToObj(id -> JsonClient.base64("/services/s" + service + "/" + id))
-            .map(key -> put.formatted(key, value))
+            .map(key -> "{'request_put':{'key':'%s','value':'%s','lease':1}}".formatted(key, value))
             .toList();
     api.rpc("kv/txn", "{'success':" + puts + "}");
   }

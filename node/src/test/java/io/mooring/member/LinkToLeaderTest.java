@@ -100,9 +100,9 @@ class LinkToLeaderTest {
             written.incrementAndGet();
           }
         };
-    CompletableFuture<Void> writers =
-        CompletableFuture.allOf(
-            CompletableFuture.runAsync(writer), CompletableFuture.runAsync(writer));
+    CompletableFuture<Void> firstWriter = CompletableFuture.runAsync(writer);
+    CompletableFuture<Void> secondWriter = CompletableFuture.runAsync(writer);
+    CompletableFuture<Void> writers = CompletableFuture.allOf(firstWriter, secondWriter);
     try {
       until(() -> written.get() > 2);
       for (int i = 0; i < 3; i++) {

@@ -55,6 +55,7 @@ class MetricsManualTest {
 
   private static final Path MANUAL = Sources.root().resolve("docs/reference/metrics.md");
 
+  @SuppressWarnings("InlineFormatString") // a page-long template
   private static final String TEMPLATE =
       """
       # Metrics

@@ -36,8 +36,10 @@ class RegistryLimitsTest {
   }
 
   private String register(String namespace, String id, String more) {
-    String body = "{'namespace':'%s','service':'s','id':'%s',%s%s}";
-    return api.outcome("POST register", body.formatted(namespace, id, ENDPOINTS, more));
+    return api.outcome(
+        "POST register",
+        "{'namespace':'%s','service':'s','id':'%s',%s%s}"
+            .formatted(namespace, id, ENDPOINTS, more));
   }
 
   private static void soon(Callable<Boolean> condition) {

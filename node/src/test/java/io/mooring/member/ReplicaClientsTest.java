@@ -59,7 +59,7 @@ class ReplicaClientsTest {
   private TestCluster cluster;
   private final List<AutoCloseable> clients = new ArrayList<>();
 
-  private enum Failure {
+  enum Failure {
     SLOW,
     FULL,
     HUNG,

@@ -78,8 +78,10 @@ public record CatalogueClient(JsonClient http) {
 
   /** Registers an instance in the layout of Kratos. */
   public void register(String service, String id, String zone, long lease) {
-    String value = "{'metadata':{'zone':'%s'},'endpoints':['grpc://10.0.0.1:9000']}";
-    put("/microservices/" + service + "/" + id, value.formatted(zone), lease);
+    put(
+        "/microservices/" + service + "/" + id,
+        "{'metadata':{'zone':'%s'},'endpoints':['grpc://10.0.0.1:9000']}".formatted(zone),
+        lease);
   }
 
   public void delete(String key) {

@@ -305,6 +305,7 @@ public final class InstanceRecord {
   // Health checks.
 
   /** Returns the health checks. Modifying one of them modifies this record. */
+  @SuppressWarnings("MixedMutabilityReturnType") // hot path: avoids a copy or a wrapper
   public List<Check> checks() {
     if (!(json.getValue(CHECKS) instanceof JsonArray all)) {
       return List.of();

@@ -69,6 +69,7 @@ public final class PinRegistry {
      * a member uses a new engine, whose history may start above the revision that was pinned in the
      * old one.
      */
+    @SuppressWarnings("ReferenceEquality") // engines are compared by identity
     public boolean isOf(MvccEngine asked) {
       return engine == null || engine.base() == asked.base();
     }

@@ -140,7 +140,7 @@ public final class RawOptions {
       stepValues.put(name, List.of(value));
       steps.add(new RawOptions(stepValues, application));
     }
-    return steps;
+    return List.copyOf(steps);
   }
 
   /**

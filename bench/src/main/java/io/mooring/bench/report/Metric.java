@@ -85,7 +85,9 @@ public final class Metric {
   /** Returns a target's most frequent note; empty if there is none. */
   String note(String target) {
     List<String> all = notes.getOrDefault(target, List.of());
-    return all.stream().max(Comparator.comparing(it -> Collections.frequency(all, it))).orElse("");
+    return all.stream()
+        .max(Comparator.comparingInt(it -> Collections.frequency(all, it)))
+        .orElse("");
   }
 
   /** Makes this the metric by which the {@link Verdict} ranks the engines for a criterion. */

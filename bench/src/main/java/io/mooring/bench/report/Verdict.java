@@ -87,6 +87,6 @@ public record Verdict(
               "%s, %s over %s".formatted(lead.text(), result.best(), runnerUp),
               lead.interval()));
     }
-    return rows;
+    return List.copyOf(rows);
   }
 }

@@ -59,6 +59,7 @@ public record RegistryServer(String name, int port, Path directory, Process proc
         new ProcessBuilder(program.toString(), "version").start().getInputStream().readAllBytes();
     int port = freePort();
     Path directory = Files.createTempDirectory("mooring-bench");
+    @SuppressWarnings("InlineFormatString") // too long to read well inline
     String settings =
         "disable_update_check=true\nlimits{http_max_conns_per_client=1000}\n"
             + "ports{http=%s,dns=-1,serf_wan=-1,serf_lan=%s,server=%s}";

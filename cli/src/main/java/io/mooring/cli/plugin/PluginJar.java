@@ -85,7 +85,7 @@ final class PluginJar {
       for (String name : providerClasses) {
         providers.add(validate(create(name, loader)));
       }
-      return providers;
+      return List.copyOf(providers);
     } catch (StartupException e) {
       throw e;
     } catch (LinkCheck.Mismatch e) {

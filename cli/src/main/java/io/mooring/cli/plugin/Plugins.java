@@ -61,6 +61,6 @@ public final class Plugins {
     for (PluginJar jar : jars) {
       providers.addAll(jar.loadProviders(loader));
     }
-    return providers;
+    return List.copyOf(providers);
   }
 }

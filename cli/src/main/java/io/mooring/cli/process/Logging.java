@@ -107,6 +107,7 @@ public final class Logging {
    *
    * @throws StartupException if a log file cannot be written
    */
+  @SuppressWarnings("ReferenceEquality") // checks that Log4j uses this instance
   public static LoggerContext install(Logs logs) {
     logs.outputs().forEach(Logging::checkWritable);
     Configuration configuration;

@@ -132,7 +132,7 @@ final class RevertWriter {
         onConflict.accept(changes.get(i));
       }
     }
-    return toRetry;
+    return List.copyOf(toRetry);
   }
 
   private static Compare unchanged(KeyDifference change) {

@@ -101,7 +101,7 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
       chosen.add(file);
       freedBytes += Files.size(file);
       if (freedBytes >= missingBytes) {
-        return chosen;
+        return List.copyOf(chosen);
       }
     }
     return List.of();

@@ -25,8 +25,9 @@ class ImportCommandTest {
 
   @Test
   void optionsThatTheTargetDoesNotUseAreNamed() throws IOException {
-    String line = "import --endpoints %s --to %s --to-cert a --to-key b --to-password c";
-    String command = line.formatted(freeAddress(), freeAddress());
+    String command =
+        "import --endpoints %s --to %s --to-cert a --to-key b --to-password c"
+            .formatted(freeAddress(), freeAddress());
     assertThatThrownBy(() -> terminal.run(command)).isInstanceOf(StartupException.class);
     assertThat(terminal.ignoredOptions()).containsExactly("--to-cert", "--to-key", "--to-password");
   }

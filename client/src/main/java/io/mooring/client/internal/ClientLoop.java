@@ -91,6 +91,7 @@ public final class ClientLoop {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // contexts are compared by identity
   boolean isCurrent() {
     return Context.isOnEventLoopThread() && Vertx.currentContext() == context;
   }

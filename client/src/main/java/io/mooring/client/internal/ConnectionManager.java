@@ -501,6 +501,6 @@ final class ConnectionManager {
     if (!sameMachine) {
       usable.removeIf(Endpoint::isLocal);
     }
-    return usable;
+    return List.copyOf(usable);
   }
 }

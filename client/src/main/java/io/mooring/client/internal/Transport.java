@@ -407,6 +407,7 @@ public final class Transport {
     return operation.rpc == Rpc.LEASE_KEEP_ALIVE;
   }
 
+  @SuppressWarnings("ReferenceEquality") // operations are compared by identity
   private void stopWaitingFor(Operation renewal) {
     if (renewal == priorityRenewal) {
       priorityRenewal = null;

@@ -208,7 +208,10 @@ public final class ClientShares {
 
   private Holding largest(Resource resource) {
     return (resource == Resource.MEMORY ? lastingShares : List.of(sharesOf(resource)))
-        .stream().map(FairShares::largest).max(Comparator.comparing(Holding::amount)).orElseThrow();
+        .stream()
+            .map(FairShares::largest)
+            .max(Comparator.comparingLong(Holding::amount))
+            .orElseThrow();
   }
 
   FairShares sharesOf(Resource resource) {

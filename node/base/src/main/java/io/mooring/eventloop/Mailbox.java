@@ -57,6 +57,7 @@ public final class Mailbox<T> {
    * current work. All requests from one socket read then cost a single wakeup, and the receiver
    * does not preempt the sender after every few requests.
    */
+  @SuppressWarnings("ReferenceEquality") // loops are compared by identity
   public boolean offer(T value, Loop sender) {
     if (!sender.isCurrent()) {
       return offer(value);

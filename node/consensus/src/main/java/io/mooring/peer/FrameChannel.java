@@ -110,6 +110,7 @@ final class FrameChannel {
     return moved.future();
   }
 
+  @SuppressWarnings("ReferenceEquality") // event loops are compared by identity
   private void replaceHandlersAndMove(Promise<FrameChannel> moved) {
     if (!channel.isActive()) {
       moved.fail(new PeerUnavailableException(CLOSED_MESSAGE));

@@ -63,6 +63,7 @@ class LogDamageTest {
       byte[] shorter = Arrays.copyOf(bytes, cut);
       byte[] zeroed = Arrays.copyOf(shorter, bytes.length);
       for (byte[] content : List.of(shorter, zeroed)) {
+        @SuppressWarnings("ReferenceEquality") // identifies the array, not its content
         boolean whole = content == zeroed && Arrays.equals(content, bytes);
         reopened(content);
         int kept = whole ? h.entries.size() : entriesBefore;

@@ -63,6 +63,7 @@ public final class Assets {
    * The Content Security Policy. The only inline script is the import map, which is allowed by its
    * hash.
    */
+  @SuppressWarnings("InlineFormatString") // the policy is documented here
   private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self' 'sha256-%s'; style-src 'self'; img-src 'self';"
           + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"

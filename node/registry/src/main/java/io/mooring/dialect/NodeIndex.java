@@ -16,6 +16,7 @@ import io.mooring.catalogue.ServiceName;
 import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -162,7 +163,7 @@ public final class NodeIndex {
                 service.instances().get(all.key()), "indexed instance is missing from its service");
         instances.add(new NamedInstance(all.value(), instance));
       }
-      return instances;
+      return Collections.unmodifiableList(instances);
     }
   }
 

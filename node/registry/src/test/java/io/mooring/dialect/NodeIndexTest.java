@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 
 class NodeIndexTest {
 
-  private static final String VALUE = "{'endpoints':['http://%1$s:%2$s'],'Addr':'%1$s:%2$s'}";
   private static final String RECORDS = "/mooring/registry/nodes/up/";
 
   private final CatalogueFixture catalogue = new CatalogueFixture();
@@ -35,7 +34,8 @@ class NodeIndexTest {
 
   /** Returns the revision of the change. */
   private long put(String key, String host) {
-    catalogue.put(key, VALUE.formatted(host, ++port));
+    catalogue.put(
+        key, "{'endpoints':['http://%1$s:%2$s'],'Addr':'%1$s:%2$s'}".formatted(host, ++port));
     return catalogue.view().revision();
   }
 

@@ -141,7 +141,7 @@ public final class ClusterService {
       normalized.add(url);
     }
     Collections.sort(normalized);
-    return normalized;
+    return List.copyOf(normalized);
   }
 
   /** Returns the URL with its scheme in lowercase, as etcd does, or null if it is invalid. */

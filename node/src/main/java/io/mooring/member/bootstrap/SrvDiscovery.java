@@ -112,7 +112,7 @@ public final class SrvDiscovery {
       return List.of();
     }
     urls.sort(Comparator.comparing(URI::toString)); // DNS servers rotate the records
-    return urls;
+    return List.copyOf(urls);
   }
 
   private static StartupException configError(NodeConfig.Srv srv, String reason) {

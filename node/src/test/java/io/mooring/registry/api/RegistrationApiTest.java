@@ -42,8 +42,10 @@ class RegistrationApiTest {
   }
 
   private static JsonObject register(String namespace, String service, String more) {
-    String body = "{'namespace':'%s','service':'%s','id':'a','endpoints':['http://10.0.0.7:80']%s}";
-    return api.call("POST register", body.formatted(namespace, service, more))
+    return api.call(
+            "POST register",
+            "{'namespace':'%s','service':'%s','id':'a','endpoints':['http://10.0.0.7:80']%s}"
+                .formatted(namespace, service, more))
         .getJsonObject("instance");
   }
 

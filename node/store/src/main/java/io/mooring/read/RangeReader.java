@@ -267,6 +267,7 @@ public final class RangeReader {
           StoreRead read = batch.get(position);
           Request request = read.request;
           try {
+            @SuppressWarnings("ReferenceEquality") // engines are compared by identity
             boolean sameEngine = request.view().engine() == engine;
             read.reply =
                 sameEngine ? scan(request, snapshot, this::handOffOtherReads) : scan(request);

@@ -145,6 +145,7 @@ public final class Scrubber {
   }
 
   /** If a failed read proves corruption in the live engine, reports it to the fatal handler. */
+  @SuppressWarnings("ReferenceEquality") // engines are compared by identity
   public void onReadFailed(MvccEngine engine, Throwable cause) {
     if (StoreCorruption.findInCauses(cause) != null && engine.base() == liveEngine.get().base()) {
       fatal.fatal("reading the store", cause);

@@ -148,6 +148,7 @@ public final class StoreVerifier implements AutoCloseable {
     return snapshot != null || (pin != null && engine.state().compactRevision() > pin.revision());
   }
 
+  @SuppressWarnings("ReferenceEquality") // engines are compared by identity
   boolean isForEngine(MvccEngine other) {
     return engine == other.base();
   }

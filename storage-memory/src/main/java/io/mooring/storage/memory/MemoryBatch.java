@@ -260,6 +260,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     return state;
   }
 
+  @SuppressWarnings("ReferenceEquality") // detects whether the list was already copied
   private List<PersistentTree<byte[]>> frozenTables() {
     List<PersistentTree<byte[]>> frozen = base.tables();
     for (int i = 0; i < tables.length; i++) {

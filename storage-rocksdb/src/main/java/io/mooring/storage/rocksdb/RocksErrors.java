@@ -85,10 +85,12 @@ final class RocksErrors {
    * writes permanently.
    */
   EngineException noSpaceInBackground() {
-    String message =
-        "RocksDB in %s: a background job failed: No space left on device; free disk space and"
-            + " restart the member";
-    return new EngineException(Kind.FULL, message.formatted(directory), null);
+    return new EngineException(
+        Kind.FULL,
+        ("RocksDB in %s: a background job failed: No space left on device; free disk space and"
+                + " restart the member")
+            .formatted(directory),
+        null);
   }
 
   /** Returns the exception for a failure that does not come from RocksDB, such as a bug. */

@@ -252,6 +252,7 @@ final class SimMember {
         });
   }
 
+  @SuppressWarnings("ReferenceEquality") // an entry shares its proposal's data instance
   private void apply(Entry entry) {
     SimChecker.that(
         disk.holds(EntryId.of(entry)), "applied an entry that is not durable (S10): " + entry);

@@ -230,6 +230,7 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   public final void rejectMessage(WireError error) {
     if (!closed) {
       stats.receiveFailures.increment();
+      @SuppressWarnings("ReferenceEquality") // the constant is a sentinel
       boolean overloaded =
           error.equals(RequestMemoryLimiter.NO_MEMORY) || error == MessageReader.ARRIVAL_TIMEOUT;
       boolean goStream = route.bidi() != null && goClient;

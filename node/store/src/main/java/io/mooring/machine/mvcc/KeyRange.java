@@ -82,6 +82,7 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean point) {
   }
 
   /** Compares two range ends. Null means unbounded, and sorts last. */
+  @SuppressWarnings("ReferenceEquality") // true only if both are null
   public static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
     if (a == null || b == null) {
       return a == b ? 0 : a == null ? 1 : -1;

@@ -211,11 +211,11 @@ public final class RangeTombstoneEngine implements MvccEngine {
   }
 
   /** A snapshot of one {@link Root}. */
-  private static class RootSnapshot extends RangeTombstoneReader implements Snapshot {
+  static class RootSnapshot extends RangeTombstoneReader implements Snapshot {
     private final Snapshot stored;
     private final Root readRoot;
 
-    RootSnapshot(Snapshot stored, Root readRoot) {
+    private RootSnapshot(Snapshot stored, Root readRoot) {
       super(stored);
       this.stored = stored;
       this.readRoot = readRoot;

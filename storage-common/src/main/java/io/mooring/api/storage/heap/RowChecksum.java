@@ -37,9 +37,11 @@ public final class RowChecksum {
    * recover.
    */
   public static EngineException mismatch(HeapRow row) {
-    String message =
-        "the value at revision %s.%s was corrupted in memory; the files on disk are not affected."
-            + " Check this machine's RAM, then restart the member";
-    return new EngineException(EngineException.Kind.IO, message.formatted(row.main, row.sub), null);
+    return new EngineException(
+        EngineException.Kind.IO,
+        ("the value at revision %s.%s was corrupted in memory; the files on disk are not affected."
+                + " Check this machine's RAM, then restart the member")
+            .formatted(row.main, row.sub),
+        null);
   }
 }

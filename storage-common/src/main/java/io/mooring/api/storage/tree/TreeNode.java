@@ -184,6 +184,7 @@ abstract class TreeNode {
       return count;
     }
 
+    @SuppressWarnings("ReferenceEquality") // ownership tokens are compared by identity
     Leaf editableBy(Object token) {
       if (owner == token) {
         return this;
@@ -258,6 +259,7 @@ abstract class TreeNode {
       return found >= 0 ? found : -found - 2;
     }
 
+    @SuppressWarnings("ReferenceEquality") // ownership tokens are compared by identity
     Branch editableBy(Object token) {
       if (owner == token) {
         return this;

@@ -248,6 +248,7 @@ class PersistentTreeTest {
     return entries;
   }
 
+  @SuppressWarnings("ReferenceEquality") // nodes are compared by identity
   private static long validate(
       PersistentTree<?> tree, TreeNode node, int depth, byte[] low, byte[] high, int[] leafCount) {
     boolean leaf = node instanceof TreeNode.Leaf;

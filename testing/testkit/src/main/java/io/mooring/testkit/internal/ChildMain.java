@@ -6,6 +6,7 @@ import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 
@@ -48,7 +49,7 @@ public final class ChildMain {
       if (result != null) {
         WordCodec.write(result, reply);
       }
-      return reply;
+      return Collections.unmodifiableList(reply);
     } catch (IllegalArgumentException e) {
       return List.of(ChildProtocol.REJECTED, String.valueOf(e.getMessage()));
     } catch (IllegalStateException e) {

@@ -37,6 +37,7 @@ final class FakeWatch {
         WatchResponse.newBuilder().setHeader(kv.header(kv.revision())).setCreated(true).build());
   }
 
+  @SuppressWarnings("ReferenceEquality") // streams are compared by identity
   boolean goesTo(StreamObserver<WatchResponse> stream) {
     return responses == stream;
   }

@@ -14,15 +14,14 @@ import org.openqa.selenium.Keys;
 @ExtendWith(ConsoleExtension.class)
 class ShellIT {
 
-  private static final String INSTANCE =
-      "{\"id\":\"1\",\"name\":\"%s\",\"endpoints\":[\"http://h:1\"]}";
-
   @Test
   void usersSeeOnlyWhatTheyMayAndLogInAgainWhenTheirTokenEnds(Browser browser) {
     browser.allowFailedRequests();
     try (ConsoleCluster cluster = ConsoleCluster.start(1)) {
       for (String service : List.of("anns", "secret")) {
-        cluster.put("/services/" + service + "/1", INSTANCE.formatted(service));
+        cluster.put(
+            "/services/" + service + "/1",
+            "{\"id\":\"1\",\"name\":\"%s\",\"endpoints\":[\"http://h:1\"]}".formatted(service));
       }
       cluster.enableAuth("/services/anns/");
       browser.open(cluster.url(0), "overview");

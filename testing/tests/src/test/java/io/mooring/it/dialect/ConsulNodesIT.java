@@ -398,8 +398,9 @@ class ConsulNodesIT {
     other.put("agent/check/deregister/beat", "");
 
     try (ServerSocket port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      String probe = "{'Name':'ssh','TCP':'localhost:%s','Interval':'1s'}";
-      consul.put(CHECK, probe.formatted(port.getLocalPort()));
+      consul.put(
+          CHECK,
+          "{'Name':'ssh','TCP':'localhost:%s','Interval':'1s'}".formatted(port.getLocalPort()));
       eventually(() -> assertThat(other.ids("health/service/pay?passing")).hasSize(1));
       eventually(() -> assertThat(keys("/services/")).hasSize(1));
     }
@@ -499,8 +500,13 @@ class ConsulNodesIT {
     String later = consul.session("{'Checks':['beat','service:pay']}");
     consul.put(CHECK, BEAT);
     consul.put(SERVICE, PAY);
-    String large = "{'Node':'n','Address':'10.0.0.%s','NodeMeta':{'a':'%s'}}";
-    IntStream.range(1, 6).forEach(i -> consul.put(CATALOG, large.formatted(i, "x".repeat(20_000))));
+    IntStream.range(1, 6)
+        .forEach(
+            i ->
+                consul.put(
+                    CATALOG,
+                    "{'Node':'n','Address':'10.0.0.%s','NodeMeta':{'a':'%s'}}"
+                        .formatted(i, "x".repeat(20_000))));
 
     awaitSessions(later);
   }

@@ -73,8 +73,12 @@ class TeamsIT {
     }
 
     int registerInConsul(String service, String id) {
-      String body = "{'Name':'%s','ID':'%s','Port':1,'Check':{'TTL':'1h','Status':'passing'}}";
-      return consul.send("PUT agent/service/register", body.formatted(service, id)).statusCode();
+      return consul
+          .send(
+              "PUT agent/service/register",
+              "{'Name':'%s','ID':'%s','Port':1,'Check':{'TTL':'1h','Status':'passing'}}"
+                  .formatted(service, id))
+          .statusCode();
     }
 
     Registration registerInJava(String service, String id) {

@@ -15,12 +15,14 @@ public class LockIT extends ClusteredAsynchronousLockTest {
   /** Vert.x ignores this test and the next, unless a subclass overrides them. */
   @Test
   @Override
+  @SuppressWarnings("JUnitMethodInvoked") // the override only enables the inherited test
   public void testLockReleasedForClosedNode() throws Exception {
     super.testLockReleasedForClosedNode();
   }
 
   @Test
   @Override
+  @SuppressWarnings("JUnitMethodInvoked") // the override only enables the inherited test
   public void testLockReleasedForKilledNode() throws Exception {
     super.testLockReleasedForKilledNode();
   }

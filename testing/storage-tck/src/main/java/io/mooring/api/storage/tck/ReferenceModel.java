@@ -5,6 +5,7 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Table;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -152,7 +153,7 @@ public final class ReferenceModel {
         found.add(alive);
       }
     }
-    return found;
+    return Collections.unmodifiableList(found);
   }
 
   /** Returns the changes between two main revisions, inclusive, in order. */

@@ -56,7 +56,7 @@ final class Coverage {
     String line = call.method() + " " + call.path();
     routes.stream()
         .filter(route -> route.endsWith("/") ? line.startsWith(route) : line.equals(route))
-        .max(Comparator.comparing(String::length))
+        .max(Comparator.comparingInt(String::length))
         .ifPresent(unused::remove);
     addParameters(call);
   }

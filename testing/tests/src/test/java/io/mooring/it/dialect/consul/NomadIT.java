@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NomadIT {
 
   /** It stays on loopback: the fingerprinters env_* would call the metadata services of clouds. */
+  @SuppressWarnings("InlineFormatString") // a long template
   private static final String CONFIGURATION =
       """
       name = "worker"
@@ -76,6 +77,7 @@ class NomadIT {
       """;
 
   /** Its task only waits. The test answers the checks, at the port that the job reserves. */
+  @SuppressWarnings("InlineFormatString") // a long template
   private static final String JOB =
       """
       {"Job":{"ID":"shop","Type":"service","TaskGroups":[{

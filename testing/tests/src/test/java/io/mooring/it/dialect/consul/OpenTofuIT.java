@@ -26,6 +26,7 @@ class OpenTofuIT {
   private static final String SETTINGS = "tofurc";
 
   /** A line of padding adds 2 kB to the state. */
+  @SuppressWarnings("InlineFormatString") // a long template
   private static final String MODULE =
       """
       terraform {

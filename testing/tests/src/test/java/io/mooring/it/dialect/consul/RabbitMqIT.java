@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("gate")
 class RabbitMqIT {
 
+  @SuppressWarnings("InlineFormatString") // a multiline configuration file
   private static final String CONFIGURATION =
       """
       cluster_formation.peer_discovery_backend = consul

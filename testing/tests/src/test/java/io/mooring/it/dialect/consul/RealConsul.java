@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 /** One server of Consul that is its own agent. It keeps its state in memory. */
 final class RealConsul implements AutoCloseable {
 
+  @SuppressWarnings("InlineFormatString") // a multiline configuration file
   private static final String CONFIGURATION =
       """
       disable_update_check = true

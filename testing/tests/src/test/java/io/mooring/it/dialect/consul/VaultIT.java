@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("gate")
 class VaultIT {
 
+  @SuppressWarnings("InlineFormatString") // a long template
   private static final String CONFIGURATION =
       """
       disable_mlock = true

@@ -138,7 +138,7 @@ class EurekaDifferentialIT {
       results.add(Answer.of((Integer) result.remove("statusCode"), result));
     }
     assertThat(results).hasSameSizeAs(sent);
-    return results;
+    return List.copyOf(results);
   }
 
   private static Answer withInstance(Answer answer, JsonClient server, Name name) {

@@ -99,14 +99,16 @@ final class DeltaFollower {
   /** Uses a socket, since the HTTP client of Java 17 cannot choose its source address. */
   private Reply get(ClusterMember member, String path) {
     URI url = member.eurekaUrl().resolve(path);
-    String request = "GET %s HTTP/1.0\r\nHost: %s\r\nAccept: application/json\r\n\r\n";
     try (Socket socket = new Socket()) {
       socket.bind(source);
       socket.connect(new InetSocketAddress(url.getHost(), url.getPort()), TIMEOUT_MS);
       socket.setSoTimeout(TIMEOUT_MS);
       socket
           .getOutputStream()
-          .write(request.formatted(url.getPath(), url.getAuthority()).getBytes(UTF_8));
+          .write(
+              "GET %s HTTP/1.0\r\nHost: %s\r\nAccept: application/json\r\n\r\n"
+                  .formatted(url.getPath(), url.getAuthority())
+                  .getBytes(UTF_8));
       String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
       String[] headAndBody = response.split("\r\n\r\n", 2);
       if (headAndBody.length < 2) {

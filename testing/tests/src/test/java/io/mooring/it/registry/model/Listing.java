@@ -39,7 +39,7 @@ record Listing(List<Entry> entries) {
   }
 
   static Listing of(Collection<Entry> entries) {
-    return new Listing(entries.stream().sorted(Comparator.comparing(Entry::port)).toList());
+    return new Listing(entries.stream().sorted(Comparator.comparingInt(Entry::port)).toList());
   }
 
   /** Returns the entry of an instance, which may have the status {@code ABSENT}. */

@@ -126,7 +126,7 @@ class SamplesTest {
                     routes.stream()
                         .filter(route -> matches(route, request))
                         .max(
-                            Comparator.comparing(
+                            Comparator.comparingInt(
                                 it -> it.pattern().replaceAll("\\{.*?}", "").length()))
                         .orElseThrow(() -> new AssertionError("no route for " + request))));
     return unused.stream().map(route -> route.method() + " " + route.pattern()).toList();
