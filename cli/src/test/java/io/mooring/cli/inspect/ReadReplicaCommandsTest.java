@@ -54,10 +54,9 @@ class ReadReplicaCommandsTest {
           .containsExactly("a leader", "r1 replica", "r2 replica");
     }
 
-    at("r2").output("put large", "v".repeat(500_000));
+    // A replica hears of the others with the member's next ping.
     for (String endpoint : List.of("a", "r1")) {
-      JsonObject busiest = new JsonObject(at(endpoint).output("top --limit 1 -w json"));
-      assertThat(busiest.getDouble("received_bytes_per_second")).isGreaterThan(10_000);
+      await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertTopCountsR2(endpoint));
     }
 
     for (String command :
@@ -92,6 +91,12 @@ class ReadReplicaCommandsTest {
     assertThat(MetricsPage.get(cluster.clientPort("r1"), "/metrics"))
         .contains("mooring_is_read_replica 1")
         .doesNotContain("mooring_failure_tolerance");
+  }
+
+  private void assertTopCountsR2(String endpoint) {
+    at("r2").output("put large", "v".repeat(500_000));
+    JsonObject busiest = new JsonObject(at(endpoint).output("top --limit 1 -w json"));
+    assertThat(busiest.getDouble("received_bytes_per_second")).isGreaterThan(10_000);
   }
 
   private String row(String replica, String state) {
