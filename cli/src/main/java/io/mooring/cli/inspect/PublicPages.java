@@ -27,7 +27,7 @@ record PublicPages(RemoteCluster cluster, String url) {
   private static final int TIMEOUT_MS = 3_000;
 
   private static final Pattern CORRUPT_MEMBER =
-      Pattern.compile("(?m)^mooring_member_damaged\\{member=\"(\\w+)\",state=\"(\\w+)\"} 1");
+      samplePattern("mooring_member_damaged\\{member=\"(\\w+)\",state=\"(\\w+)\"} 1");
 
   /** A member's release and storage engine. Each string is empty if unknown. */
   record Build(String release, String engine) {
@@ -187,8 +187,16 @@ record PublicPages(RemoteCluster cluster, String url) {
     return String.valueOf(page.getValue(field, ""));
   }
 
+  /**
+   * Matches the start of a sample, which always follows its metric's comment lines. A literal
+   * newline lets the matcher skip ahead, whereas {@code ^} is tried at every character of the page.
+   */
+  private static Pattern samplePattern(String regex) {
+    return Pattern.compile("\n" + regex);
+  }
+
   private static long gauge(String metrics, String name) throws IOException {
-    Matcher line = Pattern.compile("(?m)^" + name + " (\\S+)$").matcher(metrics);
+    Matcher line = samplePattern(name + " (\\S+)").matcher(metrics);
     if (!line.find()) {
       throw new IOException("missing metric " + name);
     }
