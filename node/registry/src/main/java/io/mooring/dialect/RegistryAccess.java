@@ -32,6 +32,7 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +66,11 @@ public final class RegistryAccess {
     /** Returns the same caller's reading of a later view. */
     public CatalogReading at(CatalogueView later) {
       return new CatalogReading(later, reader, filter);
+    }
+
+    /** Returns this reading, restricted to the instances and nodes that meet a condition. */
+    public CatalogReading only(Predicate<Instance> condition) {
+      return new CatalogReading(view, reader, filter.and(condition));
     }
 
     /** Returns the services' instances that the caller may see. */

@@ -361,6 +361,33 @@ class ConsulIT {
   }
 
   @Test
+  void eachStateListsExactlyItsChecks() {
+    for (String state : List.of("passing", "warning", "critical")) {
+      consul.put(
+          "catalog/register",
+          ("{'Node':'n','Address':'10.0.0.2','NodeMeta':{'rack':'a'},"
+                  + "'Service':{'Service':'pay','ID':'STATE'},"
+                  + "'Checks':[{'CheckID':'STATE','ServiceID':'STATE','Status':'STATE'},"
+                  + "{'CheckID':'other-STATE','ServiceID':'STATE','Status':'passing'}]}")
+              .replace("STATE", state));
+    }
+    consul.put(REGISTER, "{'Name':'pay','ID':'unchecked'}");
+    consul.put(REGISTER, "{'Name':'pay','ID':'drained'}");
+    consul.put("agent/service/maintenance/drained?enable=true", "");
+
+    List<JsonObject> all = consul.list("health/state/any");
+    for (String state : List.of("passing", "warning", "critical")) {
+      assertThat(consul.list("health/state/" + state))
+          .isNotEmpty()
+          .isEqualTo(all.stream().filter(it -> it.getString("Status").equals(state)).toList());
+    }
+    // The node itself is healthy, and must still be found.
+    assertThat(consul.list("health/state/critical?node-meta=rack:a"))
+        .extracting(it -> it.getString("CheckID"))
+        .containsExactly("critical");
+  }
+
+  @Test
   void blockingQueriesLeaveConnectionsForOthers() {
     try (MooringCluster small =
         MooringCluster.builder().consul().flag("max-connections", "24").start()) {

@@ -139,6 +139,15 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
         : instance.webEndpoint().host();
   }
 
+  /**
+   * Returns true if all of the instance's {@link #checks} are known to pass, without the cost of a
+   * full conversion.
+   */
+  public static boolean passesAllChecks(Instance instance) {
+    return instance.status() == Status.UP
+        && instance.checks().stream().allMatch(check -> check.state() == State.PASSING);
+  }
+
   private static ServiceEntry ofConsul(
       NamedInstance named, CatalogReading reading, String datacenter, String drainReason) {
     Instance instance = named.instance();

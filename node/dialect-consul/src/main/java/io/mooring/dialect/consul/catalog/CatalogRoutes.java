@@ -222,6 +222,15 @@ public final class CatalogRoutes {
     Predicate<JsonObject> inState =
         check -> state.equals(ANY_STATE) || state.equals(check.getString("Status"));
     EntryRenderer renderer = entry -> checks.render(entry).filter(inState);
+    // Monitors poll for the few failing checks, so don't convert the healthy instances for them.
+    boolean wantsPassing = state.equals(ANY_STATE) || state.equals(State.PASSING.text());
+    Predicate<Instance> relevant = one -> wantsPassing || !ServiceEntry.passesAllChecks(one);
+    PartEncoder encoder =
+        (reading, services) -> {
+          List<ListedInstance> listed =
+              ListedInstance.allOf(services, reading.only(relevant), tagsOf(call));
+          return encode(entriesOf(reading, listed, call), renderer);
+        };
     return serveAllServices(
         call,
         indexedReads::ofCatalogue,
@@ -232,11 +241,7 @@ public final class CatalogRoutes {
                   .flatMap(NodeEntry::registeredChecksJson);
           List<byte[]> parts = new ArrayList<>();
           parts.add(json.elements(nodeChecks.filter(inState.and(filter))));
-          parts.addAll(
-              encodeParts(
-                  call,
-                  revisionedReading,
-                  (reading, services) -> encode(entries(reading, services, call), renderer)));
+          parts.addAll(encodeParts(call, revisionedReading, encoder));
           return JsonParts.array(parts);
         });
   }
