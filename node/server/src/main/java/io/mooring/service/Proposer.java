@@ -176,12 +176,13 @@ public final class Proposer {
     stats.proposalsEnded.increment();
     Outcome outcome = result.result();
     if (outcome == null) {
-      if (!QuotaAdmission.isRejection(result.cause())) { // one team must not trigger cluster alerts
-        stats.proposalsFailed.increment();
-      }
       // Record the rejection here, because callers may retry or translate the error. The caller
       // gets "too many requests" without the specific reason.
       boolean rejected = call.clientIdentity().recordIfRejected(result.cause());
+      // One team's quota must not trigger cluster alerts.
+      if (rejected || !QuotaAdmission.isRejection(result.cause())) {
+        stats.proposalsFailed.increment();
+      }
       return Future.failedFuture(
           rejected ? EtcdError.TOO_MANY_REQUESTS.exception() : result.cause());
     }
