@@ -44,7 +44,8 @@ public interface Hooks {
   default void onNetworkBuilt(ClusterNetwork network) {}
 
   /**
-   * Called on the startup thread once the member has a leader, before it opens its client ports.
+   * Called on the startup thread once the member has a leader, before it opens its client ports. A
+   * new read replica may still be catching up.
    *
    * @param othersCanServe whether the other members currently form a quorum, and have elected a
    *     leader without this member's vote

@@ -89,7 +89,8 @@ import org.slf4j.LoggerFactory;
  * client ports before step 6, and responds like any member that has lost its leader.
  *
  * <p>A read replica always does so. It listens for no peers and publishes no attributes, and with a
- * leader it opens its client ports only once its catalog is loaded and it has caught up.
+ * leader it opens its client ports only once its catalog is loaded and it has caught up. A new
+ * replica warms up before step 6, while the leader is still sending it the data.
  *
  * <h2>Shutdown</h2>
  *
@@ -191,6 +192,10 @@ final class MemberStartup {
             background.loop, config, opened.tls, api.metricsHandler(background.loop));
     closeOnShutdown("closing the metrics listeners", metrics::close);
 
+    boolean isNewReplica = isReplica() && opened.storage.directoryFileWriter().isJoining();
+    if (isNewReplica) {
+      opened.host.hooks().beforeClients(() -> true); // no client depends on it yet
+    }
     List<Integer> clientPorts;
     if ((hasRegistryListeners() || isReplica()) && MissingQuorumDetector.await(core)) {
       LOG.warn(
@@ -206,7 +211,9 @@ final class MemberStartup {
       startCatalogue(catalogue, api);
       joinCluster(background, api);
       sharePasswords(passwords);
-      opened.host.hooks().beforeClients(core.raft()::othersCanServe);
+      if (!isNewReplica) {
+        opened.host.hooks().beforeClients(core.raft()::othersCanServe);
+      }
       if (isReplica()) {
         awaitCaughtUp(catalogue);
       }

@@ -88,6 +88,21 @@ class WarmUpIT {
 
   @Test
   @Tag("gate")
+  void aNewReadReplicaWarmsUpOnceBeforeItServes() {
+    Program warming =
+        Program.mooring("lmdb", "--read-replica", "--log-level=debug")
+            .withJvmFlags("-Dmooring.warmUp=true");
+    try (ServerCluster cluster = ServerCluster.start(directory, Program.mooring("lmdb"), 1)) {
+      int replica = cluster.addReplica(warming);
+      cluster.process(replica).awaitOutput("ready to serve");
+      assertThat(cluster.process(replica).output())
+          .containsPattern(WARMED_UP)
+          .containsOnlyOnce("warming up the JVM");
+    }
+  }
+
+  @Test
+  @Tag("gate")
   void aMemberWithTlsWarmsUpWithTlsAndALogin() throws IOException {
     String url = "https://127.0.0.1:" + clientPort;
     try (ServerProcess member =
