@@ -45,7 +45,8 @@ public interface Hooks {
 
   /**
    * Called on the startup thread once the member has a leader, before it opens its client ports. A
-   * new read replica may still be catching up.
+   * new read replica calls it earlier, as soon as a leader has accepted it, and assumes that the
+   * others can serve.
    *
    * @param othersCanServe whether the other members currently form a quorum, and have elected a
    *     leader without this member's vote
