@@ -87,7 +87,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
           tls == null ? null : CertCommand.createForLoopback(directory.path().resolve("certs"));
       EmbeddedMember member =
           new EmbeddedMember(
-              EmbeddedMember.settings(flags(engine, tls, certificates)),
+              EmbeddedMember.settings(flags(directory.path(), engine, tls, certificates)),
               EmbeddedMember.resources(MEMORY_BYTES, 1),
               new RequestWarmUp());
       try {
@@ -113,9 +113,10 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   }
 
   private static Map<String, String> flags(
-      String engine, @Nullable TlsProvider tls, @Nullable Path certificates) {
+      Path directory, String engine, @Nullable TlsProvider tls, @Nullable Path certificates) {
     Map<String, String> flags = new HashMap<>();
     flags.put("name", MEMBER_NAME);
+    flags.put("data-dir", directory.resolve("data").toString());
     flags.put("storage-engine", DISK_ENGINES.contains(engine) ? engine : "memory");
     flags.put("auto-compaction-retention", "500ms");
     if (tls != null && certificates != null) {

@@ -13,9 +13,11 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +55,24 @@ class WarmUpIT {
     try (ServerProcess member = start(temporary, "second")) {
       assertThat(member.isAlive()).isTrue();
       assertThat(loadedClasses("second")).contains("io.mooring.").doesNotContain(LOAD_GENERATOR);
+    }
+  }
+
+  @Test
+  @Tag("gate")
+  void aWarmUpDeletesTheFilesOfAKilledOne() throws Exception {
+    Path temporary = Files.createDirectory(directory.resolve("tmp"));
+    try (ServerProcess member = launch(temporary, "first")) {
+      member.awaitOutput("warming up the JVM");
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> loadedClasses("first").contains(LOAD_GENERATOR));
+      member.kill9();
+    }
+    String empty = "--data-dir=" + directory.resolve("other");
+    try (ServerProcess member = start(temporary, "second", empty)) {
+      assertThat(member.output()).contains("warming up the JVM");
+      assertThat(temporary).isDirectoryNotContaining(Files::isDirectory);
     }
   }
 
@@ -121,6 +141,10 @@ class WarmUpIT {
   }
 
   private ServerProcess start(Path temporary, String run, String... flags) {
+    return launch(temporary, run, flags).whenReady("ready to serve");
+  }
+
+  private ServerProcess launch(Path temporary, String run, String... flags) {
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
     // An AOT cache loads all of its classes at startup, whether or not they are used.
     command.removeIf(flag -> flag.startsWith("-XX:AOTCache="));
@@ -138,7 +162,7 @@ class WarmUpIT {
             "--advertise-client-urls=" + ServerProcess.url(clientPort),
             "--listen-peer-urls=" + ServerProcess.url(peerPort)));
     command.addAll(List.of(flags));
-    return ServerProcess.run(command, Map.of(), clientPort).whenReady("ready to serve");
+    return ServerProcess.run(command, Map.of(), clientPort);
   }
 
   private String loadedClasses(String run) throws IOException {
