@@ -113,7 +113,11 @@ final class MemberStartup {
 
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
-  private static final long CATALOGUE_WAIT_SECONDS = 2;
+  /**
+   * Several times what the catalog needs to process a delete of 100,000 instances, and a third of
+   * the time that the systemd unit and the Kubernetes manifests allow for a shutdown.
+   */
+  private static final long CATALOGUE_WAIT_SECONDS = 20;
 
   private final OpenedMember opened;
   private final MemberCore core;
@@ -285,14 +289,22 @@ final class MemberStartup {
         };
   }
 
-  /** Completes once the catalog has processed all applied deletes, or after a short timeout. */
+  /** Waits for the catalog to process all applied deletes, so that their departures are saved. */
   private Future<?> pendingDeletes(Catalogue catalogue) {
-    return catalogue.view().loaded()
-        ? catalogue
+    if (!catalogue.view().loaded()) {
+      return Future.succeededFuture();
+    }
+    Future<?> processed =
+        catalogue
             .current(loops.caller())
             .timeout(CATALOGUE_WAIT_SECONDS, TimeUnit.SECONDS)
-            .otherwiseEmpty()
-        : Future.succeededFuture();
+            .onFailure(
+                timeout ->
+                    LOG.warn(
+                        "the catalog did not catch up within {} s; the latest departures may not"
+                            + " be saved",
+                        CATALOGUE_WAIT_SECONDS));
+    return opened.fatal.failOnFatalError(processed).otherwiseEmpty();
   }
 
   private void closeCatalogue(Catalogue catalogue) {
