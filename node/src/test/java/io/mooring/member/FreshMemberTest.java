@@ -42,8 +42,13 @@ class FreshMemberTest {
   void aNewStoreIsInUseAndMayGrowAsFarAsItsDiskOrHeapPermits(String engine) {
     try (TestNode node = TestNode.start(directory, engine);
         RawClient client = new RawClient(node.clientPort())) {
-      StatusResponse status = status(client);
-      MetricsPage metrics = MetricsPage.of(node.clientPort());
+      // Each gauge is read separately, so a background commit during a scrape makes them disagree.
+      StatusResponse status;
+      MetricsPage metrics;
+      do {
+        status = status(client);
+        metrics = MetricsPage.of(node.clientPort());
+      } while (status(client).getDbSize() != status.getDbSize());
       long mostBytes =
           engine.equals("memory")
               ? Runtime.getRuntime().maxMemory()
@@ -52,7 +57,7 @@ class FreshMemberTest {
       assertThat(status.getDbSizeInUse()).isBetween(status.getDbSize() / 2, status.getDbSize());
       assertThat(status.getDbSizeQuota()).isBetween(status.getDbSize() + 1, mostBytes);
       double size = metrics.value("etcd_mvcc_db_total_size_in_bytes");
-      assertThat(size).isPositive();
+      assertThat(size).isEqualTo((double) status.getDbSize());
       assertThat(metrics.value(IN_USE)).isBetween(size / 2, size);
       assertThat(metrics.value(QUOTA)).isBetween(size + 1, (double) mostBytes);
     }
