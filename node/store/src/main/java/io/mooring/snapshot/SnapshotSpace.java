@@ -121,14 +121,17 @@ final class SnapshotSpace {
     }
   }
 
-  /**
-   * Returns whether a load fits in the heap. The check leaves room for the live store, or at least
-   * for one more batch, because the engine does not count a batch until it is committed.
-   */
   private boolean fitsInHeap(long loadBytes) {
-    long maxBytes = HeapLimit.PROCESS.maxBytes();
-    return loadBytes + Math.max(liveHeapBytes.getAsLong(), Math.min(BATCH_HEAP_BYTES, maxBytes / 4))
-        <= maxBytes;
+    return neededHeapBytes(loadBytes) <= HeapLimit.PROCESS.maxBytes();
+  }
+
+  /**
+   * Returns the heap that a load needs. This includes the live store, or at least one more batch,
+   * because the engine does not count a batch until it is committed.
+   */
+  private long neededHeapBytes(long loadBytes) {
+    long batchBytes = Math.min(BATCH_HEAP_BYTES, HeapLimit.PROCESS.maxBytes() / 4);
+    return loadBytes + Math.max(liveHeapBytes.getAsLong(), batchBytes);
   }
 
   private IOException recordHeapExhausted(MvccEngine loading) {
@@ -144,7 +147,7 @@ final class SnapshotSpace {
   private IOException heapTooSmall(long loadBytes) {
     return new IOException(
         "the Raft snapshot does not fit in the heap alongside this member's current state: "
-            + HeapLimit.PROCESS.exceededError(loadBytes + liveHeapBytes.getAsLong()).getMessage());
+            + HeapLimit.PROCESS.exceededError(neededHeapBytes(loadBytes)).getMessage());
   }
 
   /**

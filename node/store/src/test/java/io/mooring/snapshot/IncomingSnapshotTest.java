@@ -6,6 +6,7 @@ import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.WriteBatch;
+import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.api.storage.transfer.TransferWriter;
 import io.mooring.api.testing.Covers;
 import io.mooring.apply.ApplyFixture;
@@ -27,11 +28,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Streams that break, come back and compete, on a simulated clock. */
 class IncomingSnapshotTest implements EngineDirectories {
@@ -131,6 +136,20 @@ class IncomingSnapshotTest implements EngineDirectories {
     assertThat(loaded.cause()).hasMessageContaining("do not match the stored checksum");
     assertThat(StoreCorruption.findInCauses(loaded.cause())).isNull();
     assertThat(removed).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-(5 << 20), -(10 << 20) + 1, 5 << 20})
+  void theErrorForASnapshotNearTheHeapLimitStatesALargerSize(long excessBytes) {
+    long limitBytes = HeapLimit.PROCESS.maxBytes();
+    Incoming stream = incoming.begin(caller, new Header(message, limitBytes + excessBytes, ID, 0));
+    Future<Boolean> loaded = stream.loadChunk(chunks.get(0));
+    sender.scheduler.runReady();
+    Matcher sizes =
+        Pattern.compile("needs at least (\\d+) MiB .* room for only (\\d+) MiB")
+            .matcher(loaded.cause().getMessage());
+    assertThat(sizes.find()).as("%s", loaded.cause()).isTrue();
+    assertThat(Long.parseLong(sizes.group(1))).isGreaterThan(Long.parseLong(sizes.group(2)));
   }
 
   @Test

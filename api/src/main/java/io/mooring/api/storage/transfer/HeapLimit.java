@@ -77,12 +77,13 @@ public record HeapLimit(long heapBytes) {
    * heap size at which the store would not be full.
    */
   public EngineException exceededError(long storeBytes) {
+    long storeMib = (storeBytes >> 20) + 1; // rounded up, so that it differs from the limit
     return new EngineException(
         EngineException.Kind.FULL,
         ("the store needs at least %s MiB of heap, but a %s MiB heap has room for only %s MiB;"
                 + " increase the heap to %s MiB (-Xmx), or use a disk-based engine (storage-engine"
                 + " lmdb or rocksdb)")
-            .formatted(storeBytes >> 20, heapBytes >> 20, maxBytes() >> 20, neededMib(storeBytes)),
+            .formatted(storeMib, heapBytes >> 20, maxBytes() >> 20, neededMib(storeBytes)),
         null);
   }
 }
