@@ -31,7 +31,7 @@ final class OverloadBench extends Workload {
 
   @Option(
       names = "--seconds",
-      description = "Duration of the peak phase (half of it is warm-up), and of the overload [20s]")
+      description = "Duration of the warm-up, the peak phase and the overload, each [20s]")
   private int seconds = 20;
 
   @Option(names = "--retry-refused", description = "Also retry rejected puts, after one second")
@@ -80,10 +80,10 @@ final class OverloadBench extends Workload {
       load.run(
           Mix.parse("put", turn.target.keySpace),
           0,
-          seconds,
-          turn.target.withPeriodicCompaction(seconds, puts));
+          2 * seconds,
+          turn.target.withPeriodicCompaction(2 * seconds, puts));
     }
-    double peakRate = puts.rate(seconds / 2.0, seconds);
+    double peakRate = puts.rate(seconds, 2 * seconds);
     double[] rates =
         IntStream.range(0, seconds + RECOVERY_SECONDS)
             .mapToDouble(second -> second < seconds ? 2 * peakRate : peakRate / 2)
