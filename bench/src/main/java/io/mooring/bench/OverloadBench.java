@@ -8,6 +8,7 @@ import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RetryStorm;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.target.Recipients;
+import io.mooring.loadclient.GrpcConnector;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.IntStream;
@@ -59,8 +60,10 @@ final class OverloadBench extends Workload {
   @Override
   void measure(Turn turn) throws IOException {
     turn.awaitIdle();
-    try (RegistryScenario scenario =
-        new RegistryScenario(this, turn.target, turn.target.connector, REGISTRY_SHAPE)) {
+    // The instances stand for other programs, whose renewals the puts' event loops must not delay.
+    try (GrpcConnector instances = turn.target.connector.withOwnLoop();
+        RegistryScenario scenario =
+            new RegistryScenario(this, turn.target, instances, REGISTRY_SHAPE)) {
       scenario.populate();
       overload(turn);
       turn.record(expired, await(scenario.clients.outcome(1)).expired());

@@ -89,11 +89,7 @@ public final class GrpcConnector implements AutoCloseable {
 
   /** Creates a connector with its own event loops. */
   public GrpcConnector(int threads, Credentials credentials) throws SSLException {
-    this(
-        new MultiThreadIoEventLoopGroup(
-            threads, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory()),
-        credentials,
-        tlsContext(credentials));
+    this(newLoops(threads), credentials, tlsContext(credentials));
   }
 
   private GrpcConnector(
@@ -129,6 +125,18 @@ public final class GrpcConnector implements AutoCloseable {
     GrpcConnector pinning = new GrpcConnector(loops, credentials, pinned);
     pinning.token = token;
     return pinning;
+  }
+
+  /** Returns a connector with the current token and its own event loop. The caller closes it. */
+  public GrpcConnector withOwnLoop() {
+    GrpcConnector separate = new GrpcConnector(newLoops(1), credentials, tls);
+    separate.token = token;
+    return separate;
+  }
+
+  private static MultiThreadIoEventLoopGroup newLoops(int threads) {
+    return new MultiThreadIoEventLoopGroup(
+        threads, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
   }
 
   private static SslContext tlsContext(Credentials credentials) throws SSLException {
