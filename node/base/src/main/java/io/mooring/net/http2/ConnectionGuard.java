@@ -29,6 +29,9 @@ public interface ConnectionGuard {
    */
   void onPing(boolean hasStream, boolean responded) throws Http2Exception;
 
+  /** Called when the requests that wait to be read have timed out; see {@link BacklogDetector}. */
+  void onBacklog() throws Http2Exception;
+
   /** Returns whether there is memory for one more stream. */
   boolean admitStream(CharSequence path, int openStreams);
 

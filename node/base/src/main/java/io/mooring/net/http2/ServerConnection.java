@@ -110,6 +110,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private final Runnable sendTask = this::send;
   private final ReceiveWindow receiveWindow;
   private final DeliveryCheck delivery;
+  private final BacklogDetector backlog;
   private final BandwidthProbe probe = new BandwidthProbe();
   private final Map<Integer, ServerStream> streams = new HashMap<>();
 
@@ -152,6 +153,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     this.receiveWindow = new ReceiveWindow(settings.connectionWindowBytes());
     this.requestHandler = requestHandler;
     this.delivery = new DeliveryCheck(channel.eventLoop());
+    this.backlog = new BacklogDetector(channel.eventLoop().ticker());
     this.frames = new FrameWriter(channel.alloc(), this::scheduleSend);
     this.initialSendWindow = settings.sendWindowBytes();
   }
@@ -216,6 +218,11 @@ public final class ServerConnection extends ByteToMessageDecoder {
     return settings.receiveWindowBytes();
   }
 
+  /** Records that one of this connection's requests was rejected because of overload. */
+  public void onOverloadRejection() {
+    backlog.onOverloadRejection();
+  }
+
   /** Extends the connection's receive window, or shrinks it if {@code bytes} is negative. */
   public void extendWindow(int bytes) {
     int update = receiveWindow.credit(bytes);
@@ -235,6 +242,9 @@ public final class ServerConnection extends ByteToMessageDecoder {
         return;
       }
       lastStreamId = id;
+      if (backlog.onRequest()) {
+        guard.onBacklog();
+      }
       if (headers.method() == null || headers.path() == null) {
         resetMalformed(id, PROTOCOL_ERROR);
       } else if ((state != State.OPEN && state != State.ANNOUNCED)
@@ -341,6 +351,8 @@ public final class ServerConnection extends ByteToMessageDecoder {
       ServerStream stream = streams.get(id);
       if (stream == null ? isIdle(id) : !stream.responseStarted()) {
         guard.count(Event.UNANSWERED_CANCEL);
+      } else if (stream == null && errorCode == Http2Error.CANCEL.code()) {
+        backlog.onCancelAfterResponse();
       }
       if (stream != null) {
         stream.abort();

@@ -35,6 +35,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The rules of HTTP/2's streams, frame by frame, on a channel without a socket or a real clock. */
@@ -152,6 +153,60 @@ class ServerConnectionTest {
       assertThat(arrived[i].toByteArray()).isEqualTo(bodies[i]);
       assertThat(requests.get(i).events).containsExactly("written");
     }
+  }
+
+  /** Answers an interval's requests, after which the client resets a percentage of them. */
+  private void answerInterval(long millis, boolean overloaded, int percent, Http2Error reset) {
+    received();
+    channel.advanceTimeBy(millis, TimeUnit.MILLISECONDS);
+    for (int i = 0; i < BacklogDetector.INTERVAL_REQUESTS && channel.isOpen(); i++) {
+      if (overloaded) {
+        connection.onOverloadRejection();
+      }
+      Request request = open(END_STREAM);
+      if (request.stream.id() == lastId) {
+        request.stream.writeHeaders(OK, true);
+      }
+      if (i % 100 < percent && channel.isOpen()) {
+        send(RST_STREAM, 0, lastId, code(reset));
+      }
+    }
+  }
+
+  @Test
+  void aLastingBacklogClosesTheConnectionAndNamesTheLastProcessedStream() {
+    answerInterval(1_000, true, 60, Http2Error.CANCEL);
+    assertThat(channel.isOpen()).isTrue();
+    answerInterval(1_000, true, 60, Http2Error.CANCEL);
+
+    assertThat(channel.isOpen()).isFalse();
+    assertThat(ByteBuffer.wrap(only(GOAWAY).payload()).getInt())
+        .isEqualTo(requests.get(requests.size() - 1).stream.id())
+        .isEqualTo(lastId - 2);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "no overload,               1000, false, 100, CANCEL",
+    "most requests are in time, 1000, true,  40,  CANCEL",
+    "resets that only clean up, 1000, true,  100, NO_ERROR",
+    "one long burst,            200,  true,  100, CANCEL"
+  })
+  void otherLateResetsAreNoBacklog(
+      String name, long millis, boolean overloaded, int percent, Http2Error reset) {
+    for (int i = 0; i < 8; i++) {
+      answerInterval(millis, overloaded, percent, reset);
+    }
+    assertThat(channel.isOpen()).as(name).isTrue();
+  }
+
+  @Test
+  void separatePausesAreNoBacklog() {
+    for (int i = 0; i < 3; i++) {
+      answerInterval(1_000, true, 100, Http2Error.CANCEL);
+      answerInterval(1_000, true, 0, Http2Error.CANCEL);
+    }
+    assertThat(channel.isOpen()).isTrue();
   }
 
   @Test
@@ -510,6 +565,11 @@ class ServerConnectionTest {
 
     @Override
     public void onPing(boolean hasStream, boolean responded) {}
+
+    @Override
+    public void onBacklog() throws Http2Exception {
+      throw Http2Exception.connectionError(Http2Error.NO_ERROR, "backlog");
+    }
 
     @Override
     public boolean admitStream(CharSequence path, int openStreams) {

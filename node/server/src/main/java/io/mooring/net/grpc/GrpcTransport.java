@@ -225,6 +225,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   @Override
   public Future<Void> end(@Nullable WireError error) {
     if (!stream.responseStarted() && error == EtcdError.TOO_MANY_REQUESTS) {
+      stream.connection().onOverloadRejection();
       stream.writeHeaders(OVERLOADED, true);
     } else if (!stream.responseStarted()) {
       // Trailers-Only: a call that has sent nothing puts its status in the headers.

@@ -124,6 +124,7 @@ public final class ClientConnections {
     NO_REQUEST("no request received", false),
     IDLE("idle timeout", false),
     MEMORY("committed writes need the client's memory", false),
+    BACKLOG("the member is overloaded, and requests time out before it reads them", true),
     VANISHED("the client did not respond to pings", false),
     PINGS("the client sent too many pings", true),
     CANCELS("the client canceled too many pending requests", true),
@@ -131,11 +132,11 @@ public final class ClientConnections {
     CONTROL_FRAMES("the client sent too many control frames", true);
 
     private final String text;
-    private final boolean abuse;
+    private final boolean isWarning;
 
-    Reason(String text, boolean abuse) {
+    Reason(String text, boolean isWarning) {
       this.text = text;
-      this.abuse = abuse;
+      this.isWarning = isWarning;
     }
 
     /** Returns the metric label value. */
@@ -376,7 +377,7 @@ public final class ClientConnections {
   /** Counts a connection that the server is closing. Logs a warning if the client is at fault. */
   void recordClose(Reason reason, Channel channel) {
     Check.present(closeCounts.get(reason), "missing counter for the close reason").increment();
-    LOG.atLevel(reason.abuse ? Level.WARN : Level.DEBUG)
+    LOG.atLevel(reason.isWarning ? Level.WARN : Level.DEBUG)
         .log("closing connection from {}: {}", channel.remoteAddress(), reason.text);
   }
 

@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
@@ -47,6 +48,8 @@ class AbusiveClientsTest {
   private static final int TOGETHER = 200;
   private static final int MAX_STREAMS = 20_000;
   private static final int REFUSED_STREAM = 7;
+  private static final PutRequest REJECTED_PUT =
+      PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("overload")).build();
 
   private WireFixture wire;
 
@@ -72,6 +75,9 @@ class AbusiveClientsTest {
   }
 
   private static Future<ReplyBuffer> put(PutRequest put) {
+    if (put.equals(REJECTED_PUT)) {
+      return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+    }
     return put.getKey().isEmpty()
         ? Promise.<ReplyBuffer>promise().future() // never answered
         : Future.succeededFuture(ReplyBuffer.of(PutResponse.getDefaultInstance()));
@@ -144,6 +150,21 @@ class AbusiveClientsTest {
           }
         });
     assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.CANCELS, 1L));
+  }
+
+  /** An overloaded member sees these frames when it reads requests after their timeout. */
+  @Test
+  @Covers("O15")
+  void cancelingCallsThatWereAlreadyRejected() throws Exception {
+    attack(
+        connection -> {
+          for (int i = 0; i < TOGETHER; i++) {
+            int stream = connection.open("KV/Put");
+            connection.message(stream, Http2Bytes.END_STREAM, REJECTED_PUT);
+            connection.cancel(stream);
+          }
+        });
+    assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.BACKLOG, 1L));
   }
 
   @Test
