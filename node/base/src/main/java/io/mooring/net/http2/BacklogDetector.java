@@ -20,6 +20,9 @@ final class BacklogDetector {
 
   private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
+  /** Overload means that more than 1/16 of the requests are rejected. */
+  private static final int REJECTION_DIVISOR = 16;
+
   private final Ticker clock;
 
   /** One bad interval is tolerated, because a pause of the client or the server causes one. */
@@ -29,7 +32,7 @@ final class BacklogDetector {
   private long beganNs;
   private long requests;
   private long lateCancels;
-  private boolean overloaded;
+  private long rejections;
 
   BacklogDetector(Ticker clock) {
     this.clock = clock;
@@ -41,7 +44,7 @@ final class BacklogDetector {
   }
 
   void onOverloadRejection() {
-    overloaded = true;
+    rejections++;
   }
 
   /** Counts a request, and returns whether the server has fallen behind for good. */
@@ -49,13 +52,13 @@ final class BacklogDetector {
     if (++requests % INTERVAL_REQUESTS != 0 || clock.nanoTime() - beganNs < INTERVAL_NS) {
       return false;
     }
-    boolean isBehind = overloaded && 2 * lateCancels > requests;
+    boolean isBehind = REJECTION_DIVISOR * rejections > requests && 2 * lateCancels > requests;
     boolean persists = isBehind && wasBehind;
     wasBehind = isBehind;
     beganNs = clock.nanoTime();
     requests = 0;
     lateCancels = 0;
-    overloaded = false;
+    rejections = 0;
     return persists;
   }
 }

@@ -29,8 +29,8 @@ public interface ConnectionGuard {
    */
   void onPing(boolean hasStream, boolean responded) throws Http2Exception;
 
-  /** Called when the requests that wait to be read have timed out; see {@link BacklogDetector}. */
-  void onBacklog() throws Http2Exception;
+  /** Called when the server begins to close the connection because of {@link BacklogDetector}. */
+  void onBacklog();
 
   /** Returns whether there is memory for one more stream. */
   boolean admitStream(CharSequence path, int openStreams);

@@ -47,11 +47,11 @@ import org.slf4j.LoggerFactory;
  * overtake a large one. Priorities are ignored, as RFC 9113 allows.
  *
  * <pre>
- *   OPEN        until shutDown is called
+ *   OPEN        until shutDown is called, or a backlog skips to DRAINING
  *   ANNOUNCED   the first GOAWAY is sent; streams already in flight are still accepted
  *   DRAINING    the client has seen it; a second GOAWAY identifies the last stream
  *   LINGERING   all streams have closed; reading continues until the client has read everything
- *   CLOSED      also after an error, when the client disconnects, or 7 s after shutDown
+ *   CLOSED      also after an error, when the client disconnects, or 7 s after OPEN ended
  * </pre>
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
@@ -242,8 +242,8 @@ public final class ServerConnection extends ByteToMessageDecoder {
         return;
       }
       lastStreamId = id;
-      if (backlog.onRequest()) {
-        guard.onBacklog();
+      if (state == State.OPEN && backlog.onRequest()) {
+        drainBacklog();
       }
       if (headers.method() == null || headers.path() == null) {
         resetMalformed(id, PROTOCOL_ERROR);
@@ -597,6 +597,17 @@ public final class ServerConnection extends ByteToMessageDecoder {
       scheduleSend();
       closeAfter(SHUTDOWN_SECONDS);
     }
+  }
+
+  /**
+   * Moves the client to a new connection, and refuses the requests that wait to be read. Accepted
+   * calls must finish first: a proxy may report an aborted one as refused, and its client would
+   * then repeat a write.
+   */
+  private void drainBacklog() {
+    guard.onBacklog();
+    drain();
+    closeAfter(SHUTDOWN_SECONDS);
   }
 
   private void drain() {

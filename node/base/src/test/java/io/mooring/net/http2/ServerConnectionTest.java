@@ -155,58 +155,71 @@ class ServerConnectionTest {
     }
   }
 
-  /** Answers an interval's requests, after which the client resets a percentage of them. */
-  private void answerInterval(long millis, boolean overloaded, int percent, Http2Error reset) {
-    received();
+  /**
+   * Answers an interval's requests, and returns the GOAWAY frames that the server sent.
+   *
+   * @param rejectedPercent the share of the requests that are rejected because of overload
+   * @param resetPercent the share that the client resets after the response
+   */
+  private List<Frame> answerInterval(
+      long millis, int rejectedPercent, int resetPercent, Http2Error reset) {
     channel.advanceTimeBy(millis, TimeUnit.MILLISECONDS);
-    for (int i = 0; i < BacklogDetector.INTERVAL_REQUESTS && channel.isOpen(); i++) {
-      if (overloaded) {
+    for (int i = 0; i < BacklogDetector.INTERVAL_REQUESTS; i++) {
+      if (i % 100 < rejectedPercent) {
         connection.onOverloadRejection();
       }
       Request request = open(END_STREAM);
       if (request.stream.id() == lastId) {
         request.stream.writeHeaders(OK, true);
       }
-      if (i % 100 < percent && channel.isOpen()) {
+      if (i % 100 < resetPercent) {
         send(RST_STREAM, 0, lastId, code(reset));
       }
     }
+    return received(GOAWAY);
   }
 
   @Test
-  void aLastingBacklogClosesTheConnectionAndNamesTheLastProcessedStream() {
-    answerInterval(1_000, true, 60, Http2Error.CANCEL);
-    assertThat(channel.isOpen()).isTrue();
-    answerInterval(1_000, true, 60, Http2Error.CANCEL);
+  void aBacklogIsRefusedAndAcceptedCallsMayFinishBeforeTheConnectionCloses() {
+    Request write = open(END_STREAM);
+    Request watch = open(0);
+    assertThat(answerInterval(1_000, 10, 60, Http2Error.CANCEL)).isEmpty();
+    List<Frame> goAway = answerInterval(1_000, 10, 60, Http2Error.CANCEL);
+    int lastProcessedId = requests.get(requests.size() - 1).stream.id();
+    assertThat(goAway).hasSize(1);
+    assertThat(ByteBuffer.wrap(goAway.get(0).payload()).getInt()).isEqualTo(lastProcessedId);
 
+    open(END_STREAM);
+    assertThat(only(RST_STREAM).payload()).isEqualTo(code(Http2Error.REFUSED_STREAM));
+    write.respond(new byte[1]);
+    assertThat(only(DATA).stream()).isEqualTo(write.stream.id());
+
+    channel.advanceTimeBy(ServerConnection.SHUTDOWN_SECONDS, TimeUnit.SECONDS);
+    received();
     assertThat(channel.isOpen()).isFalse();
-    assertThat(ByteBuffer.wrap(only(GOAWAY).payload()).getInt())
-        .isEqualTo(requests.get(requests.size() - 1).stream.id())
-        .isEqualTo(lastId - 2);
+    assertThat(watch.events).containsExactly("reset");
   }
 
   @ParameterizedTest(name = "{0}")
   @CsvSource({
-    "no overload,               1000, false, 100, CANCEL",
-    "most requests are in time, 1000, true,  40,  CANCEL",
-    "resets that only clean up, 1000, true,  100, NO_ERROR",
-    "one long burst,            200,  true,  100, CANCEL"
+    "few rejections,            1000, 5,   100, CANCEL",
+    "most requests are in time, 1000, 100, 40,  CANCEL",
+    "resets that only clean up, 1000, 100, 100, NO_ERROR",
+    "one long burst,            200,  100, 100, CANCEL"
   })
   void otherLateResetsAreNoBacklog(
-      String name, long millis, boolean overloaded, int percent, Http2Error reset) {
+      String name, long millis, int rejectedPercent, int resetPercent, Http2Error reset) {
     for (int i = 0; i < 8; i++) {
-      answerInterval(millis, overloaded, percent, reset);
+      assertThat(answerInterval(millis, rejectedPercent, resetPercent, reset)).as(name).isEmpty();
     }
-    assertThat(channel.isOpen()).as(name).isTrue();
   }
 
   @Test
   void separatePausesAreNoBacklog() {
     for (int i = 0; i < 3; i++) {
-      answerInterval(1_000, true, 100, Http2Error.CANCEL);
-      answerInterval(1_000, true, 0, Http2Error.CANCEL);
+      assertThat(answerInterval(1_000, 100, 100, Http2Error.CANCEL)).isEmpty();
+      assertThat(answerInterval(1_000, 100, 0, Http2Error.CANCEL)).isEmpty();
     }
-    assertThat(channel.isOpen()).isTrue();
   }
 
   @Test
@@ -567,9 +580,7 @@ class ServerConnectionTest {
     public void onPing(boolean hasStream, boolean responded) {}
 
     @Override
-    public void onBacklog() throws Http2Exception {
-      throw Http2Exception.connectionError(Http2Error.NO_ERROR, "backlog");
-    }
+    public void onBacklog() {}
 
     @Override
     public boolean admitStream(CharSequence path, int openStreams) {

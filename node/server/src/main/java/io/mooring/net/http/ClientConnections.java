@@ -374,7 +374,7 @@ public final class ClientConnections {
     return settings;
   }
 
-  /** Counts a connection that the server is closing. Logs a warning if the client is at fault. */
+  /** Counts a connection that the server is closing. Logs the reason, as a warning if unusual. */
   void recordClose(Reason reason, Channel channel) {
     Check.present(closeCounts.get(reason), "missing counter for the close reason").increment();
     LOG.atLevel(reason.isWarning ? Level.WARN : Level.DEBUG)

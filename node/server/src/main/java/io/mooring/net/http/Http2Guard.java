@@ -133,13 +133,9 @@ final class Http2Guard implements ConnectionGuard {
     }
   }
 
-  /** Closing the connection discards its backlog without the cost of reading it. */
   @Override
-  public void onBacklog() throws Http2Exception {
+  public void onBacklog() {
     connections.recordClose(Reason.BACKLOG, channel);
-    // gRPC reports this code as UNAVAILABLE, after which clients resume their streams.
-    throw Http2Exception.connectionError(
-        Http2Error.NO_ERROR, "requests time out before they are read");
   }
 
   private Http2Exception connectionError(Reason reason, String text) {

@@ -163,6 +163,9 @@ class AbusiveClientsTest {
             connection.message(stream, Http2Bytes.END_STREAM, REJECTED_PUT);
             connection.cancel(stream);
           }
+          if (!wire.endedConnections().isEmpty()) {
+            connection.close(); // as a client does after GOAWAY
+          }
         });
     assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.BACKLOG, 1L));
   }
