@@ -119,7 +119,8 @@ public final class DepartureSync {
   }
 
   /**
-   * Copies new departures from all other members. May be called from any thread.
+   * Waits for this member's saved departures, and then copies new ones from all other members. May
+   * be called from any thread.
    *
    * @param caller the event loop on which the future completes
    * @return the names of the members whose departures did not arrive within two seconds; their
@@ -127,21 +128,20 @@ public final class DepartureSync {
    */
   Future<List<String>> pull(Loop caller) {
     Promise<List<String>> missing = caller.promise();
-    loop.execute(
-        () -> {
-          Map<Member, Future<Void>> pulls = pullAll(restored.future());
-          Runnable finish = () -> missing.tryComplete(unfinished(pulls));
-          Loop.Timer timeout = loop.timer(MAX_WAIT_NS, finish);
-          restored
-              .future()
-              .compose(ready -> Future.join(List.copyOf(pulls.values())))
-              .onComplete(
-                  done -> {
-                    timeout.cancel();
-                    finish.run();
-                  });
-        });
+    loop.execute(() -> whenCurrent().onComplete(current -> pullWithTimeout(missing)));
     return missing.future();
+  }
+
+  private void pullWithTimeout(Promise<List<String>> missing) {
+    Map<Member, Future<Void>> pulls = pullAll(restored.future());
+    Runnable finish = () -> missing.tryComplete(unfinished(pulls));
+    Loop.Timer timeout = loop.timer(MAX_WAIT_NS, finish);
+    Future.join(List.copyOf(pulls.values()))
+        .onComplete(
+            done -> {
+              timeout.cancel();
+              finish.run();
+            });
   }
 
   /** Pulls from all members if there is a gap. One member's departures are enough to close it. */
