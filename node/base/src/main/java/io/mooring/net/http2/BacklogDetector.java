@@ -47,7 +47,7 @@ final class BacklogDetector {
     rejections++;
   }
 
-  /** Counts a request, and returns whether the server has fallen behind for good. */
+  /** Counts a request, and returns whether the server has been behind for two intervals. */
   boolean onRequest() {
     if (++requests % INTERVAL_REQUESTS != 0 || clock.nanoTime() - beganNs < INTERVAL_NS) {
       return false;
