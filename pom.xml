@@ -7,7 +7,7 @@
 
   <groupId>io.mooring</groupId>
   <artifactId>mooring-parent</artifactId>
-  <version>0.3.0-SNAPSHOT</version>
+  <version>0.4.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Mooring</name>
   <description>A strongly consistent, replicated key-value store for the JVM with etcd's v3 API, built for service registries</description>
