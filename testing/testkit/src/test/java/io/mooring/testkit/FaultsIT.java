@@ -6,13 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.etcd.jetcd.options.GetOption;
 import java.net.ConnectException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -79,6 +83,28 @@ class FaultsIT {
         other.setReuseAddress(false);
         assertThatThrownBy(() -> other.bind(new InetSocketAddress(loopback(), port)))
             .hasMessageContaining("in use");
+      }
+    }
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "reads Linux's ephemeral port range")
+  void aMemberRestartsWhileOtherSocketsTakeFreeUdpPorts() throws Exception {
+    String[] range =
+        Files.readAllLines(Path.of("/proc/sys/net/ipv4/ip_local_port_range"))
+            .getFirst()
+            .split("\\s+", -1);
+    assumeTrue(Integer.parseInt(range[1]) < 61_000, "needs the default ephemeral port range");
+    try (MooringCluster cluster = MooringCluster.builder().dns().start()) {
+      ClusterMember member = cluster.member(0);
+      int port = member.dnsAddress().getPort();
+      member.kill();
+
+      // The kernel can give a socket any port in the range, so assume the worst.
+      boolean ephemeral = port >= Integer.parseInt(range[0]) && port <= Integer.parseInt(range[1]);
+      try (DatagramSocket other = new DatagramSocket(ephemeral ? port : 0, loopback())) {
+        member.restart();
+        assertThat(member.dnsAddress().getPort()).isEqualTo(port).isNotEqualTo(other.getLocalPort());
       }
     }
   }

@@ -2,7 +2,6 @@ package io.mooring.testkit.internal.server;
 
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.member.FreePorts;
 import io.mooring.member.control.ControlledMember;
 import io.mooring.member.datadir.OfflineDirectory;
 import io.mooring.testkit.internal.bridge.ClientCredentials;
@@ -11,7 +10,6 @@ import io.mooring.testkit.internal.bridge.ClusterSpec;
 import io.mooring.testkit.internal.bridge.LogLine;
 import io.mooring.testkit.internal.bridge.MemberIdentity;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,8 +34,6 @@ public final class ClusterDriver implements ClusterControl {
   /** The members' clocks count nanoseconds in a long, which overflows after 292 years. */
   private static final Duration MAX_TIME = Duration.ofDays(36_525);
 
-  private static final int MAX_UDP_PORT_ATTEMPTS = 20;
-
   private final ClusterLog log = new ClusterLog();
   private final ClusterTopology members = new ClusterTopology();
   private final List<ReservedPort> ports = new ArrayList<>();
@@ -61,7 +57,7 @@ public final class ClusterDriver implements ClusterControl {
     StringJoiner initialCluster = new StringJoiner(",");
     long voters = spec.flags().stream().filter(own -> !own.containsKey("read-replica")).count();
     for (int index = 0; index < voters; index++) {
-      peerUrls.add(reserveUrl("http"));
+      peerUrls.add(reservePort().url("http"));
       initialCluster.add("m" + index + "=" + peerUrls.get(index));
     }
     shared.put("initial-cluster", initialCluster.toString());
@@ -78,7 +74,7 @@ public final class ClusterDriver implements ClusterControl {
       flags.put("data-dir", dataDirectories.get(index).toString());
       flags.replaceAll(
           (flag, value) -> flag.startsWith("listen-") ? withReservedPort(value.strip()) : value);
-      URI clientUrl = reserveUrl(ca == null ? "http" : "https");
+      URI clientUrl = reservePort().url(ca == null ? "http" : "https");
       members.add(new MemberSlot(name, clientUrl, peerUrl, flags, spec.memoryBytes(), log));
     }
     bootstrap();
@@ -89,25 +85,17 @@ public final class ClusterDriver implements ClusterControl {
     return members.get(index).name();
   }
 
-  private URI reserveUrl(String scheme) {
+  private ReservedPort reservePort() {
     ReservedPort port = new ReservedPort();
     ports.add(port);
-    return port.url(scheme);
+    return port;
   }
 
   /** Replaces port 0 with a reserved port, so that the member keeps it across restarts. */
   private String withReservedPort(String address) {
-    if (!address.endsWith(":0")) {
-      return address;
-    }
-    int port = reserveUrl("dns").getPort();
-    for (int i = 0;
-        i < MAX_UDP_PORT_ATTEMPTS
-            && !FreePorts.isFreeForUdp(InetAddress.getLoopbackAddress(), port);
-        i++) {
-      port = reserveUrl("dns").getPort();
-    }
-    return address.substring(0, address.length() - 1) + port;
+    return address.endsWith(":0")
+        ? address.substring(0, address.length() - 1) + reservePort().number()
+        : address;
   }
 
   /** Bootstraps the cluster from empty data directories. */

@@ -8,28 +8,46 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A free port that stays reserved for its member while the member is down.
+ * A port, for both TCP and UDP, that stays free for its member while the member is down.
  *
- * <p>The port is held by a socket that is bound but not listening. The OS then assigns the port
- * neither to a process that asks for a free port nor to an outgoing connection. Connections to the
- * port are refused, as after a crash. Linux lets the member listen on the port anyway, because both
- * sockets set SO_REUSEADDR. Other systems do not, so on those {@link FreePorts} keeps the port free
- * for one minute instead.
+ * <p>The port is outside the operating system's default ephemeral range, so it is given neither to
+ * an outgoing connection nor to a socket that asks for any free port. Other clusters, including
+ * those in other JVMs, skip it because its reservation binds the next port as a lock.
+ *
+ * <p>Linux hosts often have a wider ephemeral range, so there the TCP port itself is also bound,
+ * without listening. Connections to it are refused, as after a crash. The member can listen on it
+ * anyway, because both sockets set SO_REUSEADDR.
  */
 final class ReservedPort {
 
   static final String HOST = "127.0.0.1";
 
-  private final Socket holder = new Socket(Proxy.NO_PROXY);
+  /**
+   * Ephemeral ports are 32768 to 60999 on Linux, and start at 49152 elsewhere. Each system uses a
+   * part of the other's range, where portable applications have no fixed ports.
+   */
+  private static final int FIRST_PORT = OperatingSystem.SHARES_BOUND_PORTS ? 61_000 : 40_000;
+
+  private static final int PAIRS = 2_250;
+
+  /** Ports are used in rotation, so that a closed cluster's clients don't reach the next one. */
+  private static final AtomicInteger NEXT_PAIR =
+      new AtomicInteger(ThreadLocalRandom.current().nextInt(PAIRS));
+
+  private final List<Socket> sockets = new ArrayList<>();
   private final int port;
 
   ReservedPort() {
     try {
-      InetAddress host = InetAddress.getAllByName(HOST)[0];
-      port = OperatingSystem.SHARES_BOUND_PORTS ? hold(host) : FreePorts.reserve(host);
+      port = reserveAny(InetAddress.getAllByName(HOST)[0]);
     } catch (IOException e) {
       close();
       throw new IllegalStateException(
@@ -37,10 +55,41 @@ final class ReservedPort {
     }
   }
 
-  private int hold(InetAddress host) throws IOException {
-    holder.setReuseAddress(true);
-    holder.bind(new InetSocketAddress(host, 0));
-    return holder.getLocalPort();
+  private int reserveAny(InetAddress host) throws IOException {
+    String problem = "the UDP port is in use";
+    for (int i = 0; i < PAIRS; i++) {
+      int candidate = FIRST_PORT + 2 * Math.floorMod(NEXT_PAIR.getAndIncrement(), PAIRS);
+      try {
+        if (reserve(host, candidate)) {
+          return candidate;
+        }
+      } catch (SocketException e) {
+        problem = String.valueOf(e.getMessage());
+      }
+      close();
+    }
+    throw new IOException(
+        "tried %s to %s: %s".formatted(FIRST_PORT, FIRST_PORT + 2 * PAIRS - 1, problem));
+  }
+
+  private boolean reserve(InetAddress host, int candidate) throws IOException {
+    bind(host, candidate + 1, false);
+    bind(host, candidate, OperatingSystem.SHARES_BOUND_PORTS);
+    if (!OperatingSystem.SHARES_BOUND_PORTS) {
+      sockets.removeLast().close();
+    }
+    return FreePorts.isFreeForUdp(host, candidate);
+  }
+
+  private void bind(InetAddress host, int number, boolean shared) throws IOException {
+    Socket socket = new Socket(Proxy.NO_PROXY);
+    sockets.add(socket);
+    socket.setReuseAddress(shared);
+    socket.bind(new InetSocketAddress(host, number));
+  }
+
+  int number() {
+    return port;
   }
 
   URI url(String scheme) {
@@ -49,7 +98,9 @@ final class ReservedPort {
 
   void close() {
     try {
-      holder.close();
+      while (!sockets.isEmpty()) {
+        sockets.removeLast().close();
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
