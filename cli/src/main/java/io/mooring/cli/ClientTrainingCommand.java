@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The workload for the class archive of short commands. {@link JvmTraining} runs it in a JVM that
- * contains no member, because Java 25 loads every class in an archive at startup.
+ * contains no member, because the JVM loads every class in an archive at startup.
  */
 @CommandLine.Command(
     name = JvmTraining.CLIENT_COMMAND,

@@ -57,10 +57,7 @@ final class TrainingCommand implements Command {
     return 0;
   }
 
-  /**
-   * Includes commands in the server's archive, which long-running commands use, as do all commands
-   * in the container image.
-   */
+  /** Includes commands in the server's archive, which long-running commands use. */
   private static void runCommands(String url, Invocation outer) {
     PrintStream nullOutput = new PrintStream(OutputStream.nullOutputStream());
     Invocation quiet =

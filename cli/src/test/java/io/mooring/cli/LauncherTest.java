@@ -26,7 +26,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The script {@code mooring}, with stand-ins for Java and Maven whose pace the test decides. */
-@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs sh; .ci/platforms tries mooring.cmd")
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs sh")
 class LauncherTest {
 
   /** A training notes its process and priority, and lasts until the file "exit" has its status. */
@@ -35,10 +35,11 @@ class LauncherTest {
       #!/bin/sh
       case " $* " in *' rehearse '*) ;; *) umask >"$TEST_HOME/umask"; echo "$$ $*"; exit ;; esac
       echo half >"${1#*=}"
+      echo "$*" >"$TEST_HOME/training-options"
       echo "$PPID $(nice 2>/dev/null || ps -o nice= -p $$)" >>"$TEST_HOME/trainings"
       until [ -s "$TEST_HOME/exit" ]; do sleep 0.02; done
       for word; do
-        case $word in -XX:*AtExit=* | -XX:AOTCacheOutput=*) echo whole >"${word#*=}" ;; esac
+        case $word in -XX:AOTCacheOutput=*) echo whole >"${word#*=}" ;; esac
       done
       exit "$(cat "$TEST_HOME/exit")"
       """;
@@ -46,6 +47,7 @@ class LauncherTest {
   private static final String MAVEN =
       """
       #!/bin/sh
+      case $* in *--version) echo "Apache Maven ${TEST_MAVEN:-3.10.0} (1234)"; exit ;; esac
       echo "$JAVA_HOME" >>"$TEST_HOME/builds"
       echo 'WARNING: sun.misc.Unsafe has been called' >&2
       echo '[INFO] Building Mooring API 0.1.0-SNAPSHOT    [2/9]'
@@ -55,7 +57,7 @@ class LauncherTest {
       printf '\\033[0m'
       """;
 
-  private static final String USES_ARCHIVE = "-XX:SharedArchiveFile=";
+  private static final String USES_ARCHIVE = "-XX:AOTCache=";
 
   @TempDir Path home;
   private Path jar;
@@ -68,7 +70,7 @@ class LauncherTest {
     jar = Files.createFile(home.resolve("mooring.jar"));
     Files.setLastModifiedTime(jar, ago(Duration.ofDays(1)));
     Files.createDirectories(home.resolve("jdk/bin"));
-    Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"17.0.1\"\n");
+    Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
     for (String program : List.of("java", "javac", "mvn")) {
       Path file = home.resolve("jdk/bin").resolve(program);
       Files.writeString(file, program.equals("mvn") ? MAVEN : JAVA).toFile().setExecutable(true);
@@ -96,11 +98,11 @@ class LauncherTest {
     assertThat(run("")).containsOnlyOnce("in the background").doesNotContain(USES_ARCHIVE);
     until(() -> !trainings().isEmpty());
     assertThat(run("", "cluster", "start")).doesNotContain(USES_ARCHIVE, "in the background");
-    assertThat(files(".jsa")).isEmpty();
+    assertThat(files(".aot")).isEmpty();
     letExit(0);
     awaitNoTraining();
     assertThat(trainings()).singleElement().asString().endsWith(" 19");
-    assertThat(files(".jsa")).hasSize(2).allSatisfy(it -> assertThat(it).hasContent("whole"));
+    assertThat(files(".aot")).hasSize(2).allSatisfy(it -> assertThat(it).hasContent("whole"));
     assertThat(run("", "--name=a")).contains(USES_ARCHIVE);
     assertThat(run("off", "get", "a")).contains(USES_ARCHIVE);
   }
@@ -123,12 +125,12 @@ class LauncherTest {
   void shortCommandsHaveTheirOwnArchiveAndCollector() throws Exception {
     letExit(0);
     assertThat(run("wait", "get", "a"))
-        .contains(".short.jsa ", "+UseSerialGC")
+        .contains(".short.aot ", "+UseSerialGC")
         .doesNotContain("+UseParallelGC");
     // Its members inherit the options.
     assertThat(run("", "cluster", "start"))
         .contains(USES_ARCHIVE, "+UseParallelGC")
-        .doesNotContain(".short.jsa", "+UseSerialGC");
+        .doesNotContain(".short.aot", "+UseSerialGC");
     environment.put("MOORING_JAVA_OPTS", "-XX:+UseG1GC");
     assertThat(run("", "get", "a")).doesNotContain("+UseSerialGC");
   }
@@ -137,9 +139,9 @@ class LauncherTest {
   void trainingReplacesAMissingArchiveForShortCommands() throws Exception {
     letExit(0);
     run("only");
-    Files.delete(files(".short.jsa").get(0));
+    Files.delete(files(".short.aot").get(0));
     assertThat(run("", "get", "a")).doesNotContain(USES_ARCHIVE);
-    assertThat(run("wait", "get", "a")).contains(".short.jsa ");
+    assertThat(run("wait", "get", "a")).contains(".short.aot ");
   }
 
   @Test
@@ -162,17 +164,94 @@ class LauncherTest {
   }
 
   @Test
-  void onlyATrainedJava25WarmsUpAndThatCanBeTurnedOff() throws Exception {
+  void onlyATrainedJvmWarmsUpAndThatCanBeTurnedOff() throws Exception {
     String warmsUp = "-Dmooring.warmUp=true";
     letExit(0);
-    assertThat(run("wait")).doesNotContain(warmsUp);
-    Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
     assertThat(run("off")).doesNotContain(warmsUp);
     assertThat(run("wait")).contains(warmsUp);
     environment.put("MOORING_WARM_UP", "off");
     assertThat(run("wait")).doesNotContain(warmsUp);
     environment.put("MOORING_WARM_UP", "no");
     assertThat(output(start("wait"))).contains("MOORING_WARM_UP must be on or off");
+  }
+
+  @Test
+  void neitherArchiveHoldsMachineCode() throws Exception {
+    letExit(0);
+    run("only");
+    assertThat(Files.readString(home.resolve("training-options")).split(" -- ", -1))
+        .hasSize(2)
+        .allSatisfy(jvm -> assertThat(jvm).contains("-XX:-AOTAdapterCaching"));
+  }
+
+  @Test
+  void theUsersClassSharingOptionsReplaceTheArchive() throws Exception {
+    letExit(0);
+    assertThat(run("wait")).contains(USES_ARCHIVE);
+    environment.put("JAVA_TOOL_OPTIONS", "-Xshare:off");
+    assertThat(run("wait")).doesNotContain(USES_ARCHIVE);
+  }
+
+  @Test
+  void eachJdkHasItsOwnArchivesUntilTheJarChanges() throws Exception {
+    letExit(0);
+    run("only");
+    for (String build : List.of("25.0.1+8-1-deb13u1", "25.0.1+8-1-deb13u2")) {
+      Files.writeString(
+          home.resolve("jdk/release"),
+          "JAVA_RUNTIME_VERSION=\"" + build + "\"\nJAVA_VERSION=\"25.0.1\"\n");
+      assertThat(run("off")).doesNotContain(USES_ARCHIVE);
+      run("only");
+    }
+    assertThat(files(".aot")).hasSize(6);
+
+    Files.setLastModifiedTime(jar, ago(Duration.ofHours(1)));
+    run("only");
+    assertThat(files(".aot")).hasSize(2);
+  }
+
+  /** The container image has no other programs. */
+  @Test
+  void aTrainedInstallationNeedsOnlyTheShell() throws Exception {
+    letExit(0);
+    run("only");
+    environment.put("PATH", home + "/jdk/bin");
+    assertThat(run("").lines()).singleElement().asString().contains(USES_ARCHIVE);
+  }
+
+  @Test
+  void anOlderJavaGetsOneLineThatSaysWhatToInstall() throws Exception {
+    // Hide this machine's JDKs.
+    Path launcher = home.resolve("mooring");
+    String script = Files.readString(launcher);
+    Files.writeString(launcher, script.replaceFirst("for candidate in [^;]*;", "for candidate in;"));
+    Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"24.0.2\"\n");
+    assertThat(output(start("off")).lines())
+        .singleElement()
+        .asString()
+        .contains("Java 25 or later is required", "/jdk (24)");
+
+    Files.createFile(home.resolve("pom.xml"));
+    Files.createDirectories(home.resolve("cli/src"));
+    assertThat(output(start("off")).lines())
+        .singleElement()
+        .asString()
+        .contains("requires JDK 25 or later");
+  }
+
+  @Test
+  void anOlderMavenGetsOneLineThatSaysWhatToInstall() throws Exception {
+    Files.createFile(home.resolve("pom.xml"));
+    Files.createDirectories(home.resolve("cli/src"));
+    letExit(0);
+    environment.put("TEST_MAVEN", "3.9.16");
+    assertThat(output(start("off")).lines())
+        .singleElement()
+        .asString()
+        .contains("requires Maven 3.10 or later (found: 3.9.16)");
+
+    environment.put("TEST_MAVEN", "4.0.0-rc-5");
+    assertThat(run("off")).contains(" -jar ");
   }
 
   @Test
@@ -194,13 +273,13 @@ class LauncherTest {
     Process only = start("only");
     assertThat(output(only)).contains("JVM training failed");
     assertThat(only.waitFor()).isEqualTo(1);
-    assertThat(files(".jsa")).isEmpty();
+    assertThat(files(".aot")).isEmpty();
     letExit(0);
     run("");
     assertThat(trainings()).hasSize(1);
     Files.setLastModifiedTime(files(".failed").get(0), ago(Duration.ofMinutes(62)));
     run("");
-    until(() -> files(".jsa").size() == 2);
+    until(() -> files(".aot").size() == 2);
     assertThat(files(".failed")).isEmpty();
   }
 

@@ -34,17 +34,14 @@ import java.util.stream.IntStream;
 
 /**
  * Runs a representative workload so that the JVM can record what it needs to start faster. The
- * launcher runs it once after each build, and keeps the file that the JVM writes on exit:
+ * launcher runs it once after each build, and keeps the AOT cache that the JVM writes on exit. It
+ * holds the loaded classes, and profiles of the hot methods that let later JVMs compile them
+ * immediately and optimize them well.
  *
- * <ul>
- *   <li>Java 17 writes a class archive, which later JVMs map instead of loading classes
- *       individually. A few requests to one member per engine are enough for that.
- *   <li>Java 25 also writes profiles of the hot methods, so later JVMs compile them immediately and
- *       optimize them well. Three members with mutual TLS serve normal traffic and then full load,
- *       which covers leaders, followers, watches, leases and the compatibility APIs. The members
- *       are then restarted to cover store recovery, and a warm-up covers client TLS and
- *       authentication.
- * </ul>
+ * <p>A few requests to one member per engine load most classes. Three members with mutual TLS then
+ * serve normal traffic and full load, which covers leaders, followers, watches, leases and the
+ * compatibility APIs. They are restarted to cover store recovery, and a warm-up covers client TLS
+ * and authentication.
  *
  * <p>Meanwhile, a second JVM runs client commands and writes a much smaller archive for them.
  */

@@ -16,9 +16,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The JVM's archive of the classes that startup loads: an AOT cache from Java 25 on, and a CDS
- * archive before that. It is created once for each jar, as the launcher does. The process tests
- * start hundreds of JVMs, and an AOT cache saves almost two thirds of the CPU time of each startup.
+ * The JVM's AOT cache of the classes that startup loads. It is created once for each jar, as the
+ * launcher does. The process tests start hundreds of JVMs, and the cache saves almost two thirds of
+ * the CPU time of each startup.
  */
 final class ClassArchive {
 
@@ -26,8 +26,6 @@ final class ClassArchive {
 
   /** {@code mvn verify} starts too few processes to win back the time that the archive takes. */
   private static final boolean WANTED = Boolean.getBoolean("class.archive");
-
-  private static final boolean AOT = Runtime.version().feature() >= 25;
 
   private static final Map<Path, List<String>> FLAGS = new ConcurrentHashMap<>();
 
@@ -50,14 +48,12 @@ final class ClassArchive {
         rehearse(jar, archive);
       }
       // Replaying the training would compile methods that most tests never call.
-      return AOT
-          ? List.of(
-              "-XX:AOTCache=" + archive,
-              "-XX:+UnlockDiagnosticVMOptions",
-              "-XX:-AOTReplayTraining",
-              "-Xlog:aot*=off",
-              "-Xlog:cds*=off")
-          : List.of("-XX:SharedArchiveFile=" + archive, "-Xlog:cds*=off");
+      return List.of(
+          "-XX:AOTCache=" + archive,
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-AOTReplayTraining",
+          "-Xlog:aot*=off",
+          "-Xlog:cds*=off");
     } catch (IOException | InterruptedException e) {
       System.err.println("no class archive, so starts are slower: " + e);
       return List.of();
@@ -76,7 +72,7 @@ final class ClassArchive {
     List<String> command = new ArrayList<>(ServerProcess.jvm());
     command.addAll(
         List.of(
-            (AOT ? "-XX:AOTCacheOutput=" : "-XX:ArchiveClassesAtExit=") + made,
+            "-XX:AOTCacheOutput=" + made,
             "-jar",
             jar.toString(),
             "rehearse",

@@ -115,9 +115,7 @@ public final class ServerProcess implements AutoCloseable {
   public static List<String> jvm() {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    if (Runtime.version().feature() >= 23) {
-      command.add("--sun-misc-unsafe-memory-access=allow");
-    }
+    command.add("--sun-misc-unsafe-memory-access=allow");
     command.addAll(QUICK_START);
     command.addAll(
         List.of(
