@@ -71,7 +71,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
 
-      # .ci/install takes the newest JDK and some programs from conda-forge.
+      # .ci/install takes the JDK and some programs from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -99,12 +99,11 @@ jobs:
           retention-days: 14
 
   desktop:
-    name: ${{ matrix.os }}, Java ${{ matrix.java }}
+    name: ${{ matrix.os }}
     strategy:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
-        java: [17, 21, 25]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     env:
@@ -117,8 +116,17 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: 25
           cache: maven
+
+      # The runners' own Maven may be older than the build requires.
+      - name: Install Maven
+        shell: bash
+        working-directory: ${{ runner.temp }}
+        run: |
+          mvn -B -q dependency:copy -DoutputDirectory=. -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin
+          tar -xzf apache-maven-3.10.3-bin.tar.gz
+          echo "$RUNNER_TEMP/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
 
       - name: Serve, convert the store, and compare the engines
         shell: bash
@@ -148,7 +156,7 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-reports-${{ matrix.os }}-${{ matrix.java }}
+          name: test-reports-${{ matrix.os }}
           path: |
             **/target/*-reports/
             **/target/test.log

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Three members on each engine. {@code .ci/platforms} also runs this under Wine. */
+/** Three members on each engine. */
 @Tag("gate")
 class EnginesIT {
 

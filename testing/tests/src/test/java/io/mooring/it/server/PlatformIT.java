@@ -18,8 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * One store through all that depends on the system and on native code. {@code .ci/platforms} also
- * runs this under Wine, and with a Java for another processor in the property {@code
- * platform.java}.
+ * runs this with a Java for another processor in the property {@code platform.java}.
  */
 @Tag("gate")
 class PlatformIT {
