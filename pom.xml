@@ -99,16 +99,17 @@
     <google-java-format.version>1.36.1</google-java-format.version>
     <spotless-plugin.version>3.12.0</spotless-plugin.version>
     <jacoco.version>0.8.16</jacoco.version>
-    <surefire-plugin.version>3.6.1</surefire-plugin.version>
+    <surefire-plugin.version>3.7.0</surefire-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
-    <exec-plugin.version>3.6.4</exec-plugin.version>
+    <exec-plugin.version>3.8.1</exec-plugin.version>
     <!-- Publishing: jars of sources and Javadoc; the comparison with the released API. -->
-    <source-plugin.version>3.3.1</source-plugin.version>
+    <source-plugin.version>3.5.0</source-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
     <japicmp.version>1.1.0</japicmp.version>
-    <!-- A release: required properties, their values in the poms, signatures. conf/bom/pom.xml repeats these. -->
-    <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
-    <flatten-plugin.version>1.7.3</flatten-plugin.version>
+    <!-- Held back, also in the examples: 3.8 does not run on Maven 3.8, whose users need its message. -->
+    <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
+    <!-- A release: property values in the poms, signatures. conf/bom/pom.xml repeats these and the enforcer. -->
+    <flatten-plugin.version>1.10.2</flatten-plugin.version>
     <gpg-plugin.version>3.2.8</gpg-plugin.version>
 
     <!-- True in the modules that only make or test the program. All others are in conf/bom/pom.xml. -->
@@ -139,7 +140,7 @@
     <test.jvm.short>-XX:CompileThresholdScaling=4 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.short>
     <!-- No test lives long enough for the optimizing compiler, or for unloading classes. -->
     <test.jvm.speed>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.jvm.short}</test.jvm.speed>
-    <!-- Tests block in supplyAsync. On two cores Java 17 gives each task a thread, and Java 25 one for all. -->
+    <!-- Tests block in supplyAsync, and on two cores the common pool has only one thread. -->
     <test.jvm.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=64</test.jvm.pool>
     <test.jvm.coverage />
     <!-- Native engines use direct memory through the JDK's internals for speed; all work without it. -->
@@ -211,7 +212,7 @@
         <version>${vertx.version}</version>
         <exclusions>
           <exclusion>
-            <!-- Only a build on Java 21 or newer gets Jackson 3. Our jars must not depend on the JDK that built them. -->
+            <!-- Vert.x depends on both Jackson 2 and 3. We use and bundle only Jackson 2. -->
             <groupId>tools.jackson.core</groupId>
             <artifactId>*</artifactId>
           </exclusion>
@@ -413,6 +414,33 @@
     </pluginManagement>
     <plugins>
       <plugin>
+        <!-- Runs before any plugin that would fail less clearly on an older JDK or Maven. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>${enforcer-plugin.version}</version>
+        <executions>
+          <execution>
+            <id>required-versions</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <failFast>true</failFast>
+              <rules>
+                <requireJavaVersion>
+                  <version>25</version>
+                  <message>Mooring requires Java 25 or later. Install JDK 25, and set JAVA_HOME to it.</message>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                  <message>Mooring requires Maven 3.10 or later. Install it from https://maven.apache.org/download.cgi.</message>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!--
           The commit, which the module cli packs; without Git the file is empty. This plugin makes
           Maven resolve a module's test dependencies, so it cannot run in cli: the launcher's build
@@ -562,6 +590,19 @@
             </plugin>
           </plugins>
         </pluginManagement>
+        <plugins>
+          <plugin>
+            <!-- Only in the root: in a module, it would fetch the poms of the test libraries. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>required-versions</id>
+                <inherited>false</inherited>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
     <profile>
@@ -624,7 +665,6 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>${enforcer-plugin.version}</version>
             <executions>
               <execution>
                 <goals>
@@ -843,7 +883,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Format, Error Prone and NullAway. It needs JDK 25. -->
+      <!-- Format, Error Prone and NullAway. -->
       <id>checks</id>
       <properties>
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>

@@ -16,6 +16,10 @@
   <version>1.0</version>
   <description>The test kit with the starter, beside Spring Boot 3.5, its Netty and its Prometheus client</description>
 
+  <properties>
+    <java.version>25</java.version>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <dependency>
@@ -58,4 +62,35 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <!-- Held back: 3.8 does not run on Maven 3.8, whose users need this message. -->
+        <version>3.7.0</version>
+        <executions>
+          <execution>
+            <id>required-versions</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <failFast>true</failFast>
+              <rules>
+                <requireJavaVersion>
+                  <version>25</version>
+                  <message>Mooring requires Java 25 or later. Install JDK 25, and set JAVA_HOME to it.</message>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                  <message>Mooring requires Maven 3.10 or later. Install it from https://maven.apache.org/download.cgi.</message>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>
