@@ -68,13 +68,19 @@
     <maven.compiler.release>25</maven.compiler.release>
 
     <!-- Libraries of several modules. The pom of a module has those that it uses alone. -->
+    <!-- Held back: vertx-grpc-server does not resolve at 5.2.4 or 5.2.5. -->
     <vertx.version>5.2.3</vertx.version>
-    <!-- Patch releases of the lines that Vert.x is built with. -->
+    <!-- Newer than the releases that Vert.x is built with. -->
     <netty.version>4.2.22.Final</netty.version>
-    <jackson.version>2.21.9</jackson.version>
-    <!-- The flavour on grpc-java, which only jetcd in the tests wants; it ended with this release. -->
-    <vertx-grpc.version>5.0.7</vertx-grpc.version>
-    <protobuf.version>4.29.3</protobuf.version>
+    <jackson.version>2.23.1</jackson.version>
+    <!-- The grpc-java flavour, which only jetcd in the tests needs. It has no 5.2.3. -->
+    <vertx-grpc.version>5.2.4</vertx-grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <!--
+      Held back: generated code rejects an older runtime, and Spring Boot 4.1 and 4.2 manage this one.
+      It is the minimum that docs/guides/client.md and embedding.md state.
+    -->
+    <protoc.version>4.36.2</protoc.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -87,13 +93,16 @@
     <uplot.version>1.6.30</uplot.version>
 
     <!-- Tests. -->
-    <junit.version>5.14.4</junit.version>
+    <junit.version>6.1.3</junit.version>
+    <!-- The test kit and the conformance kit are compiled against JUnit 5, so that they run on 5 and 6. -->
+    <junit5.version>5.14.5</junit5.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
     <dnsjava.version>3.7.1</dnsjava.version>
+    <!-- Held back: 0.8.8 is built for Vert.x 4, and fails on our class path. -->
     <jetcd.version>0.8.7</jetcd.version>
 
-    <!-- Build. Newer releases of several plugins need Maven 3.9, and google-java-format 2 has another style. -->
+    <!-- Build. -->
     <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <google-java-format.version>1.36.1</google-java-format.version>

@@ -15,7 +15,7 @@
   <description>The messages of etcd's v3 API, its errors, the registry's stored format, and the SPI of storage engines</description>
 
   <properties>
-    <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
+    <protobuf-plugin.version>5.1.14</protobuf-plugin.version>
   </properties>
 
   <dependencies>
@@ -38,7 +38,9 @@
         <artifactId>protobuf-maven-plugin</artifactId>
         <version>${protobuf-plugin.version}</version>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protoc>${protoc.version}</protoc>
+          <!-- In the jar, they could clash with an application's own copies, such as health.proto. -->
+          <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
         </configuration>
         <executions>
           <execution>

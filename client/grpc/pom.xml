@@ -19,7 +19,7 @@
     <!-- These tests may still run beside LeftBehindCheck, and start no process. -->
     <test.mark>none</test.mark>
     <!-- What the adapter is compiled against; applications choose their own. -->
-    <grpc.version>1.82.0</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
   </properties>
 
   <dependencies>

@@ -21,9 +21,9 @@
     <!-- The client's own comparison covers these classes, and has its optional libraries. -->
     <japicmp.skip>true</japicmp.skip>
     <!-- What the relocated client is tested beside: Vert.x 4 with Netty 4.1, and protobuf 3. -->
-    <vertx4.version>4.5.27</vertx4.version>
+    <vertx4.version>4.5.38</vertx4.version>
     <protobuf3.version>3.25.9</protobuf3.version>
-    <build-helper-plugin.version>3.6.1</build-helper-plugin.version>
+    <build-helper-plugin.version>3.9.1</build-helper-plugin.version>
     <test.forks>1</test.forks>
   </properties>
 

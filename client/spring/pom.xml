@@ -18,7 +18,7 @@
   <properties>
     <!-- These tests may still run beside LeftBehindCheck, and start no process. -->
     <test.mark>none</test.mark>
-    <!-- What the starter is compiled against; applications choose their own. -->
+    <!-- Held back: the starter is compiled against the oldest line that it supports. Applications choose their own. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-cloud-commons.version>4.3.0</spring-cloud-commons.version>
   </properties>

@@ -15,8 +15,7 @@
     <mooring.version>0.4.0-SNAPSHOT</mooring.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring-cloud.version>2026.0.1</spring-cloud.version>
-    <!-- 4.0.4 needs a class that Boot 4.2 no longer has. -->
-    <jasypt.version>3.0.5</jasypt.version>
+    <jasypt.version>7.3.0</jasypt.version>
     <other-boot>Boot3</other-boot>
   </properties>
 
@@ -112,7 +111,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
       </plugin>
     </plugins>
   </build>
@@ -121,8 +120,8 @@
     <profile>
       <id>boot4.0</id>
       <properties>
-        <spring-boot.version>4.0.8</spring-boot.version>
-        <spring-cloud.version>2025.1.3</spring-cloud.version>
+        <spring-boot.version>4.0.11</spring-boot.version>
+        <spring-cloud.version>2025.1.6</spring-cloud.version>
         <!-- It still has the old interface, and loads the post-processors of both. -->
         <other-boot>None</other-boot>
       </properties>
@@ -131,7 +130,9 @@
       <id>boot3</id>
       <properties>
         <spring-boot.version>3.5.16</spring-boot.version>
+        <!-- Held back: later 2025.0 releases do not resolve completely. -->
         <spring-cloud.version>2025.0.0</spring-cloud.version>
+        <!-- Held back: the last release that is built for Boot 3.5. -->
         <jasypt.version>4.0.4</jasypt.version>
         <other-boot>Boot4</other-boot>
       </properties>

@@ -62,7 +62,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
       </plugin>
     </plugins>
   </build>
@@ -72,6 +72,7 @@
       <id>boot3</id>
       <properties>
         <spring-boot.version>3.5.16</spring-boot.version>
+        <!-- Held back: later 2025.0 releases do not resolve completely. -->
         <spring-cloud.version>2025.0.0</spring-cloud.version>
       </properties>
     </profile>

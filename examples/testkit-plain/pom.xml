@@ -18,6 +18,7 @@
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
+      <!-- Held back: 0.8.8 depends on vertx-grpc 4.5.32, which does not resolve. -->
       <version>0.8.7</version>
     </dependency>
     <dependency>
@@ -75,7 +76,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
       </plugin>
     </plugins>
   </build>

@@ -25,6 +25,7 @@
       <dependency>
         <groupId>org.springframework.cloud</groupId>
         <artifactId>spring-cloud-dependencies</artifactId>
+        <!-- Held back: later 2025.0 releases do not resolve completely. -->
         <version>2025.0.0</version>
         <type>pom</type>
         <scope>import</scope>

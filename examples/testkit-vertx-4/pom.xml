@@ -19,14 +19,15 @@
       <dependency>
         <groupId>org.junit</groupId>
         <artifactId>junit-bom</artifactId>
-        <version>5.14.4</version>
+        <!-- Stays on JUnit 5, which the test kit supports alongside 6. -->
+        <version>5.14.5</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>
-        <artifactId>vertx-stack-depchain</artifactId>
-        <version>4.5.27</version>
+        <artifactId>vertx-dependencies</artifactId>
+        <version>4.5.38</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -97,7 +98,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
       </plugin>
     </plugins>
   </build>

@@ -18,6 +18,8 @@
   <properties>
     <!-- These are tests, and are checked as such. -->
     <errorprone>${errorprone.tests}</errorprone>
+    <!-- An engine gets JUnit 5 unless it chooses 6, as ours do. -->
+    <junit.version>${junit5.version}</junit.version>
   </properties>
 
   <dependencies>

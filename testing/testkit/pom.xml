@@ -17,6 +17,8 @@
 
   <properties>
     <bundled.licenses>licenses/*</bundled.licenses>
+    <!-- This module's tests run the kit on JUnit 5, and those of the other modules on JUnit 6. -->
+    <junit.version>${junit5.version}</junit.version>
   </properties>
 
   <!-- No dependency may have the scope compile or runtime: users get this one jar. -->

@@ -112,7 +112,7 @@
       <plugin>
         <!-- The test runs the jars of the services. -->
         <artifactId>maven-failsafe-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
         </configuration>

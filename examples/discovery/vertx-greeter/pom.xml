@@ -21,6 +21,7 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
+      <!-- Held back: the version that mooring-client depends on. -->
       <version>5.2.3</version>
     </dependency>
   </dependencies>

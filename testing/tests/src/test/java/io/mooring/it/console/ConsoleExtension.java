@@ -33,13 +33,12 @@ final class ConsoleExtension implements BeforeAllCallback, AfterEachCallback, Pa
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     return parameter.getParameter().getType() == Browser.class
         ? browser(context)
-        : shared(context).getOrComputeIfAbsent("cluster", key -> ConsoleCluster.start(3));
+        : shared(context).computeIfAbsent("cluster", key -> ConsoleCluster.start(3));
   }
 
   private static Browser browser(ExtensionContext context) {
     Browser.Programs programs = Browser.Programs.find();
-    return shared(context)
-        .getOrComputeIfAbsent("browser", key -> new Browser(programs), Browser.class);
+    return shared(context).computeIfAbsent("browser", key -> new Browser(programs), Browser.class);
   }
 
   /** JUnit closes what is in this store after the last test. */
