@@ -7,7 +7,7 @@
   <groupId>com.example</groupId>
   <artifactId>testkit-quarkus</artifactId>
   <version>1.0</version>
-  <description>The test kit beside Quarkus 4, with its Vert.x and its class loaders</description>
+  <description>The test kit beside Quarkus 3, with its Vert.x 4 and its class loaders</description>
 
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
@@ -20,7 +20,8 @@
       <dependency>
         <groupId>io.quarkus</groupId>
         <artifactId>quarkus-bom</artifactId>
-        <version>4.0.2.1</version>
+        <!-- Held back: quarkus-rest-client-jackson does not resolve at 4.0.2.1. -->
+        <version>3.33.2</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
