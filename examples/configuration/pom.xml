@@ -54,6 +54,13 @@
       <version>${jasypt.version}</version>
     </dependency>
     <dependency>
+      <!-- Encrypts the test values in a format that every version of the Jasypt starter reads. -->
+      <groupId>org.jasypt</groupId>
+      <artifactId>jasypt</artifactId>
+      <version>1.9.3</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-testkit</artifactId>
       <version>${mooring.version}</version>

@@ -15,6 +15,8 @@ import org.springframework.cloud.context.encrypt.EncryptorFactory;
 final class RandomDocuments {
 
   static final String PASSWORD = "sample";
+  static final String JASYPT_ALGORITHM = "PBEWITHHMACSHA512ANDAES_256";
+  static final int JASYPT_ITERATIONS = 1000;
   static final List<String> PROFILES = List.of("eu", "prod", "blue-green");
 
   /** The spellings of each property that has one value. */
@@ -42,7 +44,8 @@ final class RandomDocuments {
 
   private static String encryptForJasypt(String text) {
     StandardPBEStringEncryptor encryptor = new StandardPBEStringEncryptor();
-    encryptor.setAlgorithm("PBEWITHHMACSHA512ANDAES_256");
+    encryptor.setAlgorithm(JASYPT_ALGORITHM);
+    encryptor.setKeyObtentionIterations(JASYPT_ITERATIONS);
     encryptor.setIvGenerator(new RandomIvGenerator());
     encryptor.setPassword(PASSWORD);
     return encryptor.encrypt(text);

@@ -183,6 +183,8 @@ class SameAsFilesTest {
                   "logging.level.root=warn",
                   "encrypt.key=" + RandomDocuments.PASSWORD,
                   "jasypt.encryptor.password=" + RandomDocuments.PASSWORD,
+                  "jasypt.encryptor.algorithm=" + RandomDocuments.JASYPT_ALGORITHM,
+                  "jasypt.encryptor.key-obtention-iterations=" + RandomDocuments.JASYPT_ITERATIONS,
                   "mooring.endpoints=" + cluster.endpoints(),
                   "mooring.timeout=1m",
                   "shop.max-size=the default");
