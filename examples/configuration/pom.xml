@@ -128,7 +128,8 @@
       <id>boot4.0</id>
       <properties>
         <spring-boot.version>4.0.11</spring-boot.version>
-        <spring-cloud.version>2025.1.6</spring-cloud.version>
+        <!-- Held back: spring-cloud-loadbalancer does not resolve under 2025.1.6. -->
+        <spring-cloud.version>2025.1.5</spring-cloud.version>
         <!-- It still has the old interface, and loads the post-processors of both. -->
         <other-boot>None</other-boot>
       </properties>
