@@ -69,7 +69,7 @@ class PeerPortFuzzTest {
         .setFrom(STRANGER)
         .setTo(ids.getMemberId())
         .setOldestProtocol(1)
-        .setNewestProtocol(1)
+        .setNewestProtocol(Integer.MAX_VALUE)
         .setVersion("9")
         .addPeerUrls("http://127.0.0.1:1")
         .setProcess(7)

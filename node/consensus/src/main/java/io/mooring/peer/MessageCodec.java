@@ -39,8 +39,7 @@ public final class MessageCodec {
         Message.Appended appended = (Message.Appended) message;
         out.setAppended(
             PeerMessage.Appended.newBuilder()
-                .setMatchIndex(appended.matchIndex())
-                .setAcceptsAnnouncements(true));
+                .setMatchIndex(appended.matchIndex()));
       }
       case APPEND_REFUSED -> {
         Message.AppendRejected rejected = (Message.AppendRejected) message;
@@ -54,8 +53,7 @@ public final class MessageCodec {
         out.setHeartbeat(
             PeerMessage.Heartbeat.newBuilder()
                 .setCommitIndex(heartbeat.commitIndex())
-                .setRound(heartbeat.round())
-                .setChecksLagLimits(true));
+                .setRound(heartbeat.round()));
       }
       case HEARTBEAT_REPLY ->
           out.setHeartbeatReply(
@@ -79,8 +77,7 @@ public final class MessageCodec {
         Message.ReadIndex read = (Message.ReadIndex) message;
         out.setReadIndex(
             PeerMessage.ReadIndex.newBuilder()
-                .setContext(read.context())
-                .setAcceptsAnnouncements(true));
+                .setContext(read.context()));
       }
       case READ_INDEX_REPLY -> {
         Message.ReadIndexReply reply = (Message.ReadIndexReply) message;

@@ -231,15 +231,11 @@ final class OutgoingStream implements FrameChannel.Listener {
       welcomed.tryComplete(this);
       return;
     }
-    boolean tooOld =
-        network.self().isReplica()
-            && welcome.getRejection() == GreetingResponse.Rejection.NO_COMMON_PROTOCOL;
-    String reason = tooOld ? "its release does not support this read replica" : welcome.getText();
     network
         .warnings()
         .warn(
             "member %s %s rejected this member: %s"
-                .formatted(network.name(memberId), route, reason));
+                .formatted(network.name(memberId), route, welcome.getText()));
     onClosed(new RejectedException(welcome));
     if (welcome.getRejection() == GreetingResponse.Rejection.REMOVED) {
       network.events().onRemoved();

@@ -41,13 +41,10 @@ public record PeerIdentity(
     @Nullable ReplicaCredentials replica) {
 
   /** The oldest peer protocol version that this release supports: that of the previous release. */
-  static final int OLDEST_PROTOCOL = 2;
+  static final int OLDEST_PROTOCOL = 3;
 
   /** Each release raises this, so that a later one can tell it from its predecessor. */
-  static final int NEWEST_PROTOCOL = 3;
-
-  /** The first version in which members feed read replicas. */
-  private static final int OLDEST_REPLICA_PROTOCOL = 3;
+  static final int NEWEST_PROTOCOL = 4;
 
   public PeerIdentity {
     peerUrls = List.copyOf(peerUrls);
@@ -68,7 +65,7 @@ public record PeerIdentity(
         .setClusterId(clusterId)
         .setFrom(memberId)
         .setTo(to)
-        .setOldestProtocol(isReplica() ? OLDEST_REPLICA_PROTOCOL : OLDEST_PROTOCOL)
+        .setOldestProtocol(OLDEST_PROTOCOL)
         .setNewestProtocol(NEWEST_PROTOCOL)
         .setVersion(version)
         .setProcess(processNonce)

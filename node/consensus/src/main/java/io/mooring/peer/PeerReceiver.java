@@ -195,8 +195,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
     greeted = true;
     memberId = greeting.getFrom();
-    respond(
-        PeerFrame.newBuilder().setGreetingResponse(result.toBuilder().setAcceptsRequests(true)));
+    respond(PeerFrame.newBuilder().setGreetingResponse(result));
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }
 

@@ -197,8 +197,8 @@ class BadPeersTest {
     assertThat(newer.getText())
         .contains(
             "Member 3 (9.9.9) supports peer protocol versions 5 to 6, and member 2 (test)"
-                + " supports 2 to 3");
-    GreetingResponse older = refusalOf(frame(greeting().setOldestProtocol(1).setNewestProtocol(1)));
+                + " supports 3 to 4");
+    GreetingResponse older = refusalOf(frame(greeting().setOldestProtocol(1).setNewestProtocol(2)));
     assertThat(older.getRejection()).isEqualTo(Rejection.NO_COMMON_PROTOCOL);
     assertThat(older.getText())
         .contains("first upgrade all members to Mooring " + Version.OLDEST_PEER);

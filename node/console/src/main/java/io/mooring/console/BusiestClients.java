@@ -205,7 +205,6 @@ public final class BusiestClients {
         cause instanceof EtcdException etcdException ? etcdException.error().code() : Code.UNKNOWN;
     String reason =
         switch (code) {
-          case UNIMPLEMENTED -> "runs an older release";
           case UNAVAILABLE, DEADLINE_EXCEEDED -> "did not respond";
           default -> "failed (" + cause.getMessage() + ")";
         };

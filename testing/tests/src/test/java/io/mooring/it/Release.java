@@ -44,13 +44,16 @@ public enum Release {
   STREAMED_RENEWALS("2009057b"),
 
   /** Version 0.2.0, the first with follower commit and the file {@code member/departures}. */
-  FOLLOWER_COMMIT("6be12e19");
+  FOLLOWER_COMMIT("6be12e19"),
+
+  /** Version 0.3.0, the first with quotas and read replicas, and the last that runs on Java 17. */
+  READ_REPLICAS("2431b8393");
 
   /**
    * The only release that can share a cluster with this build, and the only one in the gate. A test
    * that needs another has the tag "releases".
    */
-  public static final Release NEWEST = FOLLOWER_COMMIT;
+  public static final Release NEWEST = READ_REPLICAS;
 
   private final String commit;
 

@@ -115,7 +115,12 @@ class StoredDataIT {
     "STREAMED_RENEWALS, lmdb, 3, " + SEPARATE,
     "STREAMED_RENEWALS, rocksdb, 2, " + INLINE,
     "STREAMED_RENEWALS, rocksdb, 3, " + SEPARATE,
-    "STREAMED_RENEWALS, memory, 0,"
+    "STREAMED_RENEWALS, memory, 0,",
+    "FOLLOWER_COMMIT, lmdb, 2, " + INLINE,
+    "FOLLOWER_COMMIT, lmdb, 3, " + SEPARATE,
+    "FOLLOWER_COMMIT, rocksdb, 2, " + INLINE,
+    "FOLLOWER_COMMIT, rocksdb, 3, " + SEPARATE,
+    "FOLLOWER_COMMIT, memory, 0,"
   })
   @Tag("releases")
   void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
@@ -198,7 +203,8 @@ class StoredDataIT {
     "AUTO_MEMBERSHIP,",
     "LOG_OWNER,",
     "BORING_SSL,",
-    "STREAMED_RENEWALS,"
+    "STREAMED_RENEWALS,",
+    "FOLLOWER_COMMIT,"
   })
   @Tag("releases")
   void usersAndABackupOpenWhole(Release release, String flag) {
