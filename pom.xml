@@ -794,6 +794,10 @@
                   <include>io.mooring.client.vertx</include>
                   <include>io.mooring.testkit</include>
                 </includes>
+                <excludes>
+                  <!-- It was a record in 0.3.0, with a deprecated constructor. Remove this at the next release. -->
+                  <exclude>io.mooring.api.storage.ordered.OrderedProfile</exclude>
+                </excludes>
                 <!-- An anonymous class of the release may implement an internal type that is gone. -->
                 <ignoreMissingClassesByRegularExpressions>
                   <ignoreMissingClassesByRegularExpression>io\.mooring\..*</ignoreMissingClassesByRegularExpression>

@@ -25,10 +25,8 @@ final class LmdbHarness implements EngineProvider {
   }
 
   /** Limits so small that every path of merging and waiting is taken. */
-  @SuppressWarnings("deprecation") // no factory has limits this small
   static OrderedProfile tiny(OrderedProfile ignored) {
-    return new OrderedProfile(
-        20, 8 << 10, 300, 64 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
+    return OrderedProfile.tiny();
   }
 
   @Override

@@ -4,34 +4,9 @@ import io.mooring.api.storage.EngineOption;
 
 /**
  * Tunes the engine for one kind of byte store. Create a profile with {@link #lazy} or {@link
- * #eager}.
- *
- * @param overlayRows the maximum number of rows that may wait on the heap to be merged in key
- *     order. 0 merges every row with its commit, which suits a store that handles random writes
- *     well
- * @param overlayBytes the same limit in bytes
- * @param transactionRows the maximum number of changes in one store transaction
- * @param transactionBytes the same limit in bytes
- * @param transactionNs the target duration of a store transaction; the writer adapts the
- *     transaction size to meet it
- * @param lingerNs how long the writer waits for more commits before it writes the first one
- * @param heapCacheBytes the nominal size of the heap caches; see {@link #CACHE_BYTES}. If that
- *     option is not set, the metadata cache may grow to this size, provided that all caches
- *     together stay within 1/32 of the heap
- * @param slabBytes the size of each buffer that holds unmerged rows
- * @param partKeys the minimum number of keys in each of the parts into which the key space is
- *     divided for counting
+ * #eager}, which choose suitable values for each release. Immutable.
  */
-public record OrderedProfile(
-    int overlayRows,
-    long overlayBytes,
-    int transactionRows,
-    long transactionBytes,
-    long transactionNs,
-    long lingerNs,
-    long heapCacheBytes,
-    int slabBytes,
-    int partKeys) {
+public final class OrderedProfile {
 
   /**
    * The overlay size for a {@link #lazy} store, provided that the heap is large enough. A larger
@@ -63,14 +38,27 @@ public record OrderedProfile(
   /** Scanning two half parts, one at each end of a range, takes about 0.2 ms. */
   private static final int PART_KEYS = 512;
 
-  /**
-   * Creates a profile from explicit values.
-   *
-   * @deprecated Use {@link #lazy} or {@link #eager}. The components depend on the engine's
-   *     internals, and only those two methods choose suitable values for each release.
-   */
-  @Deprecated(since = "0.2.0")
-  public OrderedProfile {}
+  private final int overlayRows;
+  private final long overlayBytes;
+  private final int transactionRows;
+  private final long transactionBytes;
+  private final long transactionNs;
+  private final long lingerNs;
+  private final long heapCacheBytes;
+  private final int slabBytes;
+  private final int partKeys;
+
+  OrderedProfile(int overlayRows, long overlayBytes, int transactionRows, long transactionBytes, long transactionNs, long lingerNs, long heapCacheBytes, int slabBytes, int partKeys) {
+    this.overlayRows = overlayRows;
+    this.overlayBytes = overlayBytes;
+    this.transactionRows = transactionRows;
+    this.transactionBytes = transactionBytes;
+    this.transactionNs = transactionNs;
+    this.lingerNs = lingerNs;
+    this.heapCacheBytes = heapCacheBytes;
+    this.slabBytes = slabBytes;
+    this.partKeys = partKeys;
+  }
 
   /**
    * Returns a profile that defers merging changes and then merges them in key order. Use it for a
@@ -96,5 +84,59 @@ public record OrderedProfile(
   public static OrderedProfile eager(long heapCacheBytes) {
     return new OrderedProfile(
         0, 0, 5_000, 8L << 20, 50_000_000, 20_000_000, heapCacheBytes, SLAB_BYTES, PART_KEYS);
+  }
+
+  /**
+   * Returns a profile for tests. Its limits are so small that a few writes make the engine merge,
+   * stall and split its transactions.
+   */
+  public static OrderedProfile tiny() {
+    return new OrderedProfile(
+        20, 8 << 10, 300, 64 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
+  }
+
+  /** Returns the maximum number of rows that may wait on the heap to be merged in key order. 0 merges every row with its commit, which suits a store that handles random writes well. */
+  public int overlayRows() {
+    return overlayRows;
+  }
+
+  /** Returns the same limit as {@link #overlayRows}, in bytes. */
+  public long overlayBytes() {
+    return overlayBytes;
+  }
+
+  /** Returns the maximum number of changes in one store transaction. */
+  public int transactionRows() {
+    return transactionRows;
+  }
+
+  /** Returns the same limit as {@link #transactionRows}, in bytes. */
+  public long transactionBytes() {
+    return transactionBytes;
+  }
+
+  /** Returns the target duration of a store transaction. The writer adapts the transaction size to meet it. */
+  public long transactionNs() {
+    return transactionNs;
+  }
+
+  /** Returns how long the writer waits for more commits before it writes the first one. */
+  public long lingerNs() {
+    return lingerNs;
+  }
+
+  /** Returns the nominal size of the heap caches; see {@link #CACHE_BYTES}. If that option is not set, the metadata cache may grow to this size, provided that all caches together stay within 1/32 of the heap. */
+  public long heapCacheBytes() {
+    return heapCacheBytes;
+  }
+
+  /** Returns the size of each buffer that holds unmerged rows. */
+  public int slabBytes() {
+    return slabBytes;
+  }
+
+  /** Returns the minimum number of keys in each of the parts into which the key space is divided for counting. */
+  public int partKeys() {
+    return partKeys;
   }
 }

@@ -29,17 +29,14 @@ final class HeapHarness implements EngineProvider {
   }
 
   /** Limits so small that merging, waiting and slicing happen all the time. */
-  @SuppressWarnings("deprecation") // no factory has limits this small
   static OrderedProfile tiny() {
-    return new OrderedProfile(
-        20, 8 << 10, 300, 64 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
+    return OrderedProfile.tiny();
   }
 
   /**
    * Every change is merged with its commit, as for a store with a memory table. The caches hold so
    * few keys that writes read the store, too.
    */
-  @SuppressWarnings("deprecation") // no factory has limits this small
   static OrderedProfile eager() {
     return new OrderedProfile(0, 0, 300, 64 << 10, 5_000_000, 1_000_000, 1 << 10, 4 << 10, 4);
   }

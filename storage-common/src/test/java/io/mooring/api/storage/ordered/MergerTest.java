@@ -20,7 +20,6 @@ class MergerTest {
   private final Merger lazy =
       new Merger(profile(1_000), ValueLayout.INLINE, meta, new RecordCodec("test"), () -> overlay);
 
-  @SuppressWarnings("deprecation") // no factory has limits this small
   private static OrderedProfile profile(int overlayRows) {
     return new OrderedProfile(overlayRows, 1 << 20, 100, 1 << 20, 1, 1, 1 << 16, 1 << 12, 4);
   }

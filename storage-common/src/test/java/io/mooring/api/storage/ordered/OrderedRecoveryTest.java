@@ -32,7 +32,6 @@ class OrderedRecoveryTest {
   private static final String WHERE = "recovered";
 
   /** A pass takes many transactions, however fast the machine is, and so leaves checkpoints. */
-  @SuppressWarnings("deprecation") // no factory has limits this small
   private static final OrderedProfile PROFILE =
       new OrderedProfile(100, 32 << 10, 30, 8 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
 

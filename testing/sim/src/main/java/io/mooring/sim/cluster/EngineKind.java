@@ -22,9 +22,8 @@ enum EngineKind {
    * The limits for both ordered engines. They are so small that the engines constantly merge and
    * stall.
    */
-  @SuppressWarnings("deprecation") // no factory has limits this small
   static final OrderedProfile PROFILE =
-      new OrderedProfile(20, 8 << 10, 300, 64 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
+      OrderedProfile.tiny();
 
   /** The value layout of an ordered engine; null for the {@code memory} engine. */
   final @Nullable ValueLayout layout;
