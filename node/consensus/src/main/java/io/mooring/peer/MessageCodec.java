@@ -33,60 +33,42 @@ public final class MessageCodec {
             .setFrom(message.from())
             .setTo(message.to())
             .setTerm(message.term());
-    switch (message.kind()) {
-      case APPEND_ENTRIES -> out.setAppendEntries(encodeAppend((Message.AppendEntries) message));
-      case APPENDED -> {
-        Message.Appended appended = (Message.Appended) message;
-        out.setAppended(
-            PeerMessage.Appended.newBuilder()
-                .setMatchIndex(appended.matchIndex()));
-      }
-      case APPEND_REFUSED -> {
-        Message.AppendRejected rejected = (Message.AppendRejected) message;
-        out.setAppendRejected(
-            PeerMessage.AppendRejected.newBuilder()
-                .setRejectedIndex(rejected.rejectedIndex())
-                .setHint(encodePosition(rejected.hint())));
-      }
-      case HEARTBEAT -> {
-        Message.Heartbeat heartbeat = (Message.Heartbeat) message;
-        out.setHeartbeat(
-            PeerMessage.Heartbeat.newBuilder()
-                .setCommitIndex(heartbeat.commitIndex())
-                .setRound(heartbeat.round()));
-      }
-      case HEARTBEAT_REPLY ->
-          out.setHeartbeatReply(
-              PeerMessage.HeartbeatReply.newBuilder()
-                  .setRound(((Message.HeartbeatReply) message).round()));
-      case VOTE_REQUEST -> out.setVoteRequest(encodeVoteRequest((Message.VoteRequest) message));
-      case VOTE_REPLY -> out.setVoteReply(encodeVoteReply((Message.VoteReply) message));
-      case INSTALL_SNAPSHOT ->
-          out.setInstallSnapshot(encodeSnapshot(((Message.InstallSnapshot) message).metadata()));
-      case TIMEOUT_NOW -> out.setTimeoutNow(PeerMessage.TimeoutNow.getDefaultInstance());
-      case PROPOSE -> out.setPropose(encodePropose((Message.Propose) message));
-      case PROPOSALS_REFUSED -> {
-        Message.ProposalsRejected rejected = (Message.ProposalsRejected) message;
-        out.setProposalsRejected(
-            PeerMessage.ProposalsRejected.newBuilder()
-                .setFirstNumber(rejected.firstNumber())
-                .setCount(rejected.count())
-                .setRejection(rejected.rejection().id()));
-      }
-      case READ_INDEX -> {
-        Message.ReadIndex read = (Message.ReadIndex) message;
-        out.setReadIndex(
-            PeerMessage.ReadIndex.newBuilder()
-                .setContext(read.context()));
-      }
-      case READ_INDEX_REPLY -> {
-        Message.ReadIndexReply reply = (Message.ReadIndexReply) message;
-        out.setReadIndexReply(
-            PeerMessage.ReadIndexReply.newBuilder()
-                .setContext(reply.context())
-                .setIndex(reply.index())
-                .setLeaderBacklog(reply.leaderBacklog()));
-      }
+    switch (message) {
+      case Message.AppendEntries append -> out.setAppendEntries(encodeAppend(append));
+      case Message.Appended appended ->
+          out.setAppended(PeerMessage.Appended.newBuilder().setMatchIndex(appended.matchIndex()));
+      case Message.AppendRejected rejected ->
+          out.setAppendRejected(
+              PeerMessage.AppendRejected.newBuilder()
+                  .setRejectedIndex(rejected.rejectedIndex())
+                  .setHint(encodePosition(rejected.hint())));
+      case Message.Heartbeat heartbeat ->
+          out.setHeartbeat(
+              PeerMessage.Heartbeat.newBuilder()
+                  .setCommitIndex(heartbeat.commitIndex())
+                  .setRound(heartbeat.round()));
+      case Message.HeartbeatReply reply ->
+          out.setHeartbeatReply(PeerMessage.HeartbeatReply.newBuilder().setRound(reply.round()));
+      case Message.VoteRequest request -> out.setVoteRequest(encodeVoteRequest(request));
+      case Message.VoteReply reply -> out.setVoteReply(encodeVoteReply(reply));
+      case Message.InstallSnapshot snapshot ->
+          out.setInstallSnapshot(encodeSnapshot(snapshot.metadata()));
+      case Message.TimeoutNow _ -> out.setTimeoutNow(PeerMessage.TimeoutNow.getDefaultInstance());
+      case Message.Propose propose -> out.setPropose(encodePropose(propose));
+      case Message.ProposalsRejected rejected ->
+          out.setProposalsRejected(
+              PeerMessage.ProposalsRejected.newBuilder()
+                  .setFirstNumber(rejected.firstNumber())
+                  .setCount(rejected.count())
+                  .setRejection(rejected.rejection().id()));
+      case Message.ReadIndex read ->
+          out.setReadIndex(PeerMessage.ReadIndex.newBuilder().setContext(read.context()));
+      case Message.ReadIndexReply reply ->
+          out.setReadIndexReply(
+              PeerMessage.ReadIndexReply.newBuilder()
+                  .setContext(reply.context())
+                  .setIndex(reply.index())
+                  .setLeaderBacklog(reply.leaderBacklog()));
     }
     return out.build();
   }

@@ -16,7 +16,7 @@ import io.mooring.raft.core.ProposedEntry;
 import io.mooring.raft.core.Rejection;
 import io.mooring.raft.core.SnapshotMetadata;
 import java.util.ArrayList;
-import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -31,17 +31,17 @@ class MessageCodecTest {
 
   @Test
   void everyKindComesBackEqual() throws InvalidProtocolBufferException {
-    Set<Message.Kind> seen = EnumSet.noneOf(Message.Kind.class);
+    Set<Class<?>> seen = new HashSet<>();
     for (int round = 0; round < 200; round++) {
       for (Message message : oneOfEach()) {
-        seen.add(message.kind());
+        seen.add(message.getClass());
         byte[] wire = MessageCodec.encode(message).toByteArray();
         Message back = MessageCodec.decode(PeerMessage.parseFrom(wire));
         // Byte arrays compare by identity in records.
         assertThat(back).as("seed %s", SEED).usingRecursiveComparison().isEqualTo(message);
       }
     }
-    assertThat(seen).containsExactlyInAnyOrder(Message.Kind.values());
+    assertThat(seen).containsExactlyInAnyOrder(Message.class.getPermittedSubclasses());
   }
 
   @Test

@@ -282,9 +282,9 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
             responses, tlsFaults, knownCluster, hasListenedLongEnough(), !roundInits.isEmpty());
     Step step = JoinDecision.decide(self, findings);
     roundInits.forEach(init -> init.complete(initResponse(step)));
-    if (step instanceof Wait wait) {
-      retryLater(wait.reason());
-    } else if (step instanceof RequestJoin joinStep) {
+    switch (step) {
+      case Wait wait -> retryLater(wait.reason());
+      case RequestJoin joinStep -> {
       JoinRequest request =
           JoinRequest.newBuilder()
               .setClusterId(joinStep.clusterId())
@@ -294,8 +294,8 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
       calls
           .join(joinStep.leaderUrl(), request, JOIN_TIMEOUTS * electionTimeoutNs)
           .onComplete(response -> onJoinResponse(joinStep, response));
-    } else {
-      result.complete(step);
+      }
+      default -> result.complete(step);
     }
   }
 

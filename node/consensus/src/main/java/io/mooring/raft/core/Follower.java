@@ -99,27 +99,25 @@ final class Follower implements Role {
     leaderSeemsDown = false;
     elapsedTicks = 0;
     timeoutNowTicks = 0; // a leader that keeps sending has abandoned the transfer
-    switch (message.kind()) {
-      case APPEND_ENTRIES -> handleAppend((Message.AppendEntries) message);
-      case HEARTBEAT -> handleHeartbeat((Message.Heartbeat) message);
-      case INSTALL_SNAPSHOT -> handleSnapshot((Message.InstallSnapshot) message);
-      case TIMEOUT_NOW -> {
+    switch (message) {
+      case Message.AppendEntries append -> handleAppend(append);
+      case Message.Heartbeat heartbeat -> handleHeartbeat(heartbeat);
+      case Message.InstallSnapshot snapshot -> handleSnapshot(snapshot);
+      case Message.TimeoutNow _ -> {
         timeoutNowTicks = raft.config().electionTicks();
         campaignIfRequested();
       }
-      case READ_INDEX_REPLY -> {
-        Message.ReadIndexReply reply = (Message.ReadIndexReply) message;
-        raft.confirmRead(new ReadState(reply.context(), reply.index(), reply.leaderBacklog()));
-      }
-      case APPENDED,
-          APPEND_REFUSED,
-          HEARTBEAT_REPLY,
-          VOTE_REQUEST,
-          VOTE_REPLY,
-          PROPOSE,
-          PROPOSALS_REFUSED,
-          READ_INDEX ->
-          throw new AssertionError(message.kind());
+      case Message.ReadIndexReply reply ->
+          raft.confirmRead(new ReadState(reply.context(), reply.index(), reply.leaderBacklog()));
+      case Message.Appended _,
+          Message.AppendRejected _,
+          Message.HeartbeatReply _,
+          Message.VoteRequest _,
+          Message.VoteReply _,
+          Message.Propose _,
+          Message.ProposalsRejected _,
+          Message.ReadIndex _ ->
+          throw new AssertionError(message.getClass());
     }
   }
 

@@ -228,22 +228,21 @@ final class Leader implements Role {
       return;
     }
     from.onMessageReceived();
-    switch (message.kind()) {
-      case APPENDED -> handleAppended((Message.Appended) message, from);
-      case APPEND_REFUSED -> handleAppendRejected((Message.AppendRejected) message, from);
-      case HEARTBEAT_REPLY ->
-          reads.onAcknowledged(message.from(), ((Message.HeartbeatReply) message).round());
-      case PROPOSE -> handleForwardedProposals((Message.Propose) message);
-      case READ_INDEX -> handleReadIndex((Message.ReadIndex) message);
-      case VOTE_REPLY -> {} // the election is over
-      case APPEND_ENTRIES,
-          HEARTBEAT,
-          INSTALL_SNAPSHOT,
-          TIMEOUT_NOW,
-          PROPOSALS_REFUSED,
-          READ_INDEX_REPLY,
-          VOTE_REQUEST ->
-          throw new AssertionError(message.kind());
+    switch (message) {
+      case Message.Appended appended -> handleAppended(appended, from);
+      case Message.AppendRejected rejected -> handleAppendRejected(rejected, from);
+      case Message.HeartbeatReply reply -> reads.onAcknowledged(reply.from(), reply.round());
+      case Message.Propose propose -> handleForwardedProposals(propose);
+      case Message.ReadIndex request -> handleReadIndex(request);
+      case Message.VoteReply _ -> {} // the election is over
+      case Message.AppendEntries _,
+          Message.Heartbeat _,
+          Message.InstallSnapshot _,
+          Message.TimeoutNow _,
+          Message.ProposalsRejected _,
+          Message.ReadIndexReply _,
+          Message.VoteRequest _ ->
+          throw new AssertionError(message.getClass());
     }
   }
 

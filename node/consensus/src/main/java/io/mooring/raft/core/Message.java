@@ -17,25 +17,6 @@ public sealed interface Message {
    */
   long MAX_TERM = Long.MAX_VALUE / 2;
 
-  /** The message types. */
-  enum Kind {
-    APPEND_ENTRIES,
-    APPENDED,
-    APPEND_REFUSED,
-    HEARTBEAT,
-    HEARTBEAT_REPLY,
-    VOTE_REQUEST,
-    VOTE_REPLY,
-    INSTALL_SNAPSHOT,
-    TIMEOUT_NOW,
-    PROPOSE,
-    PROPOSALS_REFUSED,
-    READ_INDEX,
-    READ_INDEX_REPLY
-  }
-
-  Kind kind();
-
   /** The sender's member ID. */
   long from();
 
@@ -99,11 +80,6 @@ public sealed interface Message {
     }
 
     @Override
-    public Kind kind() {
-      return Kind.APPEND_ENTRIES;
-    }
-
-    @Override
     public boolean isFromLeader() {
       return true;
     }
@@ -150,11 +126,6 @@ public sealed interface Message {
    */
   record Appended(long from, long to, long term, long matchIndex) implements Message {
     @Override
-    public Kind kind() {
-      return Kind.APPENDED;
-    }
-
-    @Override
     public boolean isWellFormed() {
       return term > 0 && matchIndex >= 0;
     }
@@ -170,11 +141,6 @@ public sealed interface Message {
   record AppendRejected(long from, long to, long term, long rejectedIndex, EntryId hint)
       implements Message {
     @Override
-    public Kind kind() {
-      return Kind.APPEND_REFUSED;
-    }
-
-    @Override
     public boolean isWellFormed() {
       return term > 0 && hint.index() >= 0 && hint.index() <= rejectedIndex && hint.term() <= term;
     }
@@ -187,11 +153,6 @@ public sealed interface Message {
    * @param round increases with each round of heartbeats in a term, and is never reused (R13)
    */
   record Heartbeat(long from, long to, long term, long commitIndex, long round) implements Message {
-    @Override
-    public Kind kind() {
-      return Kind.HEARTBEAT;
-    }
-
     @Override
     public boolean isFromLeader() {
       return true;
@@ -209,12 +170,7 @@ public sealed interface Message {
    * @param round the heartbeat's round, or 0 if this message only informs an old leader of a newer
    *     term
    */
-  record HeartbeatReply(long from, long to, long term, long round) implements Message {
-    @Override
-    public Kind kind() {
-      return Kind.HEARTBEAT_REPLY;
-    }
-  }
+  record HeartbeatReply(long from, long to, long term, long round) implements Message {}
 
   /**
    * Requests a vote.
@@ -227,11 +183,6 @@ public sealed interface Message {
   record VoteRequest(
       long from, long to, long term, EntryId last, boolean preVote, boolean inTransfer)
       implements Message {
-    @Override
-    public Kind kind() {
-      return Kind.VOTE_REQUEST;
-    }
-
     @Override
     public boolean isPreVote() {
       return preVote;
@@ -253,11 +204,6 @@ public sealed interface Message {
   record VoteReply(
       long from, long to, long term, boolean preVote, boolean granted, EntryId committed)
       implements Message {
-    @Override
-    public Kind kind() {
-      return Kind.VOTE_REPLY;
-    }
-
     /** A rejected pre-vote carries the sender's own term, so that the pre-candidate learns it. */
     @Override
     public boolean isPreVote() {
@@ -278,11 +224,6 @@ public sealed interface Message {
   record InstallSnapshot(long from, long to, long term, SnapshotMetadata metadata)
       implements Message {
     @Override
-    public Kind kind() {
-      return Kind.INSTALL_SNAPSHOT;
-    }
-
-    @Override
     public boolean isFromLeader() {
       return true;
     }
@@ -295,11 +236,6 @@ public sealed interface Message {
 
   /** Tells the target of a leadership transfer to campaign immediately. */
   record TimeoutNow(long from, long to, long term) implements Message {
-    @Override
-    public Kind kind() {
-      return Kind.TIMEOUT_NOW;
-    }
-
     @Override
     public boolean isFromLeader() {
       return true;
@@ -319,11 +255,6 @@ public sealed interface Message {
 
     public Propose {
       payloads = List.copyOf(payloads);
-    }
-
-    @Override
-    public Kind kind() {
-      return Kind.PROPOSE;
     }
 
     @Override
@@ -351,11 +282,6 @@ public sealed interface Message {
     private static final int MAX_COUNT = 1 << 20;
 
     @Override
-    public Kind kind() {
-      return Kind.PROPOSALS_REFUSED;
-    }
-
-    @Override
     public boolean isWellFormed() {
       return term > 0 && firstNumber > 0 && count > 0 && count <= MAX_COUNT;
     }
@@ -366,12 +292,7 @@ public sealed interface Message {
    *
    * @param context chosen by the follower; see {@link Raft#readIndex}
    */
-  record ReadIndex(long from, long to, long term, long context) implements Message {
-    @Override
-    public Kind kind() {
-      return Kind.READ_INDEX;
-    }
-  }
+  record ReadIndex(long from, long to, long term, long context) implements Message {}
 
   /**
    * The response to a {@link ReadIndex}. A follower ignores it if its leader has changed.
@@ -380,11 +301,6 @@ public sealed interface Message {
    */
   record ReadIndexReply(long from, long to, long term, long context, long index, long leaderBacklog)
       implements Message {
-    @Override
-    public Kind kind() {
-      return Kind.READ_INDEX_REPLY;
-    }
-
     @Override
     public boolean isFromLeader() {
       return true;

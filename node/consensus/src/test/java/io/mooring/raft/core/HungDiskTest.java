@@ -83,7 +83,7 @@ class HungDiskTest {
       c.tick(1, 1);
       c.turn(1);
       for (Message message : c.sent(1)) {
-        if (message.kind() != Message.Kind.TIMEOUT_NOW) { // these are lost
+        if (!(message instanceof Message.TimeoutNow)) { // these are lost
           c.raft(message.to()).step(message);
         }
       }

@@ -111,7 +111,7 @@ final class SimCluster {
     }
     deliverLater(message);
     // Only proposals never arrive twice; see Message.Propose.
-    if (random.nextInt(100) < doublePercent && message.kind() != Message.Kind.PROPOSE) {
+    if (random.nextInt(100) < doublePercent && !(message instanceof Message.Propose)) {
       deliverLater(message);
     }
   }
@@ -141,7 +141,7 @@ final class SimCluster {
     }
     // Like the real network, it drops messages of removed members (R17).
     if (!removed.contains(message.from())) {
-      count(message.kind().name());
+      count(message.getClass().getSimpleName());
       to.receive(message);
     }
   }

@@ -63,52 +63,34 @@ final class TranscriptFormat {
   }
 
   private static String body(Message message) {
-    return switch (message.kind()) {
-      case APPEND_ENTRIES -> {
-        Message.AppendEntries m = (Message.AppendEntries) message;
-        yield "append after "
-            + m.previous()
-            + entries(m.entries())
-            + " commit="
-            + m.commitIndex()
-            + (m.announcedIndex() == 0 ? "" : " announced=" + m.announcedIndex());
-      }
-      case APPENDED -> "appended " + ((Message.Appended) message).matchIndex();
-      case APPEND_REFUSED -> {
-        Message.AppendRejected m = (Message.AppendRejected) message;
-        yield "refused " + m.rejectedIndex() + " hint=" + m.hint();
-      }
-      case HEARTBEAT -> {
-        Message.Heartbeat m = (Message.Heartbeat) message;
-        yield "heartbeat round=" + m.round() + " commit=" + m.commitIndex();
-      }
-      case HEARTBEAT_REPLY -> "stands by round=" + ((Message.HeartbeatReply) message).round();
-      case VOTE_REQUEST -> {
-        Message.VoteRequest m = (Message.VoteRequest) message;
-        yield (m.preVote() ? "would you vote" : m.inTransfer() ? "vote, handed over" : "vote")
-            + " last="
-            + m.last();
-      }
-      case VOTE_REPLY -> {
-        Message.VoteReply m = (Message.VoteReply) message;
-        yield (m.preVote() ? "pre-vote " : "vote ") + (m.granted() ? "granted" : "refused");
-      }
-      case INSTALL_SNAPSHOT -> {
-        SnapshotMetadata transfer = ((Message.InstallSnapshot) message).metadata();
-        yield "snapshot " + transfer.last() + " " + transfer.configuration();
-      }
-      case TIMEOUT_NOW -> "campaign now";
-      case PROPOSE ->
-          ((Message.Propose) message)
-              .payloads().stream()
-                  .map(p -> " " + data(p.kind(), p.data()))
-                  .collect(Collectors.joining("", "propose", ""));
-      case PROPOSALS_REFUSED -> refused((Message.ProposalsRejected) message);
-      case READ_INDEX -> "read context=" + ((Message.ReadIndex) message).context();
-      case READ_INDEX_REPLY -> {
-        Message.ReadIndexReply m = (Message.ReadIndexReply) message;
-        yield "read context=" + m.context() + " index=" + m.index();
-      }
+    return switch (message) {
+      case Message.AppendEntries m ->
+          "append after "
+              + m.previous()
+              + entries(m.entries())
+              + " commit="
+              + m.commitIndex()
+              + (m.announcedIndex() == 0 ? "" : " announced=" + m.announcedIndex());
+      case Message.Appended m -> "appended " + m.matchIndex();
+      case Message.AppendRejected m -> "refused " + m.rejectedIndex() + " hint=" + m.hint();
+      case Message.Heartbeat m -> "heartbeat round=" + m.round() + " commit=" + m.commitIndex();
+      case Message.HeartbeatReply m -> "stands by round=" + m.round();
+      case Message.VoteRequest m ->
+          (m.preVote() ? "would you vote" : m.inTransfer() ? "vote, handed over" : "vote")
+              + " last="
+              + m.last();
+      case Message.VoteReply m ->
+          (m.preVote() ? "pre-vote " : "vote ") + (m.granted() ? "granted" : "refused");
+      case Message.InstallSnapshot m ->
+          "snapshot " + m.metadata().last() + " " + m.metadata().configuration();
+      case Message.TimeoutNow _ -> "campaign now";
+      case Message.Propose m ->
+          m.payloads().stream()
+              .map(p -> " " + data(p.kind(), p.data()))
+              .collect(Collectors.joining("", "propose", ""));
+      case Message.ProposalsRejected m -> refused(m);
+      case Message.ReadIndex m -> "read context=" + m.context();
+      case Message.ReadIndexReply m -> "read context=" + m.context() + " index=" + m.index();
     };
   }
 }

@@ -27,8 +27,8 @@ final class FaultInjector {
    * commit long before the leader. Dropping heartbeat responses leaves the followers' requests as
    * the only way to confirm the leader.
    */
-  private static final List<Message.Kind> DROPPED_KINDS =
-      List.of(Message.Kind.APPEND_ENTRIES, Message.Kind.APPENDED, Message.Kind.HEARTBEAT_REPLY);
+  private static final List<Class<? extends Message>> DROPPED_KINDS =
+      List.of(Message.AppendEntries.class, Message.Appended.class, Message.HeartbeatReply.class);
 
   private final World world;
   private final SplittableRandom random;

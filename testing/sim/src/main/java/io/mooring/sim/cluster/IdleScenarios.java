@@ -56,7 +56,7 @@ final class IdleScenarios {
    */
   private void loseAnnouncedEntries(Incarnation leader) {
     long term = leader.raft.status().term();
-    world.network.drop(Message.Kind.APPEND_ENTRIES);
+    world.network.drop(Message.AppendEntries.class);
     propose(leader, ENTRIES);
     var unused = readEverywhere();
     world.run(STEP_NS);
@@ -98,7 +98,7 @@ final class IdleScenarios {
       return; // the store is full
     }
     world.count("deadline without heartbeats");
-    world.network.drop(Message.Kind.HEARTBEAT_REPLY);
+    world.network.drop(Message.HeartbeatReply.class);
     for (long ns = 0; ns < (TTL_SECONDS + 1) * Settings.SECOND; ns += STEP_NS) {
       world.members().forEach(leases.get(0)::renew);
       propose(incarnationOf(world.anyMember()), 1); // the acknowledgements keep the quorum active

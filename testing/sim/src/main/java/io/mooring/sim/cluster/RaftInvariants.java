@@ -96,33 +96,36 @@ final class RaftInvariants {
           () -> "R2 " + member + " sent " + message + " and has stored " + durable);
     }
     member.sentTerm = Math.max(member.sentTerm, message.term());
-    if (message instanceof Message.VoteRequest request) {
-      recordVote(member, request.term(), member.id, durable);
-      lastEntryByCandidate.put(new EntryId(request.term(), member.id), request.last());
-    } else if (message instanceof Message.VoteReply reply && reply.granted()) {
-      recordVote(member, reply.term(), reply.to(), durable);
-      checkCandidateLog(incarnation, reply);
-    } else if (message instanceof Message.Appended ack) {
-      checkAcknowledgement(incarnation, ack);
-    } else if (message instanceof Message.AppendEntries append) {
-      checkLeader(member, append.term());
-      for (Entry entry : append.entries()) {
-        if (checkLogMatching(entry)) {
-          RenewalInvariants.checkExpiry(incarnation, entry);
-        }
+    switch (message) {
+      case Message.VoteRequest request -> {
+        recordVote(member, request.term(), member.id, durable);
+        lastEntryByCandidate.put(new EntryId(request.term(), member.id), request.last());
       }
-      announcements.onSend(incarnation, append);
-    } else if (message instanceof Message.Heartbeat heartbeat) {
-      checkLeader(member, message.term());
-      roundStartNs.putIfAbsent(
-          new Round(member.id, heartbeat.term(), heartbeat.round()), world.nowNs());
-    } else if (message instanceof Message.ReadIndex read) {
-      Round request = new Round(member.id, read.term(), read.context());
-      visibleAtRequest.put(
-          request,
-          Math.max(world.reference.last().index(), announcements.announcedIndex(read.term())));
-    } else if (message instanceof Message.ReadIndexReply reply) {
-      checkReadIndexReply(incarnation, reply);
+      case Message.VoteReply reply when reply.granted() -> {
+        recordVote(member, reply.term(), reply.to(), durable);
+        checkCandidateLog(incarnation, reply);
+      }
+      case Message.Appended ack -> checkAcknowledgement(incarnation, ack);
+      case Message.AppendEntries append -> {
+        checkLeader(member, append.term());
+        for (Entry entry : append.entries()) {
+          if (checkLogMatching(entry)) {
+            RenewalInvariants.checkExpiry(incarnation, entry);
+          }
+        }
+        announcements.onSend(incarnation, append);
+      }
+      case Message.Heartbeat heartbeat -> {
+        checkLeader(member, message.term());
+        roundStartNs.putIfAbsent(
+            new Round(member.id, heartbeat.term(), heartbeat.round()), world.nowNs());
+      }
+      case Message.ReadIndex read ->
+          visibleAtRequest.put(
+              new Round(member.id, read.term(), read.context()),
+              Math.max(world.reference.last().index(), announcements.announcedIndex(read.term())));
+      case Message.ReadIndexReply reply -> checkReadIndexReply(incarnation, reply);
+      default -> {}
     }
   }
 

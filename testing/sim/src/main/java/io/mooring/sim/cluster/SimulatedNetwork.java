@@ -10,17 +10,17 @@ import io.mooring.simulated.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -30,11 +30,11 @@ import java.util.stream.Stream;
 final class SimulatedNetwork {
 
   /** The trace text for each kind of message. */
-  private static final List<String> TRACE_FORMATS =
-      Stream.of(Message.Kind.values())
-          .map(kind -> kind.name().toLowerCase(Locale.ROOT).replace('_', ' '))
-          .map(name -> name + " from member %d to %d in term %d")
-          .toList();
+  private static final Map<Class<?>, String> TRACE_FORMATS =
+      Stream.of(Message.class.getPermittedSubclasses())
+          .collect(
+              Collectors.toMap(
+                  kind -> kind, kind -> kind.getSimpleName() + " from member %d to %d in term %d"));
 
   private final World world;
   private final SplittableRandom random;
@@ -43,7 +43,7 @@ final class SimulatedNetwork {
   private final Map<Link, Long> lastArrivalNs = new HashMap<>();
   private final List<SimulatedTransfer> transfers = new ArrayList<>();
 
-  private final Set<Message.Kind> droppedKinds = EnumSet.noneOf(Message.Kind.class);
+  private final Set<Class<? extends Message>> droppedKinds = new HashSet<>();
 
   private boolean faultsEnded;
 
@@ -60,7 +60,7 @@ final class SimulatedNetwork {
   }
 
   void send(Message message) {
-    if (droppedKinds.contains(message.kind())) {
+    if (droppedKinds.contains(message.getClass())) {
       return;
     }
     if (chance(world.settings.lossPercent())) {
@@ -71,7 +71,7 @@ final class SimulatedNetwork {
     deliverLater(maybeStripEntries(message));
     // A peer stream never duplicates a message. Duplicates arise only from resends, and a member
     // never resends a proposal, because it would be written twice.
-    boolean mayDuplicate = message.kind() != Message.Kind.PROPOSE;
+    boolean mayDuplicate = !(message instanceof Message.Propose);
     if (mayDuplicate && chance(world.settings.doublePercent())) {
       world.countFault("doubled");
       deliverLater(message);
@@ -144,7 +144,7 @@ final class SimulatedNetwork {
       return;
     }
     world.trace.recordDetail(
-        TRACE_FORMATS.get(message.kind().ordinal()), link.from(), link.to(), message.term());
+        Objects.requireNonNull(TRACE_FORMATS.get(message.getClass())), link.from(), link.to(), message.term());
     if (incarnation.raft.receive(List.of(message), message.sizeBytes())) {
       world.invariants.onArrival(message);
     }
@@ -364,8 +364,8 @@ final class SimulatedNetwork {
   }
 
   /** Drops every message of one kind until {@link #heal} is called. */
-  void drop(Message.Kind kind) {
-    world.trace.recordEvent("all " + kind + " messages are lost");
+  void drop(Class<? extends Message> kind) {
+    world.trace.recordEvent("all " + kind.getSimpleName() + " messages are lost");
     droppedKinds.add(kind);
   }
 
