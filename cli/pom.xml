@@ -17,8 +17,6 @@
   <properties>
     <unpublished>true</unpublished>
     <bundled.licenses>licenses/*</bundled.licenses>
-    <!-- The release that LMDB's binding brings. -->
-    <asm.version>9.11.1</asm.version>
     <log4j-transform.version>0.2.0</log4j-transform.version>
   </properties>
 
@@ -83,12 +81,6 @@
       <!-- Arguments, help and completion of the commands. The start of a member does not load it. -->
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Reads the classes of plug-ins, to refuse one that is built for another SPI. -->
-      <groupId>org.ow2.asm</groupId>
-      <artifactId>asm</artifactId>
-      <version>${asm.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>

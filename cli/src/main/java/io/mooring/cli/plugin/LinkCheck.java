@@ -1,14 +1,19 @@
 package io.mooring.cli.plugin;
 
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.AccessFlag;
+import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.objectweb.asm.ClassReader;
-import org.objectweb.asm.Opcodes;
-import org.objectweb.asm.Type;
 
 /**
  * Checks that an engine's classes are compatible with this JVM and this release of the storage SPI.
@@ -34,15 +39,8 @@ final class LinkCheck {
   private static final String SPI_PREFIX = "io/mooring/api/storage/";
   private static final Pattern SPI = Pattern.compile(SPI_PREFIX + "(?!tck/).*");
 
-  private static final int MAGIC = 0xCAFEBABE;
   private static final int MAJOR_VERSION_OFFSET = 6;
   private static final int MAJOR_VERSION_MINUS_RELEASE = 44;
-
-  // Tags in the constant pool of a class file (JVMS 4.4).
-  private static final int CLASS = 7;
-  private static final int FIELD = 9;
-  private static final int METHOD = 10;
-  private static final int INTERFACE_METHOD = 11;
 
   private final ClassLoader pluginLoader;
 
@@ -51,13 +49,13 @@ final class LinkCheck {
   }
 
   /**
-   * Checks a class file. May modify the array.
+   * Checks a class file.
    *
    * @throws Mismatch for the first incompatibility found
    */
   void check(byte[] file) {
     ByteBuffer header = ByteBuffer.wrap(file);
-    if (file.length < Long.BYTES || header.getInt(0) != MAGIC) {
+    if (file.length < Long.BYTES || header.getInt(0) != ClassFile.MAGIC_NUMBER) {
       throw new Mismatch("is corrupt: it contains an invalid class file");
     }
     // Skip classes that don't use the SPI. A bundled library may include classes for a newer Java
@@ -71,35 +69,23 @@ final class LinkCheck {
           "was built for Java %s, but is running on Java %s"
               .formatted(release, Runtime.version().feature()));
     }
-    // ASM rejects unknown class file versions, but the parts read here are the same in all of them.
-    header.putChar(MAJOR_VERSION_OFFSET, (char) Opcodes.V17);
-    ClassReader reader = new ClassReader(file);
+    ClassModel model = ClassFile.of().parse(file);
     // A copy of the SPI inside the jar is shadowed by Mooring's own.
-    if (!reader.getClassName().startsWith(SPI_PREFIX)) {
-      checkReferences(reader);
-      checkImplementation(reader);
+    if (!model.thisClass().asInternalName().startsWith(SPI_PREFIX)) {
+      checkReferences(model);
+      checkImplementation(model);
     }
   }
 
-  private static void checkReferences(ClassReader reader) {
-    char[] buffer = new char[reader.getMaxStringLength()];
-    for (int item = 1; item < reader.getItemCount(); item++) {
-      int at = reader.getItem(item); // 0 for the second half of a long or a double
-      switch (at == 0 ? 0 : reader.readByte(at - 1)) {
-        case CLASS -> {
-          String name = reader.readUTF8(at, buffer);
-          if (SPI.matcher(name).matches()) {
-            loadSpiClass(name);
-          }
-        }
-        case FIELD, METHOD, INTERFACE_METHOD -> {
-          int nameAndType = reader.getItem(reader.readUnsignedShort(at + 2));
-          checkMember(
-              reader.readClass(at, buffer),
-              reader.readUTF8(nameAndType, buffer),
-              reader.readUTF8(nameAndType + 2, buffer));
-        }
-        default -> {}
+  private static void checkReferences(ClassModel model) {
+    for (PoolEntry entry : model.constantPool()) {
+      if (entry instanceof ClassEntry type && SPI.matcher(type.asInternalName()).matches()) {
+        loadSpiClass(type.asInternalName());
+      } else if (entry instanceof MemberRefEntry member) {
+        checkMember(
+            member.owner().asInternalName(),
+            member.name().stringValue(),
+            member.type().stringValue());
       }
     }
   }
@@ -127,15 +113,20 @@ final class LinkCheck {
   private static boolean hasMember(Class<?> type, String member) {
     return Stream.of(
                 Stream.of(type.getDeclaredFields())
-                    .map(field -> field.getName() + Type.getDescriptor(field.getType())),
+                    .map(field -> field.getName() + field.getType().descriptorString()),
                 Stream.of(type.getDeclaredMethods())
-                    .map(method -> method.getName() + Type.getMethodDescriptor(method)),
+                    .map(method -> method.getName() + descriptor(method)),
                 Stream.of(type.getDeclaredConstructors())
-                    .map(constructor -> "<init>" + Type.getConstructorDescriptor(constructor)))
+                    .map(constructor -> "<init>" + descriptor(constructor)))
             .flatMap(members -> members)
             .anyMatch(member::equals)
         || (!member.startsWith("<init>")
             && supertypes(type).anyMatch(supertype -> hasMember(supertype, member)));
+  }
+
+  private static String descriptor(Executable member) {
+    Class<?> result = member instanceof Method method ? method.getReturnType() : void.class;
+    return MethodType.methodType(result, member.getParameterTypes()).descriptorString();
   }
 
   private static Stream<Class<?>> supertypes(Class<?> type) {
@@ -143,14 +134,16 @@ final class LinkCheck {
     return Stream.concat(Stream.ofNullable(superclass), Stream.of(type.getInterfaces()));
   }
 
-  private void checkImplementation(ClassReader reader) {
-    if ((reader.getAccess() & Opcodes.ACC_ABSTRACT) != 0
-        || Stream.of(reader.getInterfaces()).noneMatch(SPI.asMatchPredicate())) {
+  private void checkImplementation(ClassModel model) {
+    if (model.flags().has(AccessFlag.ABSTRACT)
+        || model.interfaces().stream()
+            .map(ClassEntry::asInternalName)
+            .noneMatch(SPI.asMatchPredicate())) {
       return;
     }
     Class<?> type;
     try {
-      type = Class.forName(toClassName(reader.getClassName()), false, pluginLoader);
+      type = Class.forName(toClassName(model.thisClass().asInternalName()), false, pluginLoader);
     } catch (ClassNotFoundException e) {
       return; // not on a path that class loaders search, such as under META-INF
     }
