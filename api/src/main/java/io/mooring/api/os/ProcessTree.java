@@ -3,7 +3,6 @@ package io.mooring.api.os;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -81,7 +80,7 @@ public final class ProcessTree {
   /** Sends a signal, such as {@code USR1}, to the root process only. */
   public void signalRoot(String name) {
     if (root != null && root.isAlive()) {
-      send(name, List.of(root));
+      Signals.send(name, List.of(root));
     }
   }
 
@@ -92,7 +91,7 @@ public final class ProcessTree {
    */
   public void signal(String name) {
     List<ProcessHandle> processes = refresh();
-    if (name.equals("TERM") || !send(name, processes)) {
+    if (name.equals("TERM") || !Signals.send(name, processes)) {
       processes.forEach(ProcessHandle::destroy);
     }
   }
@@ -118,7 +117,7 @@ public final class ProcessTree {
     Set<ProcessHandle> suspended = new HashSet<>();
     List<ProcessHandle> processes = refresh();
     for (int round = 0;
-        round < MAX_SUSPEND_ROUNDS && suspended.addAll(processes) && send("STOP", processes);
+        round < MAX_SUSPEND_ROUNDS && suspended.addAll(processes) && Signals.send("STOP", processes);
         round++) {
       processes = refresh();
     }
@@ -133,27 +132,5 @@ public final class ProcessTree {
     }
     track();
     return tracked.stream().filter(ProcessTree::isRunning).toList();
-  }
-
-  /**
-   * Sends a signal through the shell, because Java can only send SIGTERM and SIGKILL. Returns false
-   * if there is no shell.
-   */
-  public static boolean send(String name, List<ProcessHandle> processes) {
-    List<String> command =
-        new ArrayList<>(List.of("/bin/sh", "-c", "kill \"$@\"", "sh", "-" + name));
-    processes.forEach(process -> command.add(Long.toString(process.pid())));
-    try {
-      new ProcessBuilder(command)
-          .redirectError(ProcessBuilder.Redirect.DISCARD) // a process may have exited since
-          .start()
-          .waitFor();
-      return true;
-    } catch (IOException e) {
-      return false;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
   }
 }

@@ -1,12 +1,17 @@
 package io.mooring.api.os;
 
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Installs handlers for termination signals. */
+/** Sends signals, and installs handlers for termination signals. */
 public final class Signals {
 
   private Signals() {}
@@ -61,6 +66,61 @@ public final class Signals {
       // immediately.
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("the module jdk.unsupported is missing", e);
+    }
+  }
+
+  /**
+   * Sends a signal, such as {@code INT}, to processes. {@link ProcessHandle} can only send SIGTERM
+   * and SIGKILL. Skips processes that have exited or that this user may not signal.
+   *
+   * @return false if the system cannot send this signal, as on Windows
+   */
+  public static boolean send(String name, List<ProcessHandle> processes) {
+    MethodHandle kill = Kill.FUNCTION;
+    int number = number(name);
+    if (kill == null || number < 0) {
+      return false;
+    }
+    for (ProcessHandle process : processes) {
+      int pid = Math.toIntExact(process.pid());
+      try {
+        int _ = (int) kill.invokeExact(pid, number);
+      } catch (Throwable e) {
+        throw new LinkageError("cannot call kill(2)", e);
+      }
+    }
+    return true;
+  }
+
+  /** Returns a signal's number, which differs between systems, or -1 if there is no such signal. */
+  private static int number(String name) {
+    try {
+      Class<?> type = Class.forName("sun.misc.Signal");
+      Object signal = type.getConstructor(String.class).newInstance(name);
+      return (int) type.getMethod("getNumber").invoke(signal);
+    } catch (InvocationTargetException e) {
+      return -1;
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("the module jdk.unsupported is missing", e);
+    }
+  }
+
+  /** Links kill(2) on first use, so that a process that sends no signal does not pay for it. */
+  private static final class Kill {
+
+    /** Null if the C library has no such function. */
+    static final @Nullable MethodHandle FUNCTION = link();
+
+    @SuppressWarnings("restricted") // the jar's manifest and the launcher enable native access
+    private static @Nullable MethodHandle link() {
+      Linker linker = Linker.nativeLinker();
+      FunctionDescriptor signature =
+          FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT);
+      return linker
+          .defaultLookup()
+          .find("kill")
+          .map(address -> linker.downcallHandle(address, signature))
+          .orElse(null);
     }
   }
 }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.os.FileOps;
 import io.mooring.api.os.ProcessTree;
+import io.mooring.api.os.Signals;
 import io.mooring.base.StartupException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -195,7 +196,7 @@ public final class LauncherJob implements LockedJob {
         && processes.isEmpty()
         && startPolls++ % WAKE_POLLS == 0) {
       // Repeated, because a shell misses a signal that arrives just before it starts to wait.
-      ProcessTree.send("URG", List.of(launcher));
+      Signals.send("URG", List.of(launcher));
     }
   }
 

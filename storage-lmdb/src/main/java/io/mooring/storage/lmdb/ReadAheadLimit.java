@@ -1,14 +1,21 @@
 package io.mooring.storage.lmdb;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
 import com.sun.management.OperatingSystemMXBean;
 import io.mooring.api.os.FileOps;
 import io.mooring.api.os.ProcFs;
 import java.io.IOException;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.LongSupplier;
-import jnr.ffi.LibraryLoader;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -28,12 +35,6 @@ final class ReadAheadLimit {
   private static final long SMALL_STORE_BYTES = 128L << 20;
 
   private static final int MADV_RANDOM = 1;
-
-  /** The C library. This interface must be public so that the native binding can access it. */
-  public interface Libc {
-    /** See madvise(2). */
-    int madvise(long address, long length, int advice);
-  }
 
   private final Path directory;
   private final long smallStoreBytes;
@@ -88,7 +89,6 @@ final class ReadAheadLimit {
   private void adviseRandom() throws IOException {
     List<String> maps = ProcFs.read("self/maps").lines().toList();
     String inode = Long.toString(FileOps.inode(directory.resolve("data.mdb")).orElseThrow());
-    Libc libc = LibraryLoader.create(Libc.class).load("c");
     for (String line : maps) {
       // start-end permissions offset device inode path
       String[] fields = line.split(" +", 6);
@@ -96,10 +96,25 @@ final class ReadAheadLimit {
         int dash = fields[0].indexOf('-');
         long start = Long.parseUnsignedLong(fields[0], 0, dash, 16);
         long end = Long.parseUnsignedLong(fields[0], dash + 1, fields[0].length(), 16);
-        if (libc.madvise(start, end - start, MADV_RANDOM) != 0) {
+        if (madvise(start, end - start, MADV_RANDOM) != 0) {
           throw new IOException("madvise failed");
         }
       }
+    }
+  }
+
+  /** See madvise(2). */
+  @SuppressWarnings("restricted") // LMDB's binding already needs native access
+  private static int madvise(long address, long bytes, int advice) throws IOException {
+    Linker linker = Linker.nativeLinker();
+    MethodHandle function =
+        linker.downcallHandle(
+            linker.defaultLookup().findOrThrow("madvise"),
+            FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
+    try {
+      return (int) function.invokeExact(MemorySegment.ofAddress(address), bytes, advice);
+    } catch (Throwable e) {
+      throw new IOException("cannot call madvise", e);
     }
   }
 }
