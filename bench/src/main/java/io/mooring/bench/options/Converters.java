@@ -29,10 +29,7 @@ final class Converters {
   private static final EngineOption<Long> QUOTA =
       EngineOption.bytes("quota", "", 8 << 20, 1L << 40);
 
-  /**
-   * Must not be a lambda: Java 17 crashes when it archives a lambda that implements one of
-   * picocli's old interfaces.
-   */
+  /** An option's parser, and the label of its parameter in the help. */
   private record Type(String label, Function<String, ?> parser) implements ITypeConverter<Object> {
     @Override
     public Object convert(String text) {

@@ -69,8 +69,6 @@ final class HeapGrowthLimiter {
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final int FIRST_AFFECTED_JAVA_RELEASE = 25;
-
   private final Budget budget;
   private final LongSupplier usedBytes;
   private final BooleanSupplier deleting;
@@ -102,13 +100,10 @@ final class HeapGrowthLimiter {
 
   /** Monitors this process's heap until it exits, if the JVM's garbage collector needs limiting. */
   static void install(boolean storeOnHeap, BooleanSupplier deleting, FatalHandler fatal) {
-    if (Runtime.version().feature() >= FIRST_AFFECTED_JAVA_RELEASE) {
-      // Look up the memory pool on the new thread, because loading the management classes would
-      // delay
-      // startup.
-      Loop loop = new ThreadLoop("heap-growth", fatal);
-      loop.execute(() -> monitor(loop, storeOnHeap, deleting));
-    }
+    // Look up the memory pool on the new thread, because loading the management classes would delay
+    // startup.
+    Loop loop = new ThreadLoop("heap-growth", fatal);
+    loop.execute(() -> monitor(loop, storeOnHeap, deleting));
   }
 
   private static void monitor(Loop loop, boolean storeOnHeap, BooleanSupplier deleting) {

@@ -76,7 +76,7 @@ public final class Limits {
 
   /**
    * Maximum concurrent TLS handshakes per processor. An additional connection replaces a stalled
-   * handshake, or is closed if there is none. Java 17 completes this many in about 4 seconds.
+   * handshake, or is closed if there is none. A processor completes this many within a few seconds.
    */
   public static final int HANDSHAKES_PER_PROCESSOR = 1_000;
 

@@ -128,11 +128,9 @@ class IsolationIT {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + temporary));
-    if (Runtime.version().feature() >= 24) {
-      // These only silence the JDK's own warnings about the native engines and about Unsafe.
-      command.add("--enable-native-access=ALL-UNNAMED");
-      command.add("--sun-misc-unsafe-memory-access=allow");
-    }
+    // These only silence the JDK's own warnings about the native engines and about Unsafe.
+    command.add("--enable-native-access=ALL-UNNAMED");
+    command.add("--sun-misc-unsafe-memory-access=allow");
     command.addAll(HOST_PROPERTIES);
     command.add("-cp");
     command.add(locationOf(MooringCluster.class) + File.pathSeparator + locationOf(main));

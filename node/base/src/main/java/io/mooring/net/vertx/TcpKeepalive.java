@@ -49,8 +49,8 @@ public final class TcpKeepalive {
   }
 
   /**
-   * Enables keepalive for channels of the NIO transport. Older JDKs cannot set the timing on
-   * Windows, where the system defaults apply instead.
+   * Enables keepalive for channels of the NIO transport. If the system cannot set the timing, its
+   * defaults apply instead.
    */
   public static void enableForNio(Options options) {
     options.set(ChannelOption.SO_KEEPALIVE, true);

@@ -37,7 +37,7 @@ public final class PrivateProperties {
     }
     setProperty("slf4j.provider", PrivateProperties.class.getPackageName() + ".LogCapture");
     setProperty("slf4j.internal.verbosity", "WARN");
-    // The JDK's NIO transport starts faster than epoll, and newer JDKs warn about native code.
+    // The JDK's NIO transport starts faster than epoll, and the JDK warns about native code.
     setProperty("io.netty.transport.noNative", "true");
     setProperty("io.netty.leakDetection.level", "disabled");
     setProperty("io.netty.jfr.enabled", "false");

@@ -96,7 +96,7 @@ final class DeltaFollower {
     return hash.toString();
   }
 
-  /** Uses a socket, since the HTTP client of Java 17 cannot choose its source address. */
+  /** Sends one request on a new connection from this client's source address. */
   private Reply get(ClusterMember member, String path) {
     URI url = member.eurekaUrl().resolve(path);
     try (Socket socket = new Socket()) {
