@@ -9,8 +9,8 @@ import static io.mooring.storage.lmdb.LmdbPageFormat.NODE_HEADER_BYTES;
 import static io.mooring.storage.lmdb.LmdbPageFormat.NODE_KEY_BYTES_AT;
 import static io.mooring.storage.lmdb.LmdbPageFormat.OFFSET_BYTES;
 
-import com.kenai.jffi.MemoryIO;
 import com.kenai.jffi.PageManager;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
@@ -44,7 +44,6 @@ final class LeafPage {
   }
 
   private static final int CACHE_LINE_BYTES = 64;
-  private static final MemoryIO MEMORY = MemoryIO.getInstance();
   private static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocate(0);
 
   /** The size of the address range that one buffer covers, which spans many whole pages. */
@@ -86,7 +85,7 @@ final class LeafPage {
     if (pageBytes == 0) {
       return false;
     }
-    long keyAddress = MEMORY.getDirectBufferAddress(rowKey);
+    long keyAddress = address(rowKey);
     long start = keyAddress & -pageBytes;
     if (start != pageAddress) {
       pageAddress = start;
@@ -98,8 +97,7 @@ final class LeafPage {
         throw LmdbErrors.corrupt("page " + window.getLong(pageAt) + " has lost or misplaced rows");
       }
     }
-    if (rowValue.remaining() == 0
-        || MEMORY.getDirectBufferAddress(rowValue) != keyAddress + rowKey.remaining()) {
+    if (rowValue.remaining() == 0 || address(rowValue) != keyAddress + rowKey.remaining()) {
       return false;
     }
     int rowCount = (window.getChar(pageAt + LOWER_AT) - HEADER_BYTES) / OFFSET_BYTES;
@@ -114,15 +112,25 @@ final class LeafPage {
     return false;
   }
 
+  /** Returns the address of a buffer's first byte, even if a reader has moved its position. */
+  private static long address(ByteBuffer buffer) {
+    return MemorySegment.ofBuffer(buffer).address() - buffer.position();
+  }
+
   /**
    * Creates a new buffer only if the page is outside the current one. Creating a buffer per page
    * would cost as much as reading two rows.
    */
+  @SuppressWarnings("restricted") // LMDB's binding already needs native access
   private void moveWindow(long address) {
     long start = address & -WINDOW_BYTES;
     if (start != windowAddress) {
       windowAddress = start;
-      window = MEMORY.newDirectByteBuffer(start, (int) WINDOW_BYTES).order(ByteOrder.nativeOrder());
+      window =
+          MemorySegment.ofAddress(start)
+              .reinterpret(WINDOW_BYTES)
+              .asByteBuffer()
+              .order(ByteOrder.nativeOrder());
       key = window.duplicate();
       value = window.asReadOnlyBuffer();
     }

@@ -1,7 +1,7 @@
 package io.mooring.storage.lmdb;
 
-import com.kenai.jffi.MemoryIO;
 import io.mooring.api.storage.ordered.Space;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import jnr.ffi.Pointer;
@@ -21,8 +21,6 @@ import org.lmdbjava.DbiFlagSet;
 final class PortableProxy extends BufferProxy<ByteBuffer> {
 
   private static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocateDirect(0);
-
-  private final MemoryIO memory = MemoryIO.getInstance();
 
   /** Returns the fastest proxy available in this process. */
   static BufferProxy<ByteBuffer> best() {
@@ -75,14 +73,17 @@ final class PortableProxy extends BufferProxy<ByteBuffer> {
   @Override
   protected Pointer in(ByteBuffer buffer, int size, Pointer value) {
     value.putLong(0, size);
-    value.putAddress(Long.BYTES, memory.getDirectBufferAddress(buffer) + buffer.position());
+    value.putAddress(Long.BYTES, MemorySegment.ofBuffer(buffer).address());
     return value;
   }
 
   @Override
+  @SuppressWarnings("restricted") // LMDB's binding already needs native access
   protected ByteBuffer out(ByteBuffer buffer, Pointer value) {
     long size = value.getLong(0);
     long address = value.getAddress(Long.BYTES);
-    return size == 0 ? EMPTY_BUFFER : memory.newDirectByteBuffer(address, (int) size);
+    return size == 0
+        ? EMPTY_BUFFER
+        : MemorySegment.ofAddress(address).reinterpret(size).asByteBuffer();
   }
 }
