@@ -92,6 +92,11 @@ public final class Signals {
     return true;
   }
 
+  /** Does the slow part of the first {@link #send} in advance, which takes tens of milliseconds. */
+  public static void prepareToSend() {
+    var _ = send("URG", List.of());
+  }
+
   /** Returns a signal's number, which differs between systems, or -1 if there is no such signal. */
   private static int number(String name) {
     try {

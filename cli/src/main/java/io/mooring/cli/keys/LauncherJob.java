@@ -77,7 +77,8 @@ public final class LauncherJob implements LockedJob {
     try {
       LauncherJob job = new LauncherJob(directory, trailingWords, listener);
       Files.createFile(directory.resolve("listening"));
-      var unused =
+      job.poller.execute(Signals::prepareToSend); // while the lock is being acquired
+      var _ =
           job.poller.scheduleWithFixedDelay(job::poll, 0, POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
       return job;
     } catch (IOException e) {
@@ -241,7 +242,7 @@ public final class LauncherJob implements LockedJob {
   private void onLauncherSignal(String name) {
     report(name, false);
     long sinceNs = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(BROADCAST_WINDOW_MS);
-    var unused =
+    var _ =
         poller.schedule(
             () -> forwardUnlessBroadcast(name, sinceNs),
             BROADCAST_WINDOW_MS,
@@ -273,7 +274,7 @@ public final class LauncherJob implements LockedJob {
 
   @Override
   public synchronized void abort() {
-    var unused = directory.resolve("start").toFile().delete();
+    var _ = directory.resolve("start").toFile().delete();
     readEvents();
     if (processes.containsKey("command")) {
       commandProcesses().kill();
