@@ -90,7 +90,7 @@ public final class MooringMember implements AutoCloseable {
   public static CompletableFuture<MooringMember> startAsync(MemberConfig config) {
     MooringMember starting = new MooringMember(config);
     CompletableFuture<MooringMember> result = new CompletableFuture<>();
-    var unusedOutcome =
+    var _ =
         starting
             .member
             .start()
@@ -99,8 +99,7 @@ public final class MooringMember implements AutoCloseable {
                     failure == null
                         ? result.complete(starting)
                         : result.completeExceptionally(startFailure(failure)));
-    var unusedAbort =
-        result.handle((member, failure) -> member != starting && starting.member.stop(false));
+    var _ = result.handle((member, failure) -> member != starting && starting.member.stop(false));
     return result;
   }
 

@@ -73,7 +73,7 @@ public final class MooringVerticle extends VerticleBase {
 
   private Future<MooringMember> startMember(MemberConfig settings) {
     CompletableFuture<MooringMember> starting = MooringMember.startAsync(settings);
-    var unused = new VertxContext(context).whenClosed().thenRun(() -> abandon(starting));
+    var _ = new VertxContext(context).whenClosed().thenRun(() -> abandon(starting));
     return Future.fromCompletionStage(starting, context).map(started -> member = started);
   }
 

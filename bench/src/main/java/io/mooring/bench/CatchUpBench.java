@@ -53,7 +53,7 @@ final class CatchUpBench extends Workload {
     }
     // Include the watcher in the warm-up. Otherwise its code path would be JIT-compiled during the
     // rounds and counted as the watcher's cost.
-    try (KeyWatchers unused = watch(turn)) {
+    try (KeyWatchers _ = watch(turn)) {
       warmUp.run(turn.target, trend -> put(turn, warmUp.maxSeconds(), trend));
     }
   }

@@ -196,7 +196,7 @@ public final class CommandSyntax {
           option.getValue() instanceof Boolean flag
               ? List.of(flag.toString())
               : option.originalStringValues();
-      texts.put(option.names()[0], option.isMultiValue() ? all : List.of(all.get(all.size() - 1)));
+      texts.put(option.names()[0], option.isMultiValue() ? all : List.of(all.getLast()));
     }
     return new RawOptions(texts, application);
   }

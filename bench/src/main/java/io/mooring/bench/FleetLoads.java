@@ -91,7 +91,7 @@ final class FleetLoads {
       fleet.progress.startStep("warming up " + turn.name);
       IntPredicate warmingUp = Waits.during(fleet.warmUpSeconds);
       for (int i = 0; i < loads.size() || warmingUp.test(i); i++) {
-        var unused = run(loads.get(i % loads.size()), scenario);
+        var _ = run(loads.get(i % loads.size()), scenario);
       }
       turn.runAndMeasureInterference(() -> measureRounds(turn, scenario));
     }
@@ -124,19 +124,20 @@ final class FleetLoads {
     PrefixQuotas quotas = new PrefixQuotas(target.endpoint(), target.admin);
     Result result;
     try (TransientClients clients = fleet.transientClients(scenario)) {
-      if (load == Load.WATCHERS) {
-        await(clients.keepWatching(scenario.shape.clients(), EXTRA_WATCHES_PER_CLIENT));
-      } else if (load == Load.QUOTAS) {
+      switch (load) {
+        case WATCHERS ->
+            await(clients.keepWatching(scenario.shape.clients(), EXTRA_WATCHES_PER_CLIENT));
         // Each prefix covers ten of the benchmark's keys, and no limit is ever reached.
-        quotas.set(
-            IntStream.range(0, QUOTAS).mapToObj(i -> Text.format("bench/%09d", i)).toList(),
-            UNREACHED_WRITES_PER_SECOND);
-      } else if (load == Load.NEIGHBOR) {
-        quotas.set(List.of("bench/"), NEIGHBOR_WRITES_PER_SECOND);
+        case QUOTAS ->
+            quotas.set(
+                IntStream.range(0, QUOTAS).mapToObj(i -> Text.format("bench/%09d", i)).toList(),
+                UNREACHED_WRITES_PER_SECOND);
+        case NEIGHBOR -> quotas.set(List.of("bench/"), NEIGHBOR_WRITES_PER_SECOND);
+        default -> {}
       }
       ConnectedTarget.awaitIdle(List.of(target));
       if (load == Load.NEIGHBOR) {
-        var unused =
+        var _ =
             target.putWithoutCompaction(
                 0,
                 2 * fleet.seconds,

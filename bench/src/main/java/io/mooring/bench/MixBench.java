@@ -95,7 +95,7 @@ final class MixBench extends TwoPhaseWorkload {
   @Override
   void validateOptions() {
     super.validateOptions();
-    var unused = mix();
+    var _ = mix();
   }
 
   private Mix mix() {
@@ -106,7 +106,7 @@ final class MixBench extends TwoPhaseWorkload {
   @Override
   void warmUp(Turn turn) throws IOException {
     turn.target.followLeader();
-    try (KeyWatchers unused = turn.target.watch(watchers(), 0)) {
+    try (KeyWatchers _ = turn.target.watch(watchers(), 0)) {
       warmUp.run(
           turn.target,
           listener -> {
@@ -124,7 +124,7 @@ final class MixBench extends TwoPhaseWorkload {
   @Override
   void measure(Turn turn) throws IOException {
     turn.target.followLeader();
-    try (KeyWatchers unused = turn.target.watch(watchers(), 0)) {
+    try (KeyWatchers _ = turn.target.watch(watchers(), 0)) {
       measureFixedRatePhase(turn);
       measureThroughput(turn, mix().writes(), () -> run(turn, 0, seconds).succeededCalls());
     }

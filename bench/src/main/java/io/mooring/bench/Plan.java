@@ -167,7 +167,7 @@ final class Plan {
       checkScope(workload, context);
       workload.validateOptions();
     }
-    if (observed != null && workloads.get(workloads.size() - 1) instanceof MixBench mix) {
+    if (observed != null && workloads.getLast() instanceof MixBench mix) {
       mix.observedRate = observed.perSecond();
     }
     if (context.cluster().recipients() == Recipients.FOLLOWERS && context.cluster().size() == 1) {
@@ -226,7 +226,7 @@ final class Plan {
                 .formatted(choice.engine(), String.join(", ", application.engines())));
       }
       // Validate the settings now, before the servers of other engines have started.
-      var unused = settingsOf(choice);
+      var _ = settingsOf(choice);
     }
     if (isGiven("--engines")
         && chosen.size() > 1

@@ -132,7 +132,7 @@ final class PurgeBench extends Workload {
     public boolean mayStop(double elapsedSeconds, long acknowledgedPuts) {
       if (sentNs == 0 && acknowledgedPuts > 0) {
         sentNs = System.nanoTime();
-        CompletableFuture<?> unused =
+        CompletableFuture<?> _ =
             request
                 .get()
                 .whenComplete(

@@ -107,9 +107,9 @@ sealed class QuietBench extends RegistryPreset {
    */
   private record Windows(int stepSeconds, int steps, int windowSteps, int earlyEnd) {
     static Windows of(int seconds) {
-      int stepSeconds = Math.max(1, Math.min(STEP_SECONDS, seconds / (2 * WINDOW_STEPS)));
+      int stepSeconds = Math.clamp(seconds / (2 * WINDOW_STEPS), 1, STEP_SECONDS);
       int steps = seconds / stepSeconds;
-      int windowSteps = Math.max(1, Math.min(WINDOW_STEPS, steps / 2));
+      int windowSteps = Math.clamp(steps / 2, 1, WINDOW_STEPS);
       int earlyEnd = Math.max(windowSteps, Math.min(EARLY_END_SECONDS / stepSeconds, steps / 2));
       return new Windows(stepSeconds, steps, windowSteps, earlyEnd);
     }

@@ -84,7 +84,7 @@ final class RegistryBench extends RegistryPreset {
   }
 
   private int deployedCount() {
-    return Math.min(MAX_DEPLOYED, Math.max(1, instances / 5));
+    return Math.clamp(instances / 5, 1, MAX_DEPLOYED);
   }
 
   private int expiringCount() {

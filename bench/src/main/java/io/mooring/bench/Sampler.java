@@ -84,7 +84,7 @@ final class Sampler {
 
     /** Returns the anonymous RSS of all members at the end, in bytes. */
     double memory() {
-      return steps.get(steps.size() - 1).members.anonymousKib() * 1_024;
+      return steps.getLast().members.anonymousKib() * 1_024;
     }
 
     double latency(Request request, int percentile) {

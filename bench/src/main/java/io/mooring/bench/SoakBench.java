@@ -97,11 +97,11 @@ final class SoakBench extends RegistryPreset {
   }
 
   private int peakRateSeconds() {
-    return Math.max(1, Math.min(MAX_PEAK_RATE_SECONDS, seconds / 3));
+    return Math.clamp(seconds / 3, 1, MAX_PEAK_RATE_SECONDS);
   }
 
   private int backups() {
-    return Math.max(MEMBERS, Math.min(MAX_BACKUPS, seconds / SECONDS_PER_BACKUP));
+    return Math.clamp(seconds / SECONDS_PER_BACKUP, MEMBERS, MAX_BACKUPS);
   }
 
   @Override

@@ -67,7 +67,7 @@ abstract class TwoPhaseWorkload extends Workload {
   /** Returns each target's time for the warm-up rounds and the measured rounds. */
   final double budgetSeconds(int targets) {
     double remaining = BUDGET_WITH_STARTUP_SECONDS - (double) progress.elapsedSeconds() / targets;
-    return Math.max(MIN_BUDGET_SECONDS, Math.min(DEFAULT_BUDGET_SECONDS, remaining));
+    return Math.clamp(remaining, MIN_BUDGET_SECONDS, DEFAULT_BUDGET_SECONDS);
   }
 
   /** Chooses as many rounds as fit in the remaining time, unless {@code --rounds} is given. */

@@ -46,7 +46,7 @@ public final class ConcurrentSteps {
 
   private void startNextStep() {
     if (!done.isDone() && shouldContinue.test(startedCount)) {
-      var unused =
+      var _ =
           step.apply(startedCount++)
               .thenRun(this::startNextStep)
               .handle((end, failure) -> failure != null && done.completeExceptionally(failure));

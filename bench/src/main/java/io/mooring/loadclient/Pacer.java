@@ -96,7 +96,7 @@ public final class Pacer {
       if (hasNext()) {
         long sleepNs = Math.max(minSleepNs, dueNs() - System.nanoTime());
         Runnable next = () -> repeat(loop, minSleepNs, stopped, task, done);
-        var unused = loop.schedule(next, sleepNs, TimeUnit.NANOSECONDS);
+        var _ = loop.schedule(next, sleepNs, TimeUnit.NANOSECONDS);
         return;
       }
     }

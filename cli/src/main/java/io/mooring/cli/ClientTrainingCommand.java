@@ -73,8 +73,8 @@ final class ClientTrainingCommand implements Command {
             invocation.clock(),
             invocation.host());
     // The server's parser handles "mooring --version" and "mooring --help".
-    var unusedFlags = CommandLineParser.parse(new String[] {"--version"});
-    var unusedEndpoints = invocation.host().defaultEndpoints();
+    var _ = CommandLineParser.parse(new String[] {"--version"});
+    var _ = invocation.host().defaultEndpoints();
     run(LOCAL, quiet);
     run(PLAINTEXT, quiet, "--endpoints", httpUrl);
     run(SECURE, quiet, "--endpoints", httpsUrl, "--certs-dir", certificates, "--user=root:secret");

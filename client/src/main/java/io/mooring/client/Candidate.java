@@ -161,7 +161,7 @@ public final class Candidate implements AutoCloseable {
 
   /** Runs on the task's thread. The thread is never reused, so a late interrupt is harmless. */
   private void run(Claim granted, Hold leadership) {
-    var unused = leadership.ended().thenRun(Thread.currentThread()::interrupt);
+    var _ = leadership.ended().thenRun(Thread.currentThread()::interrupt);
     try {
       task.run(leadership);
     } catch (Exception e) {

@@ -140,7 +140,7 @@ final class Claim {
    * caller.
    */
   static String checkText(String text) {
-    var unused = Bytes.utf8(text);
+    var _ = Bytes.utf8(text);
     return text;
   }
 

@@ -37,7 +37,7 @@ final class KeyHistoryReader {
   }
 
   private void read(Get version) {
-    var unused =
+    var _ =
         transport
             .callOnLoop(version.call().onBehalfOf(caller))
             .whenComplete(

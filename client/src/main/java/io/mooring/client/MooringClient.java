@@ -291,11 +291,11 @@ public final class MooringClient implements AutoCloseable {
         keeper.open(ClientSettings.seconds("the TTL", ttl)).thenApply(Session::new);
     CompletableFuture<Session> published = transport.publish(opened);
     // If the future was canceled or timed out, the caller has no way to close the session.
-    var unused =
+    var _ =
         published.whenComplete(
             (session, error) -> {
               if (error != null) {
-                var unusedClosing = opened.thenCompose(Session::closeAsync);
+                var _ = opened.thenCompose(Session::closeAsync);
               }
             });
     return published;

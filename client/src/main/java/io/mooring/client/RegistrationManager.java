@@ -104,7 +104,7 @@ final class RegistrationManager {
   }
 
   private static void withdraw(Registration unwanted) {
-    var unused = unwanted.closeAsync();
+    var _ = unwanted.closeAsync();
   }
 
   /**

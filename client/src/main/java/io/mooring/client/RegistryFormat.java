@@ -28,7 +28,7 @@ final class RegistryFormat {
    * write unfinished.
    */
   static ServiceInstance checkStorable(ServiceInstance instance) {
-    var unused = Bytes.utf8(toRecord(instance, 0).encode());
+    var _ = Bytes.utf8(toRecord(instance, 0).encode());
     return instance;
   }
 

@@ -76,7 +76,7 @@ final class ScanPublisher implements Flow.Publisher<KeyValue> {
         subscriber.onComplete();
       } else if (demand.get() > 0) {
         reading = true;
-        var unused =
+        var _ =
             pager
                 .next()
                 .whenCompleteAsync(

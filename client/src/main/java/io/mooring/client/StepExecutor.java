@@ -57,7 +57,7 @@ final class StepExecutor {
   /** Runs {@code onResult} or {@code onError} as a step when a future completes. */
   <T extends @Nullable Object> void then(
       CompletableFuture<T> future, Consumer<T> onResult, Consumer<MooringException> onError) {
-    var unused =
+    var _ =
         future.whenComplete(
             (result, error) ->
                 run(
@@ -79,8 +79,8 @@ final class StepExecutor {
   void after(long delayNs, CompletableFuture<?> unless, Runnable step) {
     CompletableFuture<Boolean> due =
         new CompletableFuture<Boolean>().completeOnTimeout(true, delayNs, TimeUnit.NANOSECONDS);
-    var unusedDrop = unless.whenComplete((result, error) -> due.complete(false));
-    var unusedRun =
+    var _ = unless.whenComplete((result, error) -> due.complete(false));
+    var _ =
         due.thenAccept(
             isDue -> {
               if (isDue) {
@@ -106,7 +106,7 @@ final class StepExecutor {
    */
   <T> CompletableFuture<T> toCallerFuture(CompletableFuture<T> source, Runnable abandon) {
     CompletableFuture<T> callerFuture = new CompletableFuture<>();
-    var unusedResult =
+    var _ =
         source.whenComplete(
             (result, error) ->
                 transport
@@ -119,7 +119,7 @@ final class StepExecutor {
                             abandon.run();
                           }
                         }));
-    var unusedEnd =
+    var _ =
         callerFuture.whenComplete(
             (result, error) -> {
               if (!source.isDone()) {

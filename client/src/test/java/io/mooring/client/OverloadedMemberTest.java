@@ -63,13 +63,13 @@ class OverloadedMemberTest {
       if (firstNs == null) {
         EtcdError error = EtcdError.TOO_MANY_REQUESTS;
         response.putHeader("grpc-status", String.valueOf(error.code().number()));
-        var unused = response.putHeader("grpc-message", error.text()).end();
+        var _ = response.putHeader("grpc-message", error.text()).end();
         return;
       }
       if (System.nanoTime() - firstNs >= TimeUnit.SECONDS.toNanos(1)) {
         delayedRetries.incrementAndGet();
       }
     }
-    var unused = response.putTrailer("grpc-status", "0").end(Buffer.buffer(new byte[5]));
+    var _ = response.putTrailer("grpc-status", "0").end(Buffer.buffer(new byte[5]));
   }
 }

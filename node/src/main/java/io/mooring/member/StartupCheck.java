@@ -67,7 +67,7 @@ public record StartupCheck(NodeConfig config, Consumer<String> errors, Consumer<
 
   private void checkTokenKeys() {
     try {
-      var unused = Logins.readKeys(config.auth());
+      var _ = Logins.readKeys(config.auth());
     } catch (StartupException | ConfigException e) {
       reportFileProblem(String.valueOf(e.getMessage()), null);
     }

@@ -128,11 +128,11 @@ class SlowRequestLogTest {
     long before = 0;
     for (int i = 0; i < 2_000; i++) {
       if (i == 1_000) { // the classes are loaded now
-        before = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
+        before = threads.getThreadAllocatedBytes(Thread.currentThread().threadId());
       }
       slow.recordWrite(ClientIdentity.MEMBER, command, 999, times, result);
     }
-    long after = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
+    long after = threads.getThreadAllocatedBytes(Thread.currentThread().threadId());
     assertThat(after - before).isLessThan(1_000);
   }
 }

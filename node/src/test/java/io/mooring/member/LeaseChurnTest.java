@@ -114,7 +114,7 @@ class LeaseChurnTest {
       ScheduledExecutorService clock = Executors.newScheduledThreadPool(STREAMS);
       for (int i = 0; i < STREAMS; i++) {
         KeepAlives stream = new KeepAlives(client, i);
-        var unused =
+        var _ =
             clock.scheduleWithFixedDelay(stream::sendAll, 0, KEEP_ALIVE_MS, TimeUnit.MILLISECONDS);
       }
       churn(client, seed);

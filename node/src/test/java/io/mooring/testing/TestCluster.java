@@ -216,7 +216,7 @@ public final class TestCluster implements AutoCloseable {
             });
     running.put(name, member);
     CompletableFuture<Void> serving = member.start();
-    var unused = serving.handle((done, cause) -> cause != null && end.complete(cause.toString()));
+    var _ = serving.handle((done, cause) -> cause != null && end.complete(cause.toString()));
     return new Life(member, serving, end);
   }
 

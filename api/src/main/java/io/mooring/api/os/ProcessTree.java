@@ -117,7 +117,9 @@ public final class ProcessTree {
     Set<ProcessHandle> suspended = new HashSet<>();
     List<ProcessHandle> processes = refresh();
     for (int round = 0;
-        round < MAX_SUSPEND_ROUNDS && suspended.addAll(processes) && Signals.send("STOP", processes);
+        round < MAX_SUSPEND_ROUNDS
+            && suspended.addAll(processes)
+            && Signals.send("STOP", processes);
         round++) {
       processes = refresh();
     }

@@ -98,7 +98,7 @@ public record OverrideValue(boolean drain, int weight, String by, String reason,
   /** Returns whether {@link #parse} accepts a value. */
   public static boolean isWellFormed(String value) {
     try {
-      var unused = parse(value);
+      var _ = parse(value);
       return true;
     } catch (IllegalArgumentException e) {
       return false;

@@ -58,7 +58,7 @@ final class ClientChannel {
           endpoints.get(Math.floorMod(style == Style.GO ? server : server++, endpoints.size()));
       CompletableFuture<GrpcConnection> result = new CompletableFuture<>();
       opening = result;
-      var unused =
+      var _ =
           connector
               .connect(loop, next)
               .whenCompleteAsync(
@@ -121,7 +121,7 @@ final class ClientChannel {
   /** Closes the connections, and opens new ones. */
   void reconnect() {
     slots.forEach(Slot::close);
-    var unused = connect();
+    var _ = connect();
   }
 
   /**
@@ -132,9 +132,9 @@ final class ClientChannel {
     Slot slot = slots.get(0);
     @Nullable GrpcConnection old = slot.connection;
     slot.server = server;
-    var unused = slot.connect();
+    var _ = slot.connect();
     if (old != null) {
-      var unusedTimer = loop.schedule(old::close, DRAIN_SECONDS, TimeUnit.SECONDS);
+      var _ = loop.schedule(old::close, DRAIN_SECONDS, TimeUnit.SECONDS);
     }
   }
 
@@ -149,7 +149,7 @@ final class ClientChannel {
       if (slot.isOpen()) {
         return slot.connection;
       }
-      var unused = slot.connect();
+      var _ = slot.connect();
     }
     return null;
   }
@@ -235,10 +235,10 @@ final class ClientChannel {
     if (opening == null || slots.stream().anyMatch(Slot::isOpen)) {
       opening = CompletableFuture.completedFuture(null);
     }
-    var unused =
+    var _ =
         opening.whenComplete(
             (open, cause) -> {
-              var unusedTimer = loop.schedule(attempt, RETRY_MS, TimeUnit.MILLISECONDS);
+              var _ = loop.schedule(attempt, RETRY_MS, TimeUnit.MILLISECONDS);
             });
   }
 

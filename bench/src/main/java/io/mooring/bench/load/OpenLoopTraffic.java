@@ -88,7 +88,7 @@ public final class OpenLoopTraffic {
             streams.forEach(KeepAliveStream::open);
           }
           stopped = false;
-          var unused =
+          var _ =
               Pacer.poisson(perSecond, random)
                   .forEach(
                       loop,
@@ -122,7 +122,7 @@ public final class OpenLoopTraffic {
           case REPLACE -> registry.replaceRolling(instance);
           case RENEW -> streams.get(instance % streams.size()).renew(registry.lease(instance));
         };
-    var unused =
+    var _ =
         response.thenRun(
             () -> {
               Histogram histogram = Objects.requireNonNull(latencies.get(request));
@@ -159,7 +159,7 @@ public final class OpenLoopTraffic {
     for (int i = member; i < streams.size(); i += members) {
       ClientChannel channel = streams.get(i).channel;
       long delayNs = (long) (seconds * 1e9 * i / streams.size());
-      var unused = loop.schedule(() -> channel.moveTo(member), delayNs, NANOSECONDS);
+      var _ = loop.schedule(() -> channel.moveTo(member), delayNs, NANOSECONDS);
     }
   }
 
@@ -171,7 +171,7 @@ public final class OpenLoopTraffic {
           stopped = true;
           drained = done;
           long waitSeconds = inFlight == 0 ? 0 : timeoutSeconds;
-          var unused = loop.schedule(() -> done.complete(null), waitSeconds, SECONDS);
+          var _ = loop.schedule(() -> done.complete(null), waitSeconds, SECONDS);
         });
     return done.thenApplyAsync(end -> inFlight, loop);
   }

@@ -37,7 +37,7 @@ public final class Recorder {
 
   /** Records one latency, capped at two minutes. */
   static void record(Histogram latencies, long intendedNs, long nowNs) {
-    latencies.recordValue(Math.min(MAX_LATENCY_US, Math.max(1, (nowNs - intendedNs) / 1_000)));
+    latencies.recordValue(Math.clamp((nowNs - intendedNs) / 1_000, 1, MAX_LATENCY_US));
   }
 
   void recordSuccess(int operation, long intendedNs, long nowNs) {

@@ -141,7 +141,7 @@ public final class RegistryClients implements AutoCloseable {
       service.watcherCount++;
       int client = (int) ((long) i * clients.size() / shape.watchers());
       if (dedicatedChannels.isEmpty() && client == lastClient) {
-        watchers.get(watchers.size() - 1).add(service.prefix, service);
+        watchers.getLast().add(service.prefix, service);
       } else {
         ClientChannel channel =
             dedicatedChannels.isEmpty()
@@ -201,7 +201,7 @@ public final class RegistryClients implements AutoCloseable {
         seconds,
         intendedNs -> {
           int instance = nextInstance();
-          var unused = put(instance, intendedNs);
+          var _ = put(instance, intendedNs);
           client(instance).flush();
         });
   }
@@ -211,7 +211,7 @@ public final class RegistryClients implements AutoCloseable {
     loop.execute(
         () -> {
           for (int i = 0; i < count; i++) {
-            var unused = put(nextInstance(), System.nanoTime());
+            var _ = put(nextInstance(), System.nanoTime());
           }
           clients.forEach(ClientChannel::flush);
         });
@@ -250,7 +250,7 @@ public final class RegistryClients implements AutoCloseable {
 
   private void reregisterIfIdle(int instance) {
     if (!reregistering.get(instance)) {
-      var unused = replace(instance, this::delete);
+      var _ = replace(instance, this::delete);
     }
   }
 
@@ -498,7 +498,7 @@ public final class RegistryClients implements AutoCloseable {
   private CompletableFuture<Void> awaitDelivery(int seconds) {
     CompletableFuture<Void> end = new CompletableFuture<>();
     delivered = end;
-    var unused = loop.schedule(() -> end.complete(null), seconds, SECONDS);
+    var _ = loop.schedule(() -> end.complete(null), seconds, SECONDS);
     checkDelivered();
     return end;
   }

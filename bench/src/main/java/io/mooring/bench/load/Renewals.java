@@ -160,7 +160,7 @@ final class Renewals {
       }
       channel.flush();
     }
-    var unused = loop.schedule(this::sendBatch, BATCH_MS, MILLISECONDS);
+    var _ = loop.schedule(this::sendBatch, BATCH_MS, MILLISECONDS);
   }
 
   /**

@@ -115,7 +115,7 @@ final class Converters {
       }
       words.add(word);
     }
-    String last = words.remove(words.size() - 1);
+    String last = words.removeLast();
     throw new IllegalArgumentException(
         "must be %s or %s".formatted(String.join(", ", words), last));
   }

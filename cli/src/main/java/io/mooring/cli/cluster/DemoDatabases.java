@@ -59,7 +59,7 @@ final class DemoDatabases implements AutoCloseable {
   }
 
   private void scheduleOutage(NetServer server, int port) {
-    var unused =
+    var _ =
         vertx
             .timer(UP_MS)
             .compose(due -> server.close())

@@ -123,7 +123,7 @@ final class DemoServices implements AutoCloseable {
   /** Registers a new instance and, only if that succeeds, deregisters the oldest one. */
   private void replaceOldest(int number) {
     replaceOldestLater(number + 1);
-    var unused =
+    var _ =
         register(number)
             .thenCompose(
                 added -> {

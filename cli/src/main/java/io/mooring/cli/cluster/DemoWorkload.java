@@ -52,8 +52,7 @@ final class DemoWorkload implements AutoCloseable {
     store.put("/config/payment/application.yml", "payment:\n  provider: acme\n  timeout: 2s\n");
     store.put("/config/payment,canary/payment/timeout", "5s");
     store.put("/namespaces/test/config/payment/application.yml", "payment:\n  provider: sandbox\n");
-    var unused =
-        store.register(ServiceInstance.builder("storefront", "http://10.0.5.1:8080").build());
+    var _ = store.register(ServiceInstance.builder("storefront", "http://10.0.5.1:8080").build());
     DemoServices.NAMES.forEach(production.registry()::discover);
     for (String name : List.of("cart", "payment")) {
       unused =
@@ -65,13 +64,13 @@ final class DemoWorkload implements AutoCloseable {
     }
     for (int job = 1; job <= JOBS; job++) {
       competeForLock();
-      var unusedLeader = production.election("/elections/scheduler").campaign("scheduler-" + job);
+      var _ = production.election("/elections/scheduler").campaign("scheduler-" + job);
     }
     schedule(TICK_MS, this::tick);
   }
 
   private void competeForLock() {
-    var unused =
+    var _ =
         production
             .lock("/locks/invoices")
             .acquire()
@@ -81,7 +80,7 @@ final class DemoWorkload implements AutoCloseable {
                         LOCK_HOLD_MS,
                         () -> {
                           if (hold != null) {
-                            var unusedRelease = hold.closeAsync();
+                            var _ = hold.closeAsync();
                           }
                           competeForLock();
                         }));
@@ -97,13 +96,13 @@ final class DemoWorkload implements AutoCloseable {
           random.nextInt(5) == 0
               ? production.put(key, "{\"items\":" + random.nextInt(1, 9) + "}")
               : production.get(key);
-      var unused = call.whenComplete((result, error) -> callPermits.release());
+      var _ = call.whenComplete((result, error) -> callPermits.release());
     }
   }
 
   private void schedule(long ms, Runnable task) {
     try {
-      var unused = scheduler.schedule(task, ms, TimeUnit.MILLISECONDS);
+      var _ = scheduler.schedule(task, ms, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException closed) {
       // The demo is shutting down.
     }

@@ -51,7 +51,7 @@ public final class MemberHttp {
       Consumer<String> onSkip)
       throws IOException {
     // The JDK treats 0 as an infinite timeout.
-    int timeoutMs = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeout.toMillis()));
+    int timeoutMs = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
     IOException failure = new IOException("this API is not available over a Unix socket");
     String failedUrl = null;
     for (String url : cluster.httpEndpoints()) {
@@ -63,7 +63,7 @@ public final class MemberHttp {
         AuthenticateRequest authRequest = cluster.authenticateRequest();
         if (response.getResponseCode() == HttpURLConnection.HTTP_UNAUTHORIZED
             && authRequest != null) {
-          var unused = read(response); // frees the connection for the retry
+          var _ = read(response); // frees the connection for the retry
           response = open(cluster, url + path, timeoutMs);
           response.setRequestProperty("Authorization", authorization(cluster, authRequest));
           writeBody(response, body).getResponseCode();
@@ -124,6 +124,7 @@ public final class MemberHttp {
   }
 
   /** Creates a request that uses the same TLS settings as the cluster's other calls. */
+  @SuppressWarnings("deprecation") // URI would reject characters that users may type in a path
   public static HttpURLConnection open(RemoteCluster cluster, String url, int timeoutMs)
       throws IOException {
     HttpURLConnection request = (HttpURLConnection) new URL(url).openConnection(Proxy.NO_PROXY);

@@ -88,7 +88,7 @@ final class ImportedLeases {
     Round round = new Round(due.size());
     var stream = target.transport().stream(Rpc.LEASE_KEEP_ALIVE, round);
     due.forEach(id -> stream.send(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
-    var unused =
+    var _ =
         round
             .completed
             .completeOnTimeout(false, ROUND_TIMEOUT_SECONDS, TimeUnit.SECONDS)

@@ -216,7 +216,7 @@ final class StoreReplicator {
   private Message buildRequest(List<Event> events) {
     if (events.size() > RevisionRequest.MAX_OPS && RevisionRequest.looksLikeRangeDelete(events)) {
       ByteString first = events.get(0).getKv().getKey();
-      ByteString last = events.get(events.size() - 1).getKv().getKey();
+      ByteString last = events.getLast().getKv().getKey();
       ByteString end = last.concat(ZERO);
       RangeRequest count =
           RangeRequest.newBuilder().setKey(first).setRangeEnd(end).setCountOnly(true).build();

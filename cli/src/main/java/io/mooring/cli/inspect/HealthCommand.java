@@ -132,6 +132,7 @@ public final class HealthCommand implements Command {
     }
   }
 
+  @SuppressWarnings("deprecation") // URI would reject characters that users may type in a path
   private static URL parseUrl(String text) {
     try {
       if (text.matches("https?://[^/\\s]+(/\\S*)?")) {

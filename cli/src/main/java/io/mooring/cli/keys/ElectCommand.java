@@ -79,7 +79,7 @@ public final class ElectCommand extends HoldCommand {
 
   private int observe(RemoteCluster cluster, Election election, PrintStream out) {
     // This read fails fast on a wrong endpoint, whereas the watch would keep retrying.
-    var unused = await(cluster, election.leader());
+    var _ = await(cluster, election.leader());
     CompletableFuture<Void> failed = new CompletableFuture<>();
     try (Watcher watcher =
         election.observe(

@@ -69,8 +69,8 @@ final class LockSupervisor {
    * @throws StartupException if the lock was lost or could not be renewed before the command exited
    */
   int supervise(LockedJob job, CompletableFuture<Started> start, Session session, Hold hold) {
-    var unusedStart = start.whenComplete((result, failure) -> wakeUp.release());
-    var unusedLoss = hold.ended().thenRun(wakeUp::release);
+    var _ = start.whenComplete((result, failure) -> wakeUp.release());
+    var _ = hold.ended().thenRun(wakeUp::release);
     long graceNs = session.ttl().toNanos() / GRACE_PERIODS_PER_TTL;
     Started command = null;
     Long exitedAtNs = null;
@@ -79,7 +79,7 @@ final class LockSupervisor {
       while (hold.isHeld()) {
         if (command == null && start.isDone()) {
           command = start.join();
-          var unused = command.exitCode().whenComplete((code, failure) -> wakeUp.release());
+          var _ = command.exitCode().whenComplete((code, failure) -> wakeUp.release());
         }
         long untilKillNs = Internals.remainingNs(session) - graceNs;
         if (!expiring && untilKillNs <= graceNs) {
@@ -103,7 +103,7 @@ final class LockSupervisor {
         }
         long untilNextStepNs = Internals.remainingNs(session) - (expiring ? 1 : 2) * graceNs;
         long intervalNs = exitedAtNs == null ? TRACK_INTERVAL_NS : POLL_INTERVAL_NS;
-        var unused = wakeUp.tryAcquire(Math.min(intervalNs, untilNextStepNs), TimeUnit.NANOSECONDS);
+        var _ = wakeUp.tryAcquire(Math.min(intervalNs, untilNextStepNs), TimeUnit.NANOSECONDS);
       }
     } catch (CompletionException e) {
       throw e.getCause() instanceof StartupException cause ? cause : e;

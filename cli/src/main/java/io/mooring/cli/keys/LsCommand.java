@@ -118,7 +118,7 @@ public final class LsCommand extends ClientCommand {
       if (!page.hasMore()) {
         return;
       }
-      limit = Math.max(MIN_PAGE_KEYS, Math.min(2 * (childCount - countBeforePage), MAX_PAGE_KEYS));
+      limit = Math.clamp(2 * (childCount - countBeforePage), MIN_PAGE_KEYS, MAX_PAGE_KEYS);
     }
   }
 

@@ -49,7 +49,7 @@ public final class LogSettingsWatcher {
 
   /** Starts polling the file until the process exits. */
   public void start() {
-    var unused =
+    var _ =
         Executors.newSingleThreadScheduledExecutor(task -> Threads.daemon("log-settings", task))
             .scheduleWithFixedDelay(
                 this::check, INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);

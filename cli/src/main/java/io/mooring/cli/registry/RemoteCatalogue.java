@@ -119,7 +119,7 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
       if (!page.hasMore()) {
         return readAt;
       }
-      Bytes last = page.keyValues().get(page.keyValues().size() - 1).key();
+      Bytes last = page.keyValues().getLast().key();
       KeyRange rest = KeyRange.between(last.concat(Bytes.of(new byte[1])), range.end());
       page = store.execute(consistency.page(rest).atRevision(readAt));
     }

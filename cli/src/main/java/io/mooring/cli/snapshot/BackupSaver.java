@@ -126,7 +126,7 @@ final class BackupSaver implements SnapshotDownload.Progress {
   /** Downloads the backup and returns its size in bytes. */
   private long awaitDownload() {
     CompletableFuture<Long> size = download.start();
-    var unused = size.whenComplete((bytes, error) -> activity.release());
+    var _ = size.whenComplete((bytes, error) -> activity.release());
     try {
       while (!size.isDone()) {
         awaitActivity();

@@ -71,7 +71,7 @@ final class Client {
             }
           }
         };
-    var unused = driver.loop.schedule(onDeadline, 1, TimeUnit.SECONDS);
+    var _ = driver.loop.schedule(onDeadline, 1, TimeUnit.SECONDS);
   }
 
   CompletableFuture<Void> txn(TxnRequest txn) {
@@ -212,7 +212,7 @@ final class Client {
 
   private void fail(String reason, CompletableFuture<Void> done) {
     driver.countFailure(reason);
-    var unused = driver.loop.schedule(() -> done.complete(null), BACKOFF_MS, TimeUnit.MILLISECONDS);
+    var _ = driver.loop.schedule(() -> done.complete(null), BACKOFF_MS, TimeUnit.MILLISECONDS);
   }
 
   private static LeaseKeepAliveRequest renewal(long lease) {

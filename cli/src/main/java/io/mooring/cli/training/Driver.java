@@ -65,7 +65,7 @@ final class Driver implements AutoCloseable {
 
   /** Runs an action at each arrival, in the background. */
   void pace(Pacer arrivals, Runnable action) {
-    var unused = arrivals.forEach(loop, () -> closed, dueNs -> action.run());
+    var _ = arrivals.forEach(loop, () -> closed, dueNs -> action.run());
   }
 
   void countResponse() {

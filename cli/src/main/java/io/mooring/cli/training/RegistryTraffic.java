@@ -91,7 +91,7 @@ final class RegistryTraffic {
         () -> {
           if (inFlight < maxInFlight) {
             inFlight++;
-            var unused = sendNormalRequest().thenRun(() -> inFlight--);
+            var _ = sendNormalRequest().thenRun(() -> inFlight--);
           }
         });
   }
@@ -117,7 +117,7 @@ final class RegistryTraffic {
         () -> {
           int instance = instances.nextInt();
           if (leases[instance] != 0) {
-            var unused = client(instance).renewInCall(leases[instance]);
+            var _ = client(instance).renewInCall(leases[instance]);
           }
         });
   }
@@ -133,7 +133,7 @@ final class RegistryTraffic {
               instance < leases.length;
               instance += shape.clients) {
             if (leases[instance] != 0) {
-              var unused = client(instance).renewOnStream(leases[instance]);
+              var _ = client(instance).renewOnStream(leases[instance]);
             }
           }
         });
@@ -152,7 +152,7 @@ final class RegistryTraffic {
     driver.pace(
         Pacer.even(perSecond, System.nanoTime(), TimeUnit.SECONDS.toNanos(seconds)),
         () -> {
-          var unused = replaceNext(this::restart);
+          var _ = replaceNext(this::restart);
         });
     Waits.pause(TimeUnit.SECONDS.toMillis(seconds));
   }

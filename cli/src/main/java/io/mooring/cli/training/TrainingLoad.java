@@ -161,7 +161,7 @@ public final class TrainingLoad {
     KeyTraffic keys = new KeyTraffic(driver, via, 500, WARM_UP_CLIENTS);
     RegistryTraffic registry =
         new RegistryTraffic(driver, via, new Shape(40, 4, 4, LONG_TTL_SECONDS, false));
-    var unused =
+    var _ =
         registry
             .register()
             .thenRun(
@@ -211,7 +211,7 @@ public final class TrainingLoad {
         .parent()
         .ifPresent(
             parent -> {
-              var unused = parent.onExit().thenRun(() -> Runtime.getRuntime().halt(1));
+              var _ = parent.onExit().thenRun(() -> Runtime.getRuntime().halt(1));
             });
   }
 

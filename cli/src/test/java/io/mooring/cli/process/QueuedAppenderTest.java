@@ -77,7 +77,7 @@ class QueuedAppenderTest {
   @Tag("gate")
   void aStartGoesOnWhileTheOutputHangs() {
     queued.start();
-    var unused = resumed.completeOnTimeout(null, 1, TimeUnit.MINUTES);
+    var _ = resumed.completeOnTimeout(null, 1, TimeUnit.MINUTES);
     IntStream.range(0, 100).forEach(this::log);
     assertThat(written).isEmpty();
     resumed.complete(null);

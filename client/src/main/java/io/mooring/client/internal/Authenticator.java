@@ -58,7 +58,7 @@ final class Authenticator {
             .setName(settings.user)
             .setPassword(settings.password)
             .build();
-    var unused =
+    var _ =
         transport
             .callInternal(Call.of(Rpc.AUTHENTICATE, request).leaderOptional())
             .whenComplete(

@@ -16,8 +16,7 @@ public final class Backoff {
    * 25 ms and doubles up to 2 s.
    */
   public static long delayNs(int failures) {
-    long ceiling =
-        Math.min(MAX_DELAY_NS, INITIAL_DELAY_NS << Math.min(Math.max(failures - 1, 0), 16));
+    long ceiling = Math.min(MAX_DELAY_NS, INITIAL_DELAY_NS << Math.clamp(failures - 1, 0, 16));
     return withJitter(ceiling);
   }
 

@@ -192,7 +192,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
       withdraw();
     } else if (caller != null && !watchesCaller) {
       watchesCaller = true;
-      var unused = caller.whenComplete((result, failure) -> transport().loop.run(this::withdraw));
+      var _ = caller.whenComplete((result, failure) -> transport().loop.run(this::withdraw));
     }
   }
 
@@ -210,7 +210,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
 
   @Override
   void onDue(long nowNs) {
-    Attempt newest = attempts.get(attempts.size() - 1);
+    Attempt newest = attempts.getLast();
     overdue = true;
     responseTimeoutNs *= 2;
     overdueAtNs = nowNs + responseTimeoutNs;
@@ -227,7 +227,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   void onConnected(Connection connection) {
     if (!attempts.isEmpty()
         && (overdue || resendToSameMember)
-        && attempts.get(attempts.size() - 1).connection != connection) {
+        && attempts.getLast().connection != connection) {
       resend();
     }
   }
@@ -310,7 +310,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
 
   /** Returns the member whose response is pending, for the timeout message. */
   @Nullable Endpoint pendingEndpoint() {
-    return attempts.isEmpty() ? null : attempts.get(attempts.size() - 1).connection.endpoint;
+    return attempts.isEmpty() ? null : attempts.getLast().connection.endpoint;
   }
 
   private final class Attempt implements Exchange.Observer<R> {

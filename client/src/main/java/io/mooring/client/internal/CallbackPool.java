@@ -183,7 +183,7 @@ final class CallbackPool implements Executor {
     public void run() {
       for (Runnable task = next(); task != null; task = next()) {
         runSafely(task);
-        var unused = Thread.interrupted(); // don't leak an interrupt into the next callback
+        var _ = Thread.interrupted(); // don't leak an interrupt into the next callback
       }
     }
 

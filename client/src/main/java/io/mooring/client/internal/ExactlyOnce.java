@@ -132,7 +132,7 @@ public final class ExactlyOnce {
       this.deadlineNs = deadlineNs;
       this.mapper = mapper;
       this.caller = caller;
-      var unused = result.whenComplete((value, error) -> transport.releaseCallPermit());
+      var _ = result.whenComplete((value, error) -> transport.releaseCallPermit());
     }
 
     void begin() {
@@ -147,7 +147,7 @@ public final class ExactlyOnce {
       }
       CompletableFuture<Slot> slotFuture = slots.take();
       Runnable cancel = slotFuture.isDone() ? () -> {} : startSlotTimeout(remainingNs);
-      var unused =
+      var _ =
           slotFuture.whenComplete(
               (slot, error) -> {
                 cancel.run();
@@ -170,7 +170,7 @@ public final class ExactlyOnce {
      * the timer.
      */
     private Runnable startSlotTimeout(long remainingNs) {
-      var unused = caller.whenComplete((value, error) -> result.cancel(false));
+      var _ = caller.whenComplete((value, error) -> result.cancel(false));
       return transport.loop.schedule(
           remainingNs, () -> fail(transport.unreachableError("timed out waiting for a session: ")));
     }
@@ -188,7 +188,7 @@ public final class ExactlyOnce {
       } else {
         call = guardedTxn(slot, op, putMarker(slot, number + THEN));
       }
-      var unused =
+      var _ =
           transport
               .callInternal(call.withDeadline(deadlineNs).onBehalfOf(caller))
               .whenComplete(
@@ -219,7 +219,7 @@ public final class ExactlyOnce {
       } else {
         fail(error); // still send the fence, which prevents a late copy from being applied
       }
-      var unused =
+      var _ =
           transport
               .callInternal(fence)
               .whenComplete(
@@ -276,7 +276,7 @@ public final class ExactlyOnce {
       if (result.isDone()) {
         return;
       }
-      var unused =
+      var _ =
           new ResponseReconstructor(transport, revision, deadlineNs)
               .reconstruct(op, succeeded)
               .whenComplete(

@@ -117,7 +117,7 @@ public final class LeaseKeeper {
                         ? CompletableFuture.completedFuture(null)
                         : CompletableFuture.failedFuture(error));
     pendingRevokes.add(revoked);
-    var unused = revoked.whenComplete((nothing, error) -> pendingRevokes.remove(revoked));
+    var _ = revoked.whenComplete((nothing, error) -> pendingRevokes.remove(revoked));
     return revoked;
   }
 
@@ -130,7 +130,7 @@ public final class LeaseKeeper {
 
   private CompletableFuture<SessionLease> startKeepAlive(Granted granted, long sentNs) {
     if (transport.isClosing()) {
-      var unused = revokeNow(granted.id, null);
+      var _ = revokeNow(granted.id, null);
       return CompletableFuture.failedFuture(Transport.closedError());
     }
     long nowNs = System.nanoTime();

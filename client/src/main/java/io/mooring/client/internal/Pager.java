@@ -114,7 +114,7 @@ public final class Pager {
     if (remaining > 0) {
       rest.setKey(page.getKvs(keys - 1).getKey().concat(ZERO));
       long pageBytes = Math.min(TARGET_PAGE_BYTES, transport.settings.maxResponseBytes / 2);
-      pageKeys = Math.max(1, Math.min(MAX_PAGE_KEYS, keys * pageBytes / page.getSerializedSize()));
+      pageKeys = Math.clamp(keys * pageBytes / page.getSerializedSize(), 1, MAX_PAGE_KEYS);
     }
     request = rest.build();
     return page.getKvsList();

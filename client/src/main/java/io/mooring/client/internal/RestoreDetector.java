@@ -104,7 +104,7 @@ final class RestoreDetector {
   }
 
   private void verify(Write write, int failures) {
-    var unused =
+    var _ =
         reportIfReplaced(
                 isInHistory(write).exceptionallyCompose(error -> checkCompactedWrite(write, error)))
             .whenComplete(

@@ -217,7 +217,7 @@ public final class SessionLease {
             .resendAfter(responseTimeoutNs);
     call.maxBackoffNs = responseTimeoutNs / 2;
     renewal = call;
-    var unused =
+    var _ =
         transport
             .callInternal(call)
             .whenComplete(
@@ -276,7 +276,7 @@ public final class SessionLease {
    * its full TTL, so a lost lease can outlive an outage.
    */
   private void revoke(int failedAttempts) {
-    var unused =
+    var _ =
         keeper
             .revokeNow(id, null)
             .whenComplete(

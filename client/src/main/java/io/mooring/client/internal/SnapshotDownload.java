@@ -83,11 +83,11 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
             () ->
                 stream.fail(
                     new MooringException(Reason.UNAVAILABLE, "the backup download timed out")));
-    var unused =
+    var _ =
         caller.whenComplete(
             (size, error) -> {
               cancelTimer.run();
-              var unusedRemoval = cancel();
+              var _ = cancel();
             });
   }
 

@@ -109,7 +109,7 @@ public final class Subscription {
                 transport.loop.schedule(
                     transport.settings.timeoutNs,
                     () -> timed.completeExceptionally(watches.notStartedError()));
-            var unused = timed.whenComplete((nothing, error) -> cancel.run());
+            var _ = timed.whenComplete((nothing, error) -> cancel.run());
           });
     }
     return transport.publish(timed);
@@ -137,7 +137,7 @@ public final class Subscription {
   }
 
   private void listStale(Pager pager, WatchedRange.Listing listing) {
-    var unused =
+    var _ =
         pager
             .next()
             .whenComplete(
@@ -362,7 +362,7 @@ public final class Subscription {
   private void deliverEvents(List<Event> events) {
     if (!events.isEmpty()) {
       range.apply(events);
-      deliver(events, revisionOf(events.get(events.size() - 1)), false);
+      deliver(events, revisionOf(events.getLast()), false);
     }
   }
 
@@ -454,7 +454,7 @@ public final class Subscription {
     var call =
         new Call<>(
             Rpc.READ_TXN, range.verificationRequest(reachedRevision), range::matchesDelivered);
-    var unused =
+    var _ =
         transport
             .restoreDetector
             .reportIfReplaced(transport.callInternal(call))
@@ -474,7 +474,7 @@ public final class Subscription {
 
   /** Reads the remaining pages, and delivers the difference from what the listener has seen. */
   private void list(Pager pager, WatchedRange.Listing listing) {
-    var unused =
+    var _ =
         pager
             .next()
             .whenComplete(

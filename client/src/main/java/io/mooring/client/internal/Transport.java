@@ -95,7 +95,7 @@ public final class Transport {
             : VertxInternals.beforeClose(
                 loop.vertx,
                 done -> {
-                  var unused = close().thenRun(done::succeed);
+                  var _ = close().thenRun(done::succeed);
                 });
   }
 
@@ -187,7 +187,7 @@ public final class Transport {
     // Completing inline is safe here, because nothing can depend on the future before it is
     // returned.
     Executor executor = source.isDone() ? Runnable::run : this::runCallback;
-    var unused =
+    var _ =
         source.whenComplete(
             (result, error) ->
                 executor.execute(
@@ -262,7 +262,7 @@ public final class Transport {
 
   /** Closes the client and waits for it to finish, unless called on an event loop. */
   public void closeAndWait() {
-    var unused = close();
+    var _ = close();
     if (!Context.isOnEventLoopThread()) {
       closed.join();
     }
@@ -276,7 +276,7 @@ public final class Transport {
       CallbackPool.runSafely(() -> running.add(hook.get()));
     }
     Runnable cancelLimit = loop.schedule(CLOSE_TIMEOUT_NS, this::stop);
-    var unused =
+    var _ =
         CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
             .whenComplete(
                 (nothing, error) -> {
@@ -619,7 +619,7 @@ public final class Transport {
     scheduleSync();
     var call =
         Call.of(Rpc.MEMBER_LIST, MemberListRequest.newBuilder().setLinearizable(true).build());
-    var unused =
+    var _ =
         callInternal(call)
             .thenAccept(
                 list -> {

@@ -69,7 +69,7 @@ final class VertxInternals {
             context.fireChannelRead(message);
           }
         });
-    var unused = pipeline.channel().closeFuture().addListener(closed -> onClose.run());
+    var _ = pipeline.channel().closeFuture().addListener(closed -> onClose.run());
   }
 
   /**
@@ -81,7 +81,7 @@ final class VertxInternals {
         ((ConnectionBase) ((UnpooledHttpClientConnection) http).unwrap()).channel().pipeline();
     ChannelHandlerContext first = pipeline.firstContext();
     if (first != null) {
-      var unused = first.close();
+      var _ = first.close();
     }
   }
 }

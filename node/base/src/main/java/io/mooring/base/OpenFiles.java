@@ -25,7 +25,7 @@ public final class OpenFiles {
       Math.max(1, LIMIT / EVENT_LOOPS_DIVISOR / EVENT_LOOP_FILES);
 
   /** {@link Limits#PROBES}, reduced if the descriptor limit is low. */
-  public static final int MAX_PROBES = Math.max(1, Math.min(Limits.PROBES, LIMIT / PROBES_DIVISOR));
+  public static final int MAX_PROBES = Math.clamp(LIMIT / PROBES_DIVISOR, 1, Limits.PROBES);
 
   private OpenFiles() {}
 

@@ -43,6 +43,6 @@ public record Resources(long heapBytes, int processors) {
    * as in etcd, or less if the heap is under 1 GiB.
    */
   public int streamWindowBytes() {
-    return (int) Math.max(16 << 10, Math.min(65_535, heapFractionBytes(1 << 14)));
+    return Math.clamp(heapFractionBytes(1 << 14), 16 << 10, 65_535);
   }
 }

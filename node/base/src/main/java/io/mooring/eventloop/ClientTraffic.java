@@ -96,7 +96,7 @@ public final class ClientTraffic {
     if (period.counters.size() >= MAX_COUNTERS && !period.counters.containsKey(key)) {
       key = new Key(thread, OTHERS);
     }
-    return period.counters.computeIfAbsent(key, unused -> new Counters(period.number));
+    return period.counters.computeIfAbsent(key, _ -> new Counters(period.number));
   }
 
   /** Advances the clock, and starts a new period if one is due. Call it many times per period. */

@@ -112,7 +112,7 @@ final class LogOpener {
       List<Segment> segments = readSegments(names);
       CleanShutdownMarker marker = CleanShutdownMarker.read(store, names);
       LogTail tail = scan(segments, marker);
-      FileStore.File file = store.open(segments.get(segments.size() - 1).name());
+      FileStore.File file = store.open(segments.getLast().name());
       return new Opened(
           segments, file, tail, anchor, anchorPosition, truncatedSuffixes, marker != null);
     } catch (IOException e) {
@@ -177,7 +177,7 @@ final class LogOpener {
     if (names.isEmpty()) {
       return;
     }
-    String last = names.get(names.size() - 1);
+    String last = names.getLast();
     try (FileStore.File file = store.open(last)) {
       FileWindow window = new FileWindow(last, file);
       // The header is normally present. Read the rest of the file only if the header is all zeros.

@@ -363,7 +363,7 @@ public final class SegmentLog {
 
   /** Returns the active segment. */
   private Segment activeSegment() {
-    return segments.get(segments.size() - 1);
+    return segments.getLast();
   }
 
   private static long sizeOf(FileStore.File file, String name) {

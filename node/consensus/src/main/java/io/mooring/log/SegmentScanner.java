@@ -152,7 +152,7 @@ final class SegmentScanner {
   }
 
   private boolean isZero(long offset) {
-    int bytes = (int) Math.min(RecordFormat.HEADER_BYTES, Math.max(0, window.size() - offset));
+    int bytes = Math.clamp(window.size() - offset, 0, RecordFormat.HEADER_BYTES);
     int at = window.load(offset, bytes);
     for (int i = 0; i < bytes; i++) {
       if (window.buffer().get(at + i) != 0) {

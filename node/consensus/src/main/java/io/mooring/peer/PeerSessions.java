@@ -62,7 +62,7 @@ final class PeerSessions {
     }
 
     PeerReceiver newest() {
-      return streams.get(streams.size() - 1);
+      return streams.getLast();
     }
   }
 

@@ -84,37 +84,31 @@ public final class Mutator {
   private byte[] damageOnce(byte[] input, List<byte[]> others) {
     int from = random.nextInt(input.length + 1);
     int to = from + random.nextInt(input.length - from + 1);
-    switch (random.nextInt(8)) {
+    return switch (random.nextInt(8)) {
       case 0 -> {
         if (input.length > 0) {
           input[random.nextInt(input.length)] ^= (byte) (1 << random.nextInt(8));
         }
-        return input;
+        yield input;
       }
-      case 1 -> {
-        return Arrays.copyOf(input, from);
-      }
-      case 2 -> {
-        return replace(input, from, to, new byte[0]);
-      }
-      case 3 -> {
-        return replace(input, to, to, repeated(Arrays.copyOfRange(input, from, to)));
-      }
+      case 1 -> Arrays.copyOf(input, from);
+      case 2 -> replace(input, from, to, new byte[0]);
+      case 3 -> replace(input, to, to, repeated(Arrays.copyOfRange(input, from, to)));
       case 4 -> {
         byte[] noise = new byte[random.nextInt(20)];
         random.nextBytes(noise);
-        return replace(input, from, from, noise);
+        yield replace(input, from, from, noise);
       }
       case 5 -> {
         byte[] other = others.isEmpty() ? input : pick(others);
         int begin = random.nextInt(other.length + 1);
-        return replace(input, from, to, Arrays.copyOfRange(other, begin, other.length));
+        yield replace(input, from, to, Arrays.copyOfRange(other, begin, other.length));
       }
       default -> {
         byte[] number = NUMBERS[random.nextInt(NUMBERS.length)];
-        return replace(input, from, Math.min(input.length, from + number.length), number);
+        yield replace(input, from, Math.min(input.length, from + number.length), number);
       }
-    }
+    };
   }
 
   /** Repeats a part a few times, or very often. */

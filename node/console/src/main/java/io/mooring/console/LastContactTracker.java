@@ -32,7 +32,7 @@ public final class LastContactTracker {
 
   /** Starts sampling the connections periodically, until the event loop closes. */
   public void startSampling(Loop loop) {
-    var unused =
+    var _ =
         loop.alignedTimer(
             SAMPLE_INTERVAL_NS,
             () -> {

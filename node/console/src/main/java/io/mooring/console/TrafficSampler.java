@@ -62,7 +62,7 @@ public final class TrafficSampler {
    * Starts sampling periodically, so that charts show the last few minutes as soon as a page opens.
    */
   public void startSampling(Loop loop) {
-    var unused =
+    var _ =
         loop.alignedTimer(
             SAMPLE_INTERVAL_NS,
             () -> {

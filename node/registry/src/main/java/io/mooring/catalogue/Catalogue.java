@@ -364,7 +364,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
 
   private void schedule(Runnable task, long delayNs) {
     try {
-      var unused = thread.schedule(task, delayNs, TimeUnit.NANOSECONDS);
+      var _ = thread.schedule(task, delayNs, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException closed) {
       LOG.debug("the catalog is closed", closed);
     }

@@ -134,7 +134,7 @@ public final class CatalogueIndex {
     } catch (MalformedException e) {
       delete(key, revision);
       // Skipped keys that exceed their memory limit are not listed. This never affects instances.
-      boolean unused = skipped.put(key, new SkippedKey(source, modRevision, e.reason()));
+      boolean _ = skipped.put(key, new SkippedKey(source, modRevision, e.reason()));
     }
   }
 

@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The file is gzip-compressed text, which gives it a checksum. The first line names the format,
  * and each subsequent line is a departure encoded by {@link DepartureCodec}, newest first. The
- * first departure also states the revision up to which the file is complete. Files from version 0.2.0
- * do not have that field.
+ * first departure also states the revision up to which the file is complete. Files from version
+ * 0.2.0 do not have that field.
  */
 public final class DepartureFile {
 

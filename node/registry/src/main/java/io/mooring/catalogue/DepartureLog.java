@@ -215,7 +215,7 @@ public final class DepartureLog {
   }
 
   private EvictionGroups<ServiceName> servicesOf(Namespace namespace) {
-    return services.computeIfAbsent(namespace, unused -> new EvictionGroups<>());
+    return services.computeIfAbsent(namespace, _ -> new EvictionGroups<>());
   }
 
   private static int sizeBytes(Change departure) {

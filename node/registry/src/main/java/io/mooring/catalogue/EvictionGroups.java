@@ -31,7 +31,7 @@ final class EvictionGroups<K> {
               .thenComparing(group -> group.positions.first(), Arrays::compareUnsigned));
 
   void add(K owner, byte[] position, int weight) {
-    Group group = byOwner.computeIfAbsent(owner, unused -> new Group());
+    Group group = byOwner.computeIfAbsent(owner, _ -> new Group());
     if (!group.positions.isEmpty()) {
       largestFirst.remove(group);
     }

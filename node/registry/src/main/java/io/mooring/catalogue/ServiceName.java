@@ -97,6 +97,6 @@ public record ServiceName(Namespace namespace, String name, boolean containsNode
    */
   public String prefixIn(Source source) {
     List<String> prefixes = prefixesIn(source);
-    return prefixes.get(prefixes.size() - 1);
+    return prefixes.getLast();
   }
 }

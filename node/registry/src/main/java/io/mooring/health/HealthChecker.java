@@ -216,8 +216,7 @@ final class HealthChecker implements LeaderTask.Job {
       return applyResult(task, probe, localResult);
     }
     if (!needsConfirmation(task, probe)) {
-      var unused =
-          task.recordResult(localResult, probe); // below the threshold, or already critical
+      var _ = task.recordResult(localResult, probe); // below the threshold, or already critical
       return Future.succeededFuture();
     }
     return indirectProbes
@@ -347,7 +346,7 @@ final class HealthChecker implements LeaderTask.Job {
   /** Returns a future that completes when no check is running or due. */
   Future<Void> whenIdle() {
     Promise<Void> idle = loop.promise();
-    var unused =
+    var _ =
         catalogue
             .current(loop)
             .onComplete(

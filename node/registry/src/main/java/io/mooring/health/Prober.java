@@ -178,7 +178,7 @@ final class Prober {
 
     private void close() {
       if (connection != null) {
-        var unused = connection.close();
+        var _ = connection.close();
         connection = null;
       }
     }

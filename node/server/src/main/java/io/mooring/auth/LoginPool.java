@@ -112,8 +112,7 @@ public final class LoginPool implements AutoCloseable {
    * Creates a member's pool, with one thread fewer than there are cores (at least 1, at most 8).
    */
   public static LoginPool of(Resources resources, MemoryAccount memory, FatalHandler fatal) {
-    return new LoginPool(
-        Math.max(1, Math.min(MAX_THREADS, resources.processors() - 1)), memory, fatal);
+    return new LoginPool(Math.clamp(resources.processors() - 1, 1, MAX_THREADS), memory, fatal);
   }
 
   /**

@@ -99,6 +99,6 @@ final class AuthSettings {
     if (ns < MIN_JWT_TTL_NS) {
       setting.warn("ttl is raised to the minimum of 1s");
     }
-    return Math.max(MIN_JWT_TTL_NS, Math.min(ns, Setting.MAX_DURATION_NS));
+    return Math.clamp(ns, MIN_JWT_TTL_NS, Setting.MAX_DURATION_NS);
   }
 }

@@ -81,7 +81,7 @@ public record LogRotation(
     if (number == null) {
       throw setting.invalid(key + " must be a whole number");
     }
-    return (int) Math.max(0, Math.min(number, MAX_NUMBER));
+    return Math.clamp(number, 0, MAX_NUMBER);
   }
 
   private static boolean isTrue(Setting setting, Map<String, Entry> json, String key) {

@@ -308,7 +308,7 @@ public record NodeConfig(
           settings.get("moved-from").value(),
           settings.get("strict-reconfig-check").isTrue(),
           settings.get("pre-vote").isTrue(),
-          (int) Math.max(0, Math.min(Integer.MAX_VALUE, settings.get("max-learners").number())));
+          Math.clamp(settings.get("max-learners").number(), 0, Integer.MAX_VALUE));
     }
   }
 
@@ -464,7 +464,7 @@ public record NodeConfig(
       } else if (ns > 0 && ns < MIN_PERIOD_NS) {
         setting.warn("raised to the minimum of 10ms");
       }
-      return ns <= 0 ? 0 : Math.max(MIN_PERIOD_NS, Math.min(ns, Setting.MAX_DURATION_NS));
+      return ns <= 0 ? 0 : Math.clamp(ns, MIN_PERIOD_NS, Setting.MAX_DURATION_NS);
     }
 
     private static long readRevisions(Setting setting) {

@@ -32,7 +32,7 @@ final class Preset {
     if (preset.text().isEmpty()) {
       return Map.of();
     }
-    var unused = preset.oneOf(List.of(REGISTRY));
+    var _ = preset.oneOf(List.of(REGISTRY));
     return registryDefaults(settings);
   }
 

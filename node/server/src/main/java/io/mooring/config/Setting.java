@@ -163,7 +163,7 @@ public record Setting(
     if (ns == null) {
       throw invalid("must be a duration such as 100ms, 10s or 1h30m");
     }
-    return Math.max(0, Math.min(ns, MAX_DURATION_NS));
+    return Math.clamp(ns, 0, MAX_DURATION_NS);
   }
 
   /** Parses a duration, where 0 selects the flag's default. */

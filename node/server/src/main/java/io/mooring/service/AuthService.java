@@ -150,7 +150,7 @@ public final class AuthService {
     return credentialCache
         .verify(context.loop(), context.deadlineNs(), view.auth(), name, request.getPassword())
         .compose(
-            unused ->
+            _ ->
                 leaderless
                     ? tokens.issueLocally(context.loop(), context.deadlineNs(), name, view)
                     : tokens.issue(context.loop(), context.deadlineNs(), name, view))

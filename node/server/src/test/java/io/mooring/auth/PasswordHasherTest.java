@@ -133,7 +133,8 @@ class PasswordHasherTest {
   private static long loginCpuNs() {
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> thread.getName().contains("login-"))
-        .mapToLong(thread -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId()))
+        .mapToLong(
+            thread -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()))
         .sum();
   }
 

@@ -274,7 +274,7 @@ class LockServiceTest {
   void aRepeatedCallAnswersWithARevisionAtWhichItHoldsTheLock() {
     ByteString first = get(client.lock("a", client.grant())).getKey();
     long lease = client.grant();
-    var unused = client.lock("a", lease);
+    var _ = client.lock("a", lease);
     awaitWaiting(1);
 
     // In this order: the repeated call finds its key, the unlock, and the call's write of the key.

@@ -143,8 +143,7 @@ public final class ClusterReporter extends Periodic {
 
   private void warnNoLeader(long nowNs) {
     long leaderlessNs = nowNs - leaderLostAtNs;
-    nextWarningNs =
-        nowNs + Math.min(MAX_REPEAT_WARNING_NS, Math.max(REPEAT_WARNING_NS, leaderlessNs / 6));
+    nextWarningNs = nowNs + Math.clamp(leaderlessNs / 6, REPEAT_WARNING_NS, MAX_REPEAT_WARNING_NS);
     String prefix = warned ? "still no leader after " + formatSeconds(leaderlessNs) : "no leader";
     LOG.warn(
         "{}: writes and linearizable reads are blocked ({}){}",

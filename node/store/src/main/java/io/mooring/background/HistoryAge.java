@@ -91,7 +91,7 @@ public final class HistoryAge extends Periodic {
     long nowNs = clock.nowNs();
     View currentView = view.get();
     List<Sample> all = new ArrayList<>(samples);
-    if (all.isEmpty() || all.get(all.size() - 1).revision != currentView.revision()) {
+    if (all.isEmpty() || all.getLast().revision != currentView.revision()) {
       all.add(new Sample(currentView.revision(), nowNs));
       samples = downsample(all, nowNs);
     }
@@ -107,7 +107,7 @@ public final class HistoryAge extends Periodic {
         continue;
       }
       long nextNs = all.get(i + 1).atNs;
-      if (nextNs - kept.get(kept.size() - 1).atNs > (nowNs - nextNs) / SAMPLE_GAP_DIVISOR) {
+      if (nextNs - kept.getLast().atNs > (nowNs - nextNs) / SAMPLE_GAP_DIVISOR) {
         kept.add(all.get(i));
       }
     }

@@ -320,7 +320,7 @@ public final class DatabaseLoader {
 
   private static long readVarintField(UnknownFieldSet fields, int field) {
     List<Long> values = fields.getField(field).getVarintList();
-    return values.isEmpty() ? 0 : values.get(values.size() - 1);
+    return values.isEmpty() ? 0 : values.getLast();
   }
 
   private interface Parser<T> {

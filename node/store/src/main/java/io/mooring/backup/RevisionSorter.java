@@ -116,7 +116,7 @@ public final class RevisionSorter implements AutoCloseable {
     List<Run> runs = new ArrayList<>();
     runs.add(new MemoryRun());
     int bufferBytes = memoryBytes / (spilledRuns.size() + 1);
-    bufferBytes = Math.max(MIN_BUFFER_BYTES, Math.min(MAX_BUFFER_BYTES, bufferBytes));
+    bufferBytes = Math.clamp(bufferBytes, MIN_BUFFER_BYTES, MAX_BUFFER_BYTES);
     for (SpilledRun run : spilledRuns) {
       runs.add(
           new FileRun(

@@ -58,9 +58,7 @@ public record View(
    * none.
    */
   public StateHash.Checkpoint hashCheckpoint() {
-    return checkpoints.isEmpty()
-        ? StateHash.Checkpoint.NONE
-        : checkpoints.get(checkpoints.size() - 1);
+    return checkpoints.isEmpty() ? StateHash.Checkpoint.NONE : checkpoints.getLast();
   }
 
   /** Returns the voters and learners as of {@link #appliedIndex}. */

@@ -285,15 +285,15 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     switch (step) {
       case Wait wait -> retryLater(wait.reason());
       case RequestJoin joinStep -> {
-      JoinRequest request =
-          JoinRequest.newBuilder()
-              .setClusterId(joinStep.clusterId())
-              .setMember(self.member())
-              .setTokenDigest(JoiningMember.tokenDigest(self.token()))
-              .build();
-      calls
-          .join(joinStep.leaderUrl(), request, JOIN_TIMEOUTS * electionTimeoutNs)
-          .onComplete(response -> onJoinResponse(joinStep, response));
+        JoinRequest request =
+            JoinRequest.newBuilder()
+                .setClusterId(joinStep.clusterId())
+                .setMember(self.member())
+                .setTokenDigest(JoiningMember.tokenDigest(self.token()))
+                .build();
+        calls
+            .join(joinStep.leaderUrl(), request, JOIN_TIMEOUTS * electionTimeoutNs)
+            .onComplete(response -> onJoinResponse(joinStep, response));
       }
       default -> result.complete(step);
     }

@@ -44,7 +44,7 @@ final class ConcurrencyLimiters {
   }
 
   private ConcurrencyLimiter limiterFor(long timeoutNs) {
-    long boundedNs = Math.min(Math.max(timeoutNs, 1L << FIRST_BIT), 1L << LAST_BIT);
+    long boundedNs = Math.clamp(timeoutNs, 1L << FIRST_BIT, 1L << LAST_BIT);
     int bit = Long.SIZE - 1 - Long.numberOfLeadingZeros(boundedNs);
     int fraction = (int) (boundedNs >> (bit - FRACTION_BITS)) - (1 << FRACTION_BITS);
     return limiters.get(((bit - FIRST_BIT) << FRACTION_BITS) + fraction);

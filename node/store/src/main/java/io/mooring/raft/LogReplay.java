@@ -143,7 +143,7 @@ final class LogReplay {
       readNext();
       return;
     }
-    lastDispatched = EntryId.of(chunk.get(chunk.size() - 1));
+    lastDispatched = EntryId.of(chunk.getLast());
     applying = true;
     applier.apply(new CommittedBatch(List.copyOf(chunk), Collections.nCopies(chunk.size(), null)));
   }

@@ -217,7 +217,7 @@ final class CatchUp {
     List<RevisionEvents> found = recent.from(group.nextRevision, limits.maxSliceRevisions());
     long to = hub.revision();
     if (found.size() == limits.maxSliceRevisions()) {
-      to = found.get(found.size() - 1).revision();
+      to = found.getLast().revision();
     }
     return new Slice(group.nextRevision, to, HistoryHorizon.UNLIMITED, found, false);
   }

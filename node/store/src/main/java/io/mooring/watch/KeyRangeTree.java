@@ -286,7 +286,7 @@ public final class KeyRangeTree<T> {
     }
 
     void remove(Entry<T> entry) {
-      Entry<T> last = entries.remove(entries.size() - 1);
+      Entry<T> last = entries.removeLast();
       if (last != entry) {
         last.slot = entry.slot;
         entries.set(last.slot, last);

@@ -30,7 +30,7 @@ public final class ChangePublisher {
 
   /** Sends the events of the batch, after its view has been published. */
   public void publish(View before, View now) {
-    LeaseDelta unused = recorder.takeLeaseDelta(now.appliedIndex());
+    LeaseDelta _ = recorder.takeLeaseDelta(now.appliedIndex());
     EventBatch events = new EventBatch(before.revision(), now, recorder.takeRevisions());
     for (EventSink sink : sinks) {
       boolean ignored = sink.offer(events); // a hub whose queue is full reads the events later

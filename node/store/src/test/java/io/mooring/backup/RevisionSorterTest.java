@@ -52,7 +52,7 @@ class RevisionSorterTest {
   @Test
   void largeRecordsOfManyRunsAreNotInMemoryTogether() {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    long thread = Thread.currentThread().getId();
+    long thread = Thread.currentThread().threadId();
     byte[] body = new byte[200 << 10];
     try (RevisionSorter sorter = new RevisionSorter(1, directory)) {
       for (int i = 100; i > 0; i--) {

@@ -143,7 +143,7 @@ class RenewalTest {
     grant(OTHER, 60);
     world.holdProofs(true);
     for (int i = 1; i <= 3; i++) {
-      var unused = renew(OTHER);
+      var _ = renew(OTHER);
       world.sim.advance(MS);
       assertThat(world.heldProofs).hasSize(i);
     }

@@ -179,48 +179,49 @@ final class MachineTranscript {
   }
 
   private static String shown(@Nullable MessageLite response) {
-    if (response instanceof PutResponse put) {
-      return header(put.getHeader().getRevision())
-          + (put.hasPrevKv() ? " prev " + shown(put.getPrevKv()) : "");
-    } else if (response instanceof DeleteRangeResponse delete) {
-      StringBuilder out = new StringBuilder(header(delete.getHeader().getRevision()));
-      out.append(" deleted=").append(delete.getDeleted());
-      delete.getPrevKvsList().forEach(kv -> out.append(" prev ").append(shown(kv)));
-      return out.toString();
-    } else if (response instanceof RangeResponse range) {
-      StringBuilder out = new StringBuilder(header(range.getHeader().getRevision()));
-      out.append(" count=").append(range.getCount()).append(range.getMore() ? " more" : "");
-      range.getKvsList().forEach(kv -> out.append(' ').append(shown(kv)));
-      return out.toString();
-    } else if (response instanceof TxnResponse txn) {
-      StringBuilder out = new StringBuilder(txn.getSucceeded() ? " then" : " else");
-      for (ResponseOp op : txn.getResponsesList()) {
-        out.append("\n  ").append(op(op).replace("\n", "\n  "));
+    return switch (response) {
+      case PutResponse put ->
+          header(put.getHeader().getRevision())
+              + (put.hasPrevKv() ? " prev " + shown(put.getPrevKv()) : "");
+      case DeleteRangeResponse delete -> {
+        StringBuilder out = new StringBuilder(header(delete.getHeader().getRevision()));
+        out.append(" deleted=").append(delete.getDeleted());
+        delete.getPrevKvsList().forEach(kv -> out.append(" prev ").append(shown(kv)));
+        yield out.toString();
       }
-      return out.toString();
-    } else if (response instanceof LeaseGrantResponse grant) {
-      return " id=" + grant.getID() + " ttl=" + grant.getTTL();
-    } else if (response instanceof AlarmResponse alarm) {
-      StringBuilder out = new StringBuilder();
-      alarm
-          .getAlarmsList()
-          .forEach(
-              a ->
-                  out.append(' ')
-                      .append(AlarmTable.typeName(a))
-                      .append('@')
-                      .append(a.getMemberID()));
-      return out.toString();
-    } else if (response instanceof MemberAddResponse add) {
-      return " added " + add.getMember().getID() + shown(add.getMembersList());
-    } else if (response instanceof MemberRemoveResponse remove) {
-      return shown(remove.getMembersList());
-    } else if (response instanceof MemberUpdateResponse update) {
-      return shown(update.getMembersList());
-    } else if (response instanceof MemberPromoteResponse promote) {
-      return shown(promote.getMembersList());
-    }
-    return "";
+      case RangeResponse range -> {
+        StringBuilder out = new StringBuilder(header(range.getHeader().getRevision()));
+        out.append(" count=").append(range.getCount()).append(range.getMore() ? " more" : "");
+        range.getKvsList().forEach(kv -> out.append(' ').append(shown(kv)));
+        yield out.toString();
+      }
+      case TxnResponse txn -> {
+        StringBuilder out = new StringBuilder(txn.getSucceeded() ? " then" : " else");
+        for (ResponseOp op : txn.getResponsesList()) {
+          out.append("\n  ").append(op(op).replace("\n", "\n  "));
+        }
+        yield out.toString();
+      }
+      case LeaseGrantResponse grant -> " id=" + grant.getID() + " ttl=" + grant.getTTL();
+      case AlarmResponse alarm -> {
+        StringBuilder out = new StringBuilder();
+        alarm
+            .getAlarmsList()
+            .forEach(
+                a ->
+                    out.append(' ')
+                        .append(AlarmTable.typeName(a))
+                        .append('@')
+                        .append(a.getMemberID()));
+        yield out.toString();
+      }
+      case MemberAddResponse add ->
+          " added " + add.getMember().getID() + shown(add.getMembersList());
+      case MemberRemoveResponse remove -> shown(remove.getMembersList());
+      case MemberUpdateResponse update -> shown(update.getMembersList());
+      case MemberPromoteResponse promote -> shown(promote.getMembersList());
+      case null, default -> "";
+    };
   }
 
   private static String op(ResponseOp op) {

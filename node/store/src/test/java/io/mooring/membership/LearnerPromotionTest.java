@@ -49,7 +49,7 @@ class LearnerPromotionTest {
                 return Future.succeededFuture(JoinResponse.getDefaultInstance());
               },
               ELECTION_TIMEOUT_NS);
-      var unused = promotion.start();
+      var _ = promotion.start();
       scheduler.runUntil(askedMs.future()::isComplete, 1_000);
     }
 

@@ -62,7 +62,7 @@ class ReadPipeliningTest {
   void impatientReadsDoNotStarveAPatientOne() {
     Future<View> patient = read();
     for (int i = 0; i < 100; i++) {
-      var unused = follower.driver.linearizable(follower.client, follower.client.nowNs() + 1);
+      var _ = follower.driver.linearizable(follower.client, follower.client.nowNs() + 1);
       receive(new Message.Heartbeat(LEADER, MEMBER, 1, 1, i));
       follower.scheduler.advance(RaftFixture.SECOND_NS / 19);
     }

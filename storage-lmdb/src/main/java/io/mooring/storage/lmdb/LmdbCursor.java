@@ -175,7 +175,7 @@ final class LmdbCursor implements StoreCursor {
   }
 
   private long currentNode() {
-    return path.get(path.size() - 1).node();
+    return path.getLast().node();
   }
 
   /**
@@ -198,7 +198,7 @@ final class LmdbCursor implements StoreCursor {
    * row.
    */
   private boolean leaveNode() {
-    Level exited = path.remove(path.size() - 1);
+    Level exited = path.removeLast();
     if (path.isEmpty()) {
       return nextInRoot();
     }

@@ -108,7 +108,7 @@ class MemoryEngineTest implements EngineListener {
       EngineConfig config =
           EngineConfig.of(Path.of(arguments[0]), new MemoryEngineTest(), new PinRegistry());
       MvccEngine engine = new MemoryEngineProvider().open(config);
-      var unused = key(0); // loads the formatter, which is no part of the engine
+      var _ = key(0); // loads the formatter, which is no part of the engine
       long emptyBytes = usedHeap();
       long revision = write(engine, 1, 1);
       double first = (double) engine.stats().heapBytes() / (usedHeap() - emptyBytes);

@@ -208,8 +208,7 @@ final class RocksSettings implements AutoCloseable {
   static int maxOpenFiles(long processLimit) {
     return processLimit < 0
         ? MAX_OPEN_FILES
-        : (int)
-            Math.max(MIN_OPEN_FILES, Math.min(MAX_OPEN_FILES, processLimit / OPEN_FILES_DIVISOR));
+        : Math.clamp(processLimit / OPEN_FILES_DIVISOR, MIN_OPEN_FILES, MAX_OPEN_FILES);
   }
 
   private static long processFileLimit() {

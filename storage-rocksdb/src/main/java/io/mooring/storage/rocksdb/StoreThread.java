@@ -36,7 +36,7 @@ final class StoreThread {
 
   /** Runs a task once per second. The task must not throw. */
   void scheduleEverySecond(Runnable task) {
-    var unused = executor.scheduleWithFixedDelay(task, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
+    var _ = executor.scheduleWithFixedDelay(task, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
   }
 
   /** Queues a task, which must not throw. Has no effect after {@link #close}. */

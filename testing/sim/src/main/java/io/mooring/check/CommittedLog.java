@@ -43,7 +43,7 @@ public final class CommittedLog {
   }
 
   public long lastRevision() {
-    return changes.isEmpty() ? FIRST_REVISION : changes.get(changes.size() - 1).revision();
+    return changes.isEmpty() ? FIRST_REVISION : changes.getLast().revision();
   }
 
   /** Returns the change that wrote {@code value} to an object, or null if there is none. */

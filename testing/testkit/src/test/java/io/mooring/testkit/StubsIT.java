@@ -27,7 +27,7 @@ class StubsIT {
   @BeforeAll
   static void startTheApplication(MooringCluster cluster) {
     mooring = connect(cluster);
-    var unused = register(mooring, "application");
+    var _ = register(mooring, "application");
   }
 
   @AfterAll

@@ -78,7 +78,7 @@ final class MooringNameResolver extends NameResolver {
       onInitialListFailed(e);
       return;
     }
-    var unused =
+    var _ =
         discovery
             .ready()
             .whenComplete(

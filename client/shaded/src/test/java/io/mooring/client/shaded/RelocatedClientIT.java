@@ -41,7 +41,7 @@ class RelocatedClientIT {
       Bytes message = Bytes.of(StringValue.of("hello").toByteArray());
       vertx.runOnContext(
           nothing -> {
-            var unused = client.executeOnce(Put.of(Bytes.of("/message"), message));
+            var _ = client.executeOnce(Put.of(Bytes.of("/message"), message));
           });
 
       Bytes stored = seen.get(60, TimeUnit.SECONDS).events().get(0).keyValue().value();

@@ -82,7 +82,7 @@ final class BeanRefresh {
   private void rebindProperties(ConfigurationPropertiesRebinder rebinder, SelectiveEvent event) {
     for (String name : staleBeans(event.changes).toRebind(rebinder.getBeanNames())) {
       rebinder.getErrors().remove(name); // A leftover error would keep health DOWN.
-      var unused =
+      var _ =
           reads.hasRecorded(name)
               ? reads.record(name, () -> rebinder.rebind(name))
               : rebinder.rebind(name);
@@ -96,7 +96,7 @@ final class BeanRefresh {
   private void rebindLogLevels(LoggingRebinder rebinder, SelectiveEvent event) {
     String reader = LoggingRebinder.class.getName();
     Binder binder = Binder.get(context.getEnvironment());
-    var unused =
+    var _ =
         reads.record(
             reader, () -> binder.bind("logging.level", Bindable.mapOf(String.class, String.class)));
     if (reads.hasReadAny(reader, relaxedNames(event.changes))) {

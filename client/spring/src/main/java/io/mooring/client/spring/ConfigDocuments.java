@@ -185,9 +185,9 @@ final class ConfigDocuments {
         return false;
       }
       if (condition.equals(ON_PROFILE)) {
-        var unused = Profiles.of(values);
+        var _ = Profiles.of(values);
       } else {
-        var unused = binder.bind(condition, Bindable.of(CloudPlatform.class));
+        var _ = binder.bind(condition, Bindable.of(CloudPlatform.class));
       }
       return false;
     } catch (BindException | IllegalArgumentException e) {

@@ -138,7 +138,7 @@ final class ConfigReader implements ConfigImport.Reader {
     List<String> denied = new ArrayList<>();
     for (String path : paths) {
       try {
-        var unused = store.execute(Get.prefix(path).countOnly());
+        var _ = store.execute(Get.prefix(path).countOnly());
       } catch (MooringException e) {
         if (e.reason() != Reason.PERMISSION_DENIED) {
           return paths;

@@ -69,7 +69,7 @@ final class ConfigReload implements SmartInitializingSingleton {
     try {
       // Run the post-processors now to learn which sources they add. Otherwise, the source of a
       // file that is deleted before the first reload would never be removed.
-      var unused = ensureProcessed();
+      var _ = ensureProcessed();
     } catch (ConfigRejection e) {
       LOG.log(Level.DEBUG, "Cannot prepare for configuration reloads yet: " + e.reason());
     }
@@ -90,7 +90,7 @@ final class ConfigReload implements SmartInitializingSingleton {
     if (next.changedSince(applied).isEmpty()) {
       accept(next);
     } else {
-      var unused = reload(next, false);
+      var _ = reload(next, false);
     }
   }
 

@@ -81,7 +81,7 @@ record ConfigSnapshot(
   private static @Nullable String parseErrorOf(KeyValue keyValue) {
     try {
       if (ConfigDocuments.isDocument(keyValue.key().toString())) {
-        var unused = ConfigDocuments.parse(keyValue);
+        var _ = ConfigDocuments.parse(keyValue);
       }
       return null;
     } catch (ConfigRejection parseError) {

@@ -93,7 +93,7 @@ final class ConfigSwitch {
       // Create the beans now, so that a bad value fails here rather than on a bean's next call.
       for (String name : beanRefresh.refreshScopedBeanNames()) {
         if (!context.getBeanFactory().getBeanDefinition(name).isLazyInit()) {
-          var unused = context.getBean(name);
+          var _ = context.getBean(name);
         }
       }
     } catch (RuntimeException e) {

@@ -96,7 +96,7 @@ final class ConfigValidator implements AutoCloseable {
 
   private void bindCopy(String name, RootBeanDefinition definition, Class<?> type) {
     if (definition.getAttribute(BindMethod.class.getName()) == BindMethod.VALUE_OBJECT) {
-      var unused = ConstructorBound.from(scratchBeans, name, type);
+      var _ = ConstructorBound.from(scratchBeans, name, type);
       return;
     }
     if (AutoCloseable.class.isAssignableFrom(type) || !hasDefaultConstructor(type)) {
@@ -129,7 +129,7 @@ final class ConfigValidator implements AutoCloseable {
         continue;
       }
       try {
-        var unused = scratchBeans.resolveDependency(point, null);
+        var _ = scratchBeans.resolveDependency(point, null);
       } catch (RuntimeException e) {
         throw new ConfigRejection(
             "@Value(\"%s\") in bean %s (type %s) %s"

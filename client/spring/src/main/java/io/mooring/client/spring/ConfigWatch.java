@@ -143,7 +143,7 @@ final class ConfigWatch implements SmartLifecycle {
         String cause = Diagnosis.of(error, imported.settings().properties(), access);
         LOG.log(Level.WARNING, "Cannot watch the configuration; retrying: " + cause);
       }
-      var unused = thread.schedule(task, RETRY_DELAY_S, TimeUnit.SECONDS);
+      var _ = thread.schedule(task, RETRY_DELAY_S, TimeUnit.SECONDS);
     }
 
     synchronized void close() {

@@ -58,7 +58,7 @@ final class HeartbeatPublisher implements SmartLifecycle, AutoCloseable {
   }
 
   private void schedule() {
-    var unused = thread.schedule(this::publish, COALESCE_DELAY_MS, TimeUnit.MILLISECONDS);
+    var _ = thread.schedule(this::publish, COALESCE_DELAY_MS, TimeUnit.MILLISECONDS);
   }
 
   private void publish() {

@@ -115,7 +115,7 @@ final class LiveServices implements AutoCloseable {
     Service(String name) {
       this.name = name;
       discovery = registry.discover(name, this::update);
-      var unused =
+      var _ =
           discovery
               .ready()
               .exceptionally(

@@ -107,7 +107,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
       return;
     }
     entry.instance = own.toInstance();
-    var unused =
+    var _ =
         store(entry)
             .exceptionally(
                 failure -> {
@@ -151,7 +151,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     Entry entry = entries.get(key(registration));
     Status requestedStatus = STATUSES.get(status.toUpperCase(Locale.ROOT));
     if (entry != null && requestedStatus != null) {
-      var unused = setOverride(entry, requestedStatus);
+      var _ = setOverride(entry, requestedStatus);
     }
   }
 
@@ -177,7 +177,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     readiness = status;
     for (Entry entry : entries.values()) {
       if (entry.followsReadiness) {
-        var unused = storeStatus(entry);
+        var _ = storeStatus(entry);
       }
     }
   }
@@ -195,7 +195,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
   }
 
   private void registerWithRetry(Entry entry, Runnable whenStored) {
-    var unused =
+    var _ =
         store(entry)
             .whenCompleteAsync(
                 (stored, failure) -> {
@@ -205,7 +205,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
                   if (failure != null) {
                     String cause = explain(failure, entry.service);
                     LOG.log(Level.WARNING, "Cannot register in Mooring yet: " + cause);
-                    var unusedRetry =
+                    var _ =
                         retries.schedule(
                             () -> registerWithRetry(entry, whenStored),
                             RETRY_DELAY_S,
@@ -264,7 +264,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
   private synchronized void onRegistered(
       Entry entry, io.mooring.client.Registration stored, Status written) {
     if (!isCurrent(entry)) {
-      var unused = stored.deregister();
+      var _ = stored.deregister();
       return;
     }
     LOG.log(Level.INFO, "Registered in Mooring: " + entry.key);
@@ -273,7 +273,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
       RegistrationObserver.ALL.forEach(testKit -> testKit.ownedByApplication(stored));
     }
     if (effectiveStatus(entry) != written) {
-      var unused = storeStatus(entry);
+      var _ = storeStatus(entry);
     }
   }
 

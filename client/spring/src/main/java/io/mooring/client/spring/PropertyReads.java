@@ -102,7 +102,7 @@ final class PropertyReads {
   boolean isRecording() {
     String probe = "mooring.config.probe";
     namesByBean.remove(SOURCE_NAME);
-    var unused =
+    var _ =
         record(SOURCE_NAME, () -> Binder.get(context.getEnvironment()).bind(probe, String.class));
     return namesOf(SOURCE_NAME).contains(probe);
   }

@@ -106,7 +106,7 @@ final class Readiness
 
   private void check(ReadinessProbe polled, long checkEpoch) {
     CompletableFuture<Void> responded = new CompletableFuture<>();
-    var unused =
+    var _ =
         responded
             .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
             .exceptionally(

@@ -222,7 +222,7 @@ final class ServiceNames implements AutoCloseable {
       if (!missing.isEmpty()) {
         unconfirmed.addAll(missing);
         directories.forEach(directory -> unconfirmed.removeAll(directory.names));
-        var unused = refresh(() -> readSpanOf(unconfirmed));
+        var _ = refresh(() -> readSpanOf(unconfirmed));
       }
     }
 
@@ -238,7 +238,7 @@ final class ServiceNames implements AutoCloseable {
     }
 
     private void watchAgain() {
-      var unused = watch();
+      var _ = watch();
     }
 
     private void report(@Nullable Throwable failure) {

@@ -115,7 +115,7 @@ final class ChainVerifier {
    * success, because Go may try the candidates in a different order and reach its limit first.
    */
   private void extendPath() {
-    ParsedCertificate last = path.get(path.size() - 1);
+    ParsedCertificate last = path.getLast();
     for (X509Certificate ca : trusted) {
       if (ca.getSubjectX500Principal().equals(last.x509.getIssuerX500Principal())) {
         try {
@@ -151,7 +151,7 @@ final class ChainVerifier {
     } else {
       extendPath();
     }
-    path.remove(path.size() - 1);
+    path.removeLast();
   }
 
   /** Checks a path that has valid signatures and ends at a trusted certificate. */

@@ -108,7 +108,7 @@ public final class HandshakeLimit {
 
   private void close(Channel connection, String message) {
     LOG.warn(message, connection.remoteAddress());
-    var unused = connection.close();
+    var _ = connection.close();
   }
 
   /**

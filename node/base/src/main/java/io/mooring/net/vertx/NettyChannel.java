@@ -81,7 +81,7 @@ public final class NettyChannel {
   public static void closeNow(Channel channel) {
     ChannelHandlerContext first = channel.pipeline().firstContext();
     if (first != null) {
-      var unused = first.close();
+      var _ = first.close();
     }
   }
 

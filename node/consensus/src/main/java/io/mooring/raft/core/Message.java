@@ -88,7 +88,7 @@ public sealed interface Message {
      * The last entry known to match the leader's log once the receiver has accepted this append.
      */
     EntryId last() {
-      return entries.isEmpty() ? previous : EntryId.of(entries.get(entries.size() - 1));
+      return entries.isEmpty() ? previous : EntryId.of(entries.getLast());
     }
 
     @Override

@@ -100,7 +100,7 @@ public final class OrphanedOverrideSweeper {
 
   private void tick() {
     if (lastSweep.isComplete()) {
-      var unused = sweepIfDue();
+      var _ = sweepIfDue();
     }
     start();
   }
@@ -154,7 +154,7 @@ public final class OrphanedOverrideSweeper {
             found -> {
               List<StoredKey> keys = found.all(read);
               if (found.hasMore(read)) {
-                pages.push(new Page(page.namespace, page.keys.after(keys.get(keys.size() - 1))));
+                pages.push(new Page(page.namespace, page.keys.after(keys.getLast())));
               }
               return catalogue
                   .current(loop)

@@ -180,7 +180,7 @@ public final class OverrideWriter {
 
   private @Nullable InstanceDraft withoutApiDrain(@Nullable InstanceDraft stored) {
     if (stored != null) {
-      var unused = clearApiDrain(stored);
+      var _ = clearApiDrain(stored);
     }
     return stored;
   }

@@ -110,7 +110,7 @@ public final class Reconciler {
       LOG.warn(
           "cannot apply an override or a health check result; retrying: {}", cause.getMessage());
     }
-    var unused = loop.timer(RETRY_DELAY_NS, () -> retry(instance));
+    var _ = loop.timer(RETRY_DELAY_NS, () -> retry(instance));
   }
 
   private void retry(InstanceName instance) {

@@ -69,7 +69,7 @@ final class PerKeyQueue {
   }
 
   private void pause(Loop loop, long elapsedNs, Runnable then) {
-    var unused = loop.timer(random.nextLong(1 + Math.min(elapsedNs, MAX_PAUSE_NS)), then);
+    var _ = loop.timer(random.nextLong(1 + Math.min(elapsedNs, MAX_PAUSE_NS)), then);
   }
 
   private static List<ByteString> keysOf(List<Read> reads) {

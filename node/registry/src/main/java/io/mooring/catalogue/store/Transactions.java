@@ -205,7 +205,7 @@ public final class Transactions {
    */
   public long beginGrant(Requester requester, long ttlSeconds, Claim claim) {
     long leaseId = leaseIds.next(requester.context().loop().nowNs());
-    var unused = client.grant(requester.context(claim), leaseId, ttlSeconds);
+    var _ = client.grant(requester.context(claim), leaseId, ttlSeconds);
     return leaseId;
   }
 

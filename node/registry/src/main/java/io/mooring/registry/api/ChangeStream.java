@@ -87,7 +87,7 @@ final class ChangeStream {
     this.namespace = arguments.namespace();
     this.requestedRevision = arguments.number("revision", 0, Long.MAX_VALUE, -1);
     this.requestedCluster = arguments.hexadecimal("cluster", catalogueService.clusterId());
-    var unused = ListBuilder.filter(reader, arguments);
+    var _ = ListBuilder.filter(reader, arguments);
   }
 
   /** Returns the subjects that streams can subscribe to: the change's service and its namespace. */

@@ -110,7 +110,7 @@ public final class DepartureSync {
   }
 
   private static byte[] positionAfter(List<Change> page) {
-    return KeyRange.successor(DepartureLog.positionOf(page.get(page.size() - 1)));
+    return KeyRange.successor(DepartureLog.positionOf(page.getLast()));
   }
 
   /** Returns the members that did not respond, if that has left a gap open. Thread-safe. */

@@ -125,7 +125,7 @@ public final class DnsServer implements AutoCloseable {
       server.close();
       throw e;
     }
-    var unused =
+    var _ =
         server.loop.scheduleWithFixedDelay(
             server.index::update, UPDATE_INTERVAL_MS, UPDATE_INTERVAL_MS, TimeUnit.MILLISECONDS);
     LOG.info(

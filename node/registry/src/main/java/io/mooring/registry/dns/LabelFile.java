@@ -111,7 +111,7 @@ public final class LabelFile implements AutoCloseable {
 
   private void saveAfter(long delayMs) {
     if (unsaved.compareAndSet(false, true)) {
-      var unused = executor.schedule(this::save, delayMs, TimeUnit.MILLISECONDS);
+      var _ = executor.schedule(this::save, delayMs, TimeUnit.MILLISECONDS);
     }
   }
 

@@ -137,7 +137,7 @@ final class Zone {
     if (top.equals(datacenter) && rest.isEmpty()) {
       return Rcode.NOERROR;
     }
-    if (top.equals(datacenter) && rest.get(rest.size() - 1).equals(SERVICE_LABEL)) {
+    if (top.equals(datacenter) && rest.getLast().equals(SERVICE_LABEL)) {
       return resolveSubdomain(rest, type, out);
     }
     if (top.equals(SERVICE_LABEL)) {
@@ -230,7 +230,7 @@ final class Zone {
   private Rcode resolveTagged(
       Namespace namespace, List<String> name, int type, ResponseWriter out) {
     String first = name.get(0);
-    String last = name.get(name.size() - 1);
+    String last = name.getLast();
     boolean underscored = name.size() == 2 && first.startsWith("_") && last.startsWith("_");
     String tag =
         underscored ? last.substring(1) : String.join(".", name.subList(0, name.size() - 1));

@@ -93,7 +93,7 @@ public final class MemberSurvey {
   /** Starts checking periodically for new connections. */
   public void start() {
     if (settings.inUse() && !closed) {
-      var unused = refresh();
+      var _ = refresh();
       loop.alignedTimer(PERIOD_NS, this::start);
     }
   }

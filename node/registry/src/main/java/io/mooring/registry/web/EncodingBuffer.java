@@ -47,7 +47,7 @@ public final class EncodingBuffer implements AutoCloseable {
   }
 
   private void beginPart() {
-    int length = Math.min(MAX_PART_BYTES, Math.max(FIRST_PART_BYTES, 2 * part.length));
+    int length = Math.clamp(2L * part.length, FIRST_PART_BYTES, MAX_PART_BYTES);
     reserve(length);
     if (part.length > 0) {
       fullParts.add(part);

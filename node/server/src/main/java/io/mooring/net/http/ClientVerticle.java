@@ -180,7 +180,7 @@ final class ClientVerticle extends VerticleBase {
     NettyChannel.addBeforeVertx(channel, new ContextDispatcher(), http2, relay);
     connections.guardHttp2(channel, http2);
     http2Connections.add(http2);
-    var unused = channel.closeFuture().addListener(closed -> http2Connections.remove(http2));
+    var _ = channel.closeFuture().addListener(closed -> http2Connections.remove(http2));
   }
 
   /**
@@ -211,7 +211,7 @@ final class ClientVerticle extends VerticleBase {
     return Future.future(
         done ->
             context.runOnContext(
-                unused ->
+                _ ->
                     new GradualShutdown(vertx, dispatcher, http2Connections, loopCount, done)
                         .run()));
   }

@@ -168,7 +168,7 @@ final class Http2Guard implements ConnectionGuard {
     if (!trimScheduled && 2 * (streams + 1) < reservedStreams) {
       trimScheduled = true;
       peakStreams = streams;
-      var unused = channel.eventLoop().schedule(this::trim, TRIM_DELAY_MS, TimeUnit.MILLISECONDS);
+      var _ = channel.eventLoop().schedule(this::trim, TRIM_DELAY_MS, TimeUnit.MILLISECONDS);
     }
   }
 

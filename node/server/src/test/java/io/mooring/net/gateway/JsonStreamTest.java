@@ -338,7 +338,7 @@ class JsonStreamTest {
   void anOversizedMessageClosesItsWebSocketAsTooBig() throws Exception {
     TextMessages replies = new TextMessages();
     String request = "{\"create_request\":{\"key\":\"" + "A".repeat(6 << 20) + "\"}}";
-    var unused = connect("/v3/watch", replies).sendText(request, true);
+    var _ = connect("/v3/watch", replies).sendText(request, true);
     assertThat(replies.next()).contains("\"code\":8");
     assertThat(replies.next()).isEqualTo(TextMessages.TOO_BIG);
   }

@@ -48,7 +48,7 @@ public final class KeyRangeSet {
     List<KeyRange> disjoint = new ArrayList<>();
     for (KeyRange sortedRange : sorted) {
       KeyRange range = withEnd(sortedRange);
-      KeyRange last = disjoint.isEmpty() ? null : disjoint.get(disjoint.size() - 1);
+      KeyRange last = disjoint.isEmpty() ? null : disjoint.getLast();
       if (last == null || !touches(last, range)) {
         disjoint.add(range);
       } else if (KeyRange.compareEnds(range.to(), last.to()) > 0) {

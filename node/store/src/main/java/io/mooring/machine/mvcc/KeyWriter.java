@@ -197,7 +197,7 @@ public final class KeyWriter {
         response.clearPrevKvs();
       }
       deleted += page.size();
-      rest = mayHaveMore ? rest.after(page.get(page.size() - 1).key()) : rest;
+      rest = mayHaveMore ? rest.after(page.getLast().key()) : rest;
     }
     if (deferred != null && deleted > 0) {
       deferred.recordChange(keys, null);
@@ -227,7 +227,7 @@ public final class KeyWriter {
             "attached key is missing or has another lease (L1)");
         delete(Check.present(deleted, "an attached key is missing"));
       }
-      byte[] next = KeyRange.successor(page.get(page.size() - 1));
+      byte[] next = KeyRange.successor(page.getLast());
       page = mayHaveMore ? LeaseRows.attachedKeys(batch, leaseId, next, MAX_PAGE_KEYS) : List.of();
     }
   }

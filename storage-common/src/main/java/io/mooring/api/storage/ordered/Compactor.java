@@ -220,8 +220,7 @@ final class Compactor {
       long tookNs = Math.max(1, clock.getAsLong() - startNs);
       long recordsWithinTargetTime =
           Math.min(2L * sliceRecords, sliceRecords * TARGET_SLICE_NS / tookNs);
-      sliceRecords =
-          (int) Math.max(MIN_SLICE_RECORDS, Math.min(MAX_SLICE_RECORDS, recordsWithinTargetTime));
+      sliceRecords = Math.clamp(recordsWithinTargetTime, MIN_SLICE_RECORDS, MAX_SLICE_RECORDS);
     }
   }
 

@@ -44,7 +44,7 @@ final class CountCheckpoints {
 
   /** Returns the {@link Checkpoint#changes} of the newest checkpoint; 0 if there is none. */
   long newestChanges() {
-    return checkpoints.isEmpty() ? 0 : checkpoints.get(checkpoints.size() - 1).changes;
+    return checkpoints.isEmpty() ? 0 : checkpoints.getLast().changes;
   }
 
   /** Returns a copy with a newer checkpoint added and the compacted ones removed. */

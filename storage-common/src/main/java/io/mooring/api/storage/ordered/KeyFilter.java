@@ -121,7 +121,7 @@ final class KeyFilter {
       scannedEnd = from;
     }
     long bytesPerKey = 1 + keys.state().logicalBytes() / Math.max(1, keyCount);
-    long maxStepKeys = Math.max(1, Math.min(MAX_STEP_KEYS, MAX_STEP_BYTES / bytesPerKey));
+    long maxStepKeys = Math.clamp(MAX_STEP_BYTES / bytesPerKey, 1, MAX_STEP_KEYS);
     long left = Math.min(maxStepKeys, misses * KEYS_PER_MISS);
     misses = 0;
     try (VersionCursor cursor = keys.range(from, null, keys.state().revision())) {

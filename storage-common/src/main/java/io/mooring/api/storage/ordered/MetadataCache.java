@@ -67,7 +67,7 @@ final class MetadataCache {
 
   MetadataCache(long maxBytes) {
     long count = maxBytes / (MAX_BUCKET_BYTES + BUCKET_OVERHEAD_BYTES);
-    buckets = new byte[(int) Math.max(1, Math.min(count, 1 << 30))][];
+    buckets = new byte[Math.clamp(count, 1, 1 << 30)][];
   }
 
   /**

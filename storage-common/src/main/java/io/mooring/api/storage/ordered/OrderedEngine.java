@@ -292,7 +292,7 @@ public final class OrderedEngine implements MvccEngine {
       cache.invalidate(row.key, row.main);
     }
     if (!changes.isEmpty()) {
-      lastChangeMain = changes.get(changes.size() - 1).main;
+      lastChangeMain = changes.getLast().main;
     }
     committedChanges += changes.size();
     writtenBytes = committed.writtenBytes();

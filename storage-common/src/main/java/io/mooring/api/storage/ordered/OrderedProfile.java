@@ -48,7 +48,16 @@ public final class OrderedProfile {
   private final int slabBytes;
   private final int partKeys;
 
-  OrderedProfile(int overlayRows, long overlayBytes, int transactionRows, long transactionBytes, long transactionNs, long lingerNs, long heapCacheBytes, int slabBytes, int partKeys) {
+  OrderedProfile(
+      int overlayRows,
+      long overlayBytes,
+      int transactionRows,
+      long transactionBytes,
+      long transactionNs,
+      long lingerNs,
+      long heapCacheBytes,
+      int slabBytes,
+      int partKeys) {
     this.overlayRows = overlayRows;
     this.overlayBytes = overlayBytes;
     this.transactionRows = transactionRows;
@@ -95,7 +104,10 @@ public final class OrderedProfile {
         20, 8 << 10, 300, 64 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
   }
 
-  /** Returns the maximum number of rows that may wait on the heap to be merged in key order. 0 merges every row with its commit, which suits a store that handles random writes well. */
+  /**
+   * Returns the maximum number of rows that may wait on the heap to be merged in key order. 0
+   * merges every row with its commit, which suits a store that handles random writes well.
+   */
   public int overlayRows() {
     return overlayRows;
   }
@@ -115,7 +127,10 @@ public final class OrderedProfile {
     return transactionBytes;
   }
 
-  /** Returns the target duration of a store transaction. The writer adapts the transaction size to meet it. */
+  /**
+   * Returns the target duration of a store transaction. The writer adapts the transaction size to
+   * meet it.
+   */
   public long transactionNs() {
     return transactionNs;
   }
@@ -125,7 +140,11 @@ public final class OrderedProfile {
     return lingerNs;
   }
 
-  /** Returns the nominal size of the heap caches; see {@link #CACHE_BYTES}. If that option is not set, the metadata cache may grow to this size, provided that all caches together stay within 1/32 of the heap. */
+  /**
+   * Returns the nominal size of the heap caches; see {@link #CACHE_BYTES}. If that option is not
+   * set, the metadata cache may grow to this size, provided that all caches together stay within
+   * 1/32 of the heap.
+   */
   public long heapCacheBytes() {
     return heapCacheBytes;
   }
@@ -135,7 +154,10 @@ public final class OrderedProfile {
     return slabBytes;
   }
 
-  /** Returns the minimum number of keys in each of the parts into which the key space is divided for counting. */
+  /**
+   * Returns the minimum number of keys in each of the parts into which the key space is divided for
+   * counting.
+   */
   public int partKeys() {
     return partKeys;
   }

@@ -56,7 +56,7 @@ final class RowCache {
 
   RowCache(long maxBytes) {
     this.maxBytes = maxBytes;
-    int slots = (int) Math.min(1 << 20, Math.max(64, maxBytes / BYTES_PER_SLOT));
+    int slots = Math.clamp(maxBytes / BYTES_PER_SLOT, 64, 1 << 20);
     int size = Integer.highestOneBit(slots);
     entries = new AtomicReferenceArray<>(size);
     changedMain = new AtomicLongArray(size);

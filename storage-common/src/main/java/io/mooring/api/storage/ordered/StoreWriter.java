@@ -326,7 +326,7 @@ final class StoreWriter {
     }
     OrderedStore.Sizes sizes = store.sizes();
     long rows = (freeBytes + sizes.allocatedBytes() - sizes.inUseBytes()) / MERGE_ROW_SPACE_BYTES;
-    return (int) Math.max(MIN_MERGE_ROWS, Math.min(Integer.MAX_VALUE, rows));
+    return Math.clamp(rows, MIN_MERGE_ROWS, Integer.MAX_VALUE);
   }
 
   /**

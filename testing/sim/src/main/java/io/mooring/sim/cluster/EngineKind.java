@@ -22,8 +22,7 @@ enum EngineKind {
    * The limits for both ordered engines. They are so small that the engines constantly merge and
    * stall.
    */
-  static final OrderedProfile PROFILE =
-      OrderedProfile.tiny();
+  static final OrderedProfile PROFILE = OrderedProfile.tiny();
 
   /** The value layout of an ordered engine; null for the {@code memory} engine. */
   final @Nullable ValueLayout layout;

@@ -203,7 +203,7 @@ final class EngineStorage implements EngineDirectories {
     completedEntry = last;
     unconfirmedSnapshotIndex = last.index();
     List<Path> all = List.copyOf(openEngines.keySet());
-    next = all.get(all.size() - 1);
+    next = all.getLast();
   }
 
   @Override

@@ -58,7 +58,7 @@ final class IdleScenarios {
     long term = leader.raft.status().term();
     world.network.drop(Message.AppendEntries.class);
     propose(leader, ENTRIES);
-    var unused = readEverywhere();
+    var _ = readEverywhere();
     world.run(STEP_NS);
     depose(leader);
     if (world.invariants.announcements.announcedIndex(term) > world.reference.last().index()) {
@@ -110,8 +110,7 @@ final class IdleScenarios {
   private void propose(Incarnation proposer, int entries) {
     for (int i = 0; i < entries; i++) {
       // The proposals must time out before an election, or they would be proposed again.
-      var unused =
-          proposer.raft.propose(proposer.peerLoop, NO_OP, proposer.peerLoop.nowNs() + STEP_NS);
+      var _ = proposer.raft.propose(proposer.peerLoop, NO_OP, proposer.peerLoop.nowNs() + STEP_NS);
     }
     world.run(STEP_NS);
   }

@@ -131,7 +131,7 @@ final class LeaseHistory {
 
     /** Returns when the last acknowledged renewal was sent; 0 if the lease was never renewed. */
     long lastRenewedNs() {
-      return renewals.size() > 1 ? renewals.get(renewals.size() - 1).sentNs : 0;
+      return renewals.size() > 1 ? renewals.getLast().sentNs : 0;
     }
 
     void attach(String key) {

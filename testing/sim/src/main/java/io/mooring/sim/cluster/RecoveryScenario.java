@@ -64,7 +64,7 @@ final class RecoveryScenario {
   private void commitWithoutSurvivor(Incarnation leader) {
     long lastIndex = leader.raft.status().lastIndex() + LOST_ENTRIES;
     for (int i = 0; i < LOST_ENTRIES; i++) {
-      var unused = leader.raft.propose(leader.peerLoop, IdleScenarios.NO_OP, Long.MAX_VALUE);
+      var _ = leader.raft.propose(leader.peerLoop, IdleScenarios.NO_OP, Long.MAX_VALUE);
     }
     world.await(
         "replicas apply what the recovery will drop",

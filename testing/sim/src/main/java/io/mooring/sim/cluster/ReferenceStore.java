@@ -279,7 +279,7 @@ final class ReferenceStore implements AutoCloseable {
 
   /** Returns the ID of the last committed entry. */
   EntryId last() {
-    return entries.isEmpty() ? EntryId.ZERO : EntryId.of(entries.get(entries.size() - 1));
+    return entries.isEmpty() ? EntryId.ZERO : EntryId.of(entries.getLast());
   }
 
   /** Returns a committed entry. */

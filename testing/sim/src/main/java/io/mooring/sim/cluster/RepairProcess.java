@@ -79,7 +79,7 @@ final class RepairProcess implements RepairSearch.RepairRpcs {
             0,
             last -> install(repair, last));
     receiver = new SimulatedTransfer.Receiver(member, peerLoop, store.sink());
-    var unused = search(request);
+    var _ = search(request);
   }
 
   private boolean install(StoreRepair repair, EntryId last) {

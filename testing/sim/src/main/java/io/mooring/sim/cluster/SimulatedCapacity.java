@@ -64,7 +64,7 @@ final class SimulatedCapacity {
     long to = world.anyServer().id;
     MemberCapacity report = incarnation.restored.capacity().ownCapacity();
     if (to != member.id && !member.isReplica()) {
-      var unused =
+      var _ =
           world.network.call(
               member,
               loop,

@@ -144,7 +144,10 @@ final class SimulatedNetwork {
       return;
     }
     world.trace.recordDetail(
-        Objects.requireNonNull(TRACE_FORMATS.get(message.getClass())), link.from(), link.to(), message.term());
+        Objects.requireNonNull(TRACE_FORMATS.get(message.getClass())),
+        link.from(),
+        link.to(),
+        message.term());
     if (incarnation.raft.receive(List.of(message), message.sizeBytes())) {
       world.invariants.onArrival(message);
     }

@@ -135,7 +135,7 @@ final class WatchingClient {
         .add(
             new RecordedWatch.Response(world.nowNs(), response.getHeader().getRevision(), changes));
     if (!changes.isEmpty()) {
-      lastRevision = changes.get(changes.size() - 1).revision();
+      lastRevision = changes.getLast().revision();
       world.trace.recordDetail(
           "a watcher got revision %d, %d changes", lastRevision, changes.size());
     }

@@ -370,7 +370,7 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
               incarnation.raft,
               leaderId -> askForPromotion(incarnation, leaderId),
               ELECTION_TIMEOUT_NS);
-      var unused = promotion.start();
+      var _ = promotion.start();
     }
   }
 

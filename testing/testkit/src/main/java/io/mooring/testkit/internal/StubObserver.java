@@ -21,7 +21,7 @@ public final class StubObserver implements RegistrationObserver {
     for (StubRegistrations stubs : StubRegistrations.ofOpenClusters()) {
       if (endpoints.stream().anyMatch(it -> stubs.isMemberAddress(it.host(), it.port()))) {
         stubs.add(registration, close);
-        var unused = ended.thenRun(() -> stubs.remove(registration));
+        var _ = ended.thenRun(() -> stubs.remove(registration));
       }
     }
   }

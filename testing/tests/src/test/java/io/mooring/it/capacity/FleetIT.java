@@ -120,7 +120,7 @@ class FleetIT {
     vertx.setPeriodic(
         1_000,
         timer -> {
-          var unused = root.put(TICK, ""); // the key's version counts those that succeed
+          var _ = root.put(TICK, ""); // the key's version counts those that succeed
         });
     inParallel(PROGRAMS, number -> programs.add(new Program(number, firstRevision)));
     awaitOneTtl();

@@ -362,7 +362,7 @@ class ClientCallsIT {
               .ready());
       Thread test = Thread.currentThread();
       for (int i = 0; i < 20; i++) {
-        var unused = own.get("/slow").thenRun(() -> blockUnless(test, release));
+        var _ = own.get("/slow").thenRun(() -> blockUnless(test, release));
       }
       List<String> expected = new ArrayList<>();
       for (int i = 0; i < 50; i++) {
@@ -527,8 +527,7 @@ class ClientCallsIT {
       CompletableFuture<Object> onLoop = new CompletableFuture<>();
       vertx.runOnContext(
           nothing -> {
-            var unused =
-                onLoop.completeAsync(() -> own.blocking().put("/vertx", "0"), Runnable::run);
+            var _ = onLoop.completeAsync(() -> own.blocking().put("/vertx", "0"), Runnable::run);
           });
       assertThatThrownBy(() -> await(onLoop)).hasMessageContaining("event loop");
       await(own.put("/vertx", "1"));

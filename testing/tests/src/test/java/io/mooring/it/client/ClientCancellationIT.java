@@ -84,7 +84,7 @@ class ClientCancellationIT {
             client.registry().services(),
             client.registry().instances("pay"),
             client.election("/election").leader());
-    var unused = client.execute(put).orTimeout(50, TimeUnit.MILLISECONDS);
+    var _ = client.execute(put).orTimeout(50, TimeUnit.MILLISECONDS);
     assertFails(client.execute(Get.key("/any"), Duration.ofMillis(100)), Reason.UNAVAILABLE);
     cancelled.forEach(call -> call.cancel(false));
 

@@ -23,7 +23,7 @@ class Recorder implements WatchListener {
   /** Records all events of a prefix from the first revision on, until {@link #before}. */
   static Recorder of(MooringClient client, String prefix) {
     Recorder recorder = new Recorder();
-    var unused =
+    var _ =
         recorder.end.thenRun(client.watch(Watch.prefix(prefix).fromRevision(1), recorder)::close);
     return recorder;
   }

@@ -52,7 +52,7 @@ class LeasesIT {
       DistributedLock exports = client.semaphore("/permits/exports", 2);
       long first = store.acquire(exports).token();
       store.acquire(exports);
-      var unused = exports.acquire();
+      var _ = exports.acquire();
       browser.open(follower(cluster), "leases?prefix=/permits/");
       browser.awaitText(".queue li:nth-child(3)", "Waiting");
       browser.click(".queue h3 a");

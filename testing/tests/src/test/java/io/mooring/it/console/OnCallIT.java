@@ -125,7 +125,7 @@ class OnCallIT {
             .discoverMembers(false)
             .namespace("edit")
             .build()) {
-      var unused = shop.blocking().register(ServiceInstance.builder("shop", "http://h:1").build());
+      var _ = shop.blocking().register(ServiceInstance.builder("shop", "http://h:1").build());
       shop.blocking().discover("db");
       browser.open(cluster.url(0), "services?namespace=edit&service=db");
       browser.awaitText(".watchers tbody", "shop", "127.0.0.1");

@@ -205,7 +205,7 @@ class RollingRestartIT {
             // The next attempt follows.
           }
         };
-    var unused = heartbeats.scheduleWithFixedDelay(attempt, 1, 1, TimeUnit.SECONDS);
+    var _ = heartbeats.scheduleWithFixedDelay(attempt, 1, 1, TimeUnit.SECONDS);
   }
 
   private static ConsulClient consul(int port) {

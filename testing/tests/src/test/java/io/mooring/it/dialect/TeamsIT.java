@@ -87,7 +87,7 @@ class TeamsIT {
 
     /** Registers and renews an instance through each API, and takes both kinds of locks. */
     void work(String id) {
-      var unused = registerInJava(name, id + "-java");
+      var _ = registerInJava(name, id + "-java");
       assertThat(eureka.register(instance(name, id + "-eureka"))).isEqualTo(204);
       assertThat(eureka.code("PUT apps/" + name + "/" + id + "-eureka")).isEqualTo(200);
       assertThat(registerInConsul(name, id + "-consul")).isEqualTo(200);

@@ -111,7 +111,7 @@ class ProductionPageIT {
 
     follow("Connect an application");
     try (MooringClient shop = application()) {
-      var unused = shop.blocking().register(ServiceInstance.builder("shop", "http://h:1").build());
+      var _ = shop.blocking().register(ServiceInstance.builder("shop", "http://h:1").build());
       assertThat(shop.blocking().instances("shop")).hasSize(1);
       assertThat(shop.blocking().get(OFFER)).isPresent();
       assertThatThrownBy(() -> shop.blocking().put(OFFER, "pears"))

@@ -105,7 +105,7 @@ public final class ClusterView {
                 executor.execute(
                     () -> {
                       close();
-                      var unused = keyWriter.close();
+                      var _ = keyWriter.close();
                     });
               }
             });
@@ -136,7 +136,7 @@ public final class ClusterView {
     if (!tasksByRevision.containsKey(targetRevision)) {
       executor.schedule(CATCH_UP_TIMEOUT, () -> runTasksUpTo(targetRevision));
     }
-    tasksByRevision.computeIfAbsent(targetRevision, unused -> new ArrayList<>()).add(task);
+    tasksByRevision.computeIfAbsent(targetRevision, _ -> new ArrayList<>()).add(task);
   }
 
   /**

@@ -83,7 +83,7 @@ public final class NodeKeyWriter {
         desired.put(key, value);
       }
       dirty.add(key);
-      waiters.computeIfAbsent(key, unused -> new ArrayList<>()).add(promise);
+      waiters.computeIfAbsent(key, _ -> new ArrayList<>()).add(promise);
       write();
     }
   }
@@ -104,7 +104,7 @@ public final class NodeKeyWriter {
       return;
     }
     LOG.log(Level.WARNING, "this node lost its locks and is rejoining the cluster: " + reason);
-    var unused = locks.releaseAll();
+    var _ = locks.releaseAll();
     moveToFrontOfQueue(desired.keySet());
     write();
   }

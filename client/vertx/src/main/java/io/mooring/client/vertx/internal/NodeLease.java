@@ -34,7 +34,7 @@ final class NodeLease {
     if (current == null || current.isCompletedExceptionally()) {
       CompletableFuture<Lease> granting = leases.grant(ttl);
       current = granting;
-      var unused = granting.thenAccept(lease -> scheduleRenewal(granting, lease));
+      var _ = granting.thenAccept(lease -> scheduleRenewal(granting, lease));
     }
     return current;
   }

@@ -118,7 +118,7 @@ public final class SharedLocks {
         || session.isCompletedExceptionally()
         || (session.isDone() && session.join().state().isFinal())) {
       session = client.openSession(ttl);
-      var unused = session.thenCompose(Session::ended).thenAccept(SharedLocks::warnIfLost);
+      var _ = session.thenCompose(Session::ended).thenAccept(SharedLocks::warnIfLost);
     }
     return session;
   }
@@ -132,6 +132,6 @@ public final class SharedLocks {
   private void track(
       Map<String, CompletableFuture<?>> pendingByName, String name, CompletableFuture<?> call) {
     pendingByName.put(name, call);
-    var unused = call.thenRunAsync(() -> pendingByName.remove(name, call), executor);
+    var _ = call.thenRunAsync(() -> pendingByName.remove(name, call), executor);
   }
 }

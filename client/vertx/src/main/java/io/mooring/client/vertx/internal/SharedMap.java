@@ -105,7 +105,7 @@ public final class SharedMap<K, V> {
             new Flow.Subscriber<>() {
               @Override
               public void onSubscribe(Flow.Subscription subscription) {
-                var unused = done.whenComplete((end, failure) -> subscription.cancel());
+                var _ = done.whenComplete((end, failure) -> subscription.cancel());
                 subscription.request(Long.MAX_VALUE);
               }
 

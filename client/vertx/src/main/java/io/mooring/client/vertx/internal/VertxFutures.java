@@ -21,7 +21,7 @@ public final class VertxFutures {
   /** Completes {@code target} on {@code executor}. */
   public static <T> void relay(
       CompletableFuture<T> source, Executor executor, Completable<T> target) {
-    var unused =
+    var _ =
         source.whenCompleteAsync(
             (result, failure) -> target.complete(result, failure == null ? null : cause(failure)),
             executor);

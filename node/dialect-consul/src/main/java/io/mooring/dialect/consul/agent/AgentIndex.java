@@ -59,7 +59,7 @@ public final class AgentIndex {
       return Future.succeededFuture(reading);
     }
     Promise<Void> built = Promise.promise();
-    var unused =
+    var _ =
         building.whenComplete(
             (done, cause) -> loop.execute(() -> built.complete(null, unwrap(cause))));
     return built.future().compose(done -> read(requester, Consistency.LOCAL));

@@ -169,7 +169,7 @@ public final class CallerNodeResolver {
     }
     if (loop.nowNs() - known.cachedAtNs() > HOST_NAME_TTL_NS) {
       cacheHostName(address, known.name());
-      var unused = lookUp(address, known.name());
+      var _ = lookUp(address, known.name());
     }
     return Future.succeededFuture(known.name());
   }

@@ -152,7 +152,7 @@ public final class IndexedReads {
         new KeyWatch.Listener() {
           @Override
           public void onChanges(long revision, List<KeyWatch.Change> changes) {
-            long newest = changes.get(changes.size() - 1).revision();
+            long newest = changes.getLast().revision();
             loop.execute(() -> subscriber.onChange(newest));
           }
 

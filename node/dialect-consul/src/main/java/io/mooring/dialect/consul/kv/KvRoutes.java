@@ -142,7 +142,7 @@ public final class KvRoutes {
             .filter(name -> !name.equals(previous))
             .distinct()
             .toList();
-    String last = names.isEmpty() ? previous : names.get(names.size() - 1);
+    String last = names.isEmpty() ? previous : names.getLast();
     return page.withItems(names, next -> distinctNames(next, nameOf, last));
   }
 

@@ -135,7 +135,7 @@ public final class OrphanCollector implements LeaderTask.Job, DirectWriteMarker.
 
   private void advance(Scan finished, List<StoredKey> examined, boolean hasMore) {
     if (hasMore) {
-      scan = new Scan(finished.kind(), finished.rest().after(examined.get(examined.size() - 1)));
+      scan = new Scan(finished.kind(), finished.rest().after(examined.getLast()));
     } else {
       scan = null;
     }

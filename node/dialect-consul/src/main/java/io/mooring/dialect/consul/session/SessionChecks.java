@@ -264,8 +264,7 @@ public final class SessionChecks implements LeaderTask.Job {
             found -> {
               List<StoredKey> keys = found.all(page);
               if (found.hasMore(page)) {
-                loop.execute(
-                    () -> scanSessions(rest.after(keys.get(keys.size() - 1)), failures, done));
+                loop.execute(() -> scanSessions(rest.after(keys.getLast()), failures, done));
               } else {
                 done.complete();
               }

@@ -123,7 +123,7 @@ public final class SessionFeeds {
 
     @Override
     public void onChanges(long revision, List<KeyWatch.Change> changes) {
-      long newest = changes.get(changes.size() - 1).revision();
+      long newest = changes.getLast().revision();
       seenRevision = newest;
       loop.execute(
           () ->

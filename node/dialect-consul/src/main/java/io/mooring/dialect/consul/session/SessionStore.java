@@ -173,7 +173,7 @@ public final class SessionStore {
     if (!found.hasMore(records)) {
       return new KvPage<>(sessions, null);
     }
-    Keys rest = Keys.prefix(ConsulKeys.SESSIONS).after(stored.get(stored.size() - 1));
+    Keys rest = Keys.prefix(ConsulKeys.SESSIONS).after(stored.getLast());
     Read next = Read.of(rest).limit(SESSIONS_PER_PAGE).atRevision(revision);
     return new KvPage<>(
         sessions,

@@ -102,7 +102,7 @@ public final class SessionSweeper implements LeaderTask.Job, KeyWatch.Listener {
       }
     }
     if (!ids.isEmpty()) {
-      var unused = loop.timer(SWEEP_DELAY_NS, () -> enqueue(ids));
+      var _ = loop.timer(SWEEP_DELAY_NS, () -> enqueue(ids));
     }
   }
 

@@ -86,7 +86,7 @@ final class CrashModel {
     long randomBits = mix(seed, main, 100 + sub);
     byte[] key = key((int) (randomBits % KEYS));
     ArrayList<Change> chain = versions.computeIfAbsent(key, k -> new ArrayList<>());
-    @Nullable Change last = chain.isEmpty() ? null : chain.get(chain.size() - 1);
+    @Nullable Change last = chain.isEmpty() ? null : chain.getLast();
     boolean alive = last != null && !last.tombstone();
     Change change;
     if (alive && randomBits / KEYS % 6 == 0) {

@@ -93,13 +93,13 @@ public final class ReferenceModel {
   /** Discards everything after the commit with this applied index, as a crash would. */
   public void truncateTo(long appliedIndex) {
     while (last().appliedIndex > appliedIndex) {
-      commits.remove(commits.size() - 1);
+      commits.removeLast();
     }
     long revision = last().revision;
-    while (!all.isEmpty() && all.get(all.size() - 1).main > revision) {
-      Change undone = all.remove(all.size() - 1);
+    while (!all.isEmpty() && all.getLast().main > revision) {
+      Change undone = all.removeLast();
       List<Change> changes = byKey.get(undone.key);
-      changes.remove(changes.size() - 1);
+      changes.removeLast();
       if (changes.isEmpty()) {
         byKey.remove(undone.key);
       }
@@ -111,7 +111,7 @@ public final class ReferenceModel {
 
   /** Returns the latest commit. */
   public Commit last() {
-    return commits.get(commits.size() - 1);
+    return commits.getLast();
   }
 
   /** Returns all commits, starting with the empty store. */

@@ -151,7 +151,7 @@ abstract class TransferCases extends ConcurrencyCases {
     List<RecordBuffer> buffers = new ArrayList<>();
     do {
       buffers.add(new RecordBuffer(400));
-    } while (!readChunk.test(buffers.get(buffers.size() - 1)));
+    } while (!readChunk.test(buffers.getLast()));
     return buffers;
   }
 

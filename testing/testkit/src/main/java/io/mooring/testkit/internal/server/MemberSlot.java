@@ -93,12 +93,12 @@ final class MemberSlot {
    */
   void start() {
     MemberRun next = new MemberRun(flags, memoryBytes, log);
-    var unused = next.member.advance(clockOffset);
+    var _ = next.member.advance(clockOffset);
     next.member.slowDisk(syncDelay);
     next.member.fillDisk(diskFull);
     next.member.partitionFrom(partitionedFrom);
     currentRun = next;
-    var unusedToo =
+    var _ =
         next.member
             .start()
             .exceptionally(
