@@ -228,7 +228,7 @@ final class Demo implements AutoCloseable {
   }
 
   private void abortOnFailure(Runnable abort) {
-    CompletableFuture<Void> unused = firstFailure.thenRun(abort);
+    CompletableFuture<Void> _ = firstFailure.thenRun(abort);
   }
 
   /**

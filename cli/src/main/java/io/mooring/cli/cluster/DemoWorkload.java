@@ -55,7 +55,7 @@ final class DemoWorkload implements AutoCloseable {
     var _ = store.register(ServiceInstance.builder("storefront", "http://10.0.5.1:8080").build());
     DemoServices.NAMES.forEach(production.registry()::discover);
     for (String name : List.of("cart", "payment")) {
-      unused =
+      var _ =
           test.blocking()
               .register(
                   ServiceInstance.builder(name, "http://10.9.0.1:8080")

@@ -37,26 +37,29 @@ final class WordCodec {
 
   /** Appends the encoding of a value. */
   static void write(Object value, List<String> words) {
-    if (value instanceof List<?> list) {
-      write(list.size(), words);
-      list.forEach(element -> write(element, words));
-    } else if (value instanceof Map<?, ?> map) {
-      write(map.size(), words);
-      map.forEach(
-          (key, mapped) -> {
-            write(key, words);
-            write(mapped, words);
-          });
-    } else if (value instanceof Record) {
-      for (RecordComponent component : value.getClass().getRecordComponents()) {
-        try {
-          write(component.getAccessor().invoke(value), words);
-        } catch (ReflectiveOperationException e) {
-          throw new IllegalStateException("cannot read " + component, e);
+    switch (value) {
+      case List<?> list -> {
+        write(list.size(), words);
+        list.forEach(element -> write(element, words));
+      }
+      case Map<?, ?> map -> {
+        write(map.size(), words);
+        map.forEach(
+            (key, mapped) -> {
+              write(key, words);
+              write(mapped, words);
+            });
+      }
+      case Record _ -> {
+        for (RecordComponent component : value.getClass().getRecordComponents()) {
+          try {
+            write(component.getAccessor().invoke(value), words);
+          } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot read " + component, e);
+          }
         }
       }
-    } else {
-      words.add(value.toString());
+      default -> words.add(value.toString());
     }
   }
 

@@ -168,7 +168,7 @@ class ConsulIT {
         .isEqualTo("[\"config/app/a\",\"config/app/deep/\"]");
 
     var waiting = consul.block(app + "&stale");
-    var _ = consul.block("kv/config/none/?recurse");
+    var unused = consul.block("kv/config/none/?recurse");
     long before = consul.index(app);
     other.put("kv/config/other/c", "1");
     other.ok("DELETE kv/config/other/?recurse", "");
@@ -232,7 +232,7 @@ class ConsulIT {
         consul.put("kv/app/" + key + "?ns=" + ns, "1");
       }
       try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
-        var _ = consul.block("kv/none/?recurse&ns=" + ns);
+        var unused = consul.block("kv/none/?recurse&ns=" + ns);
         var created = consul.block("kv/later/?recurse&ns=" + ns);
         client.blocking().put(root + "later/a", "2");
         assertThat(answer(unused).statusCode()).isEqualTo(404);
