@@ -194,7 +194,7 @@ class ClientSecurityIT {
   @Test
   void connectsToAUnixSocket(@TempDir Path directory) {
     String url = "unix://" + directory.resolve("s");
-    try (TestNode unused =
+    try (TestNode _ =
             TestNode.start(directory.resolve("data"), "memory", "--listen-client-urls=" + url);
         MooringClient client =
             MooringClient.builder().endpoints(url).timeout(Waits.LIMIT).build()) {
