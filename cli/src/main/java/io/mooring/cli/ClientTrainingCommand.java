@@ -1,5 +1,6 @@
 package io.mooring.cli;
 
+import io.mooring.api.os.Signals;
 import io.mooring.base.Check;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
@@ -75,6 +76,7 @@ final class ClientTrainingCommand implements Command {
     // The server's parser handles "mooring --version" and "mooring --help".
     var _ = CommandLineParser.parse(new String[] {"--version"});
     var _ = invocation.host().defaultEndpoints();
+    Signals.prepareToSend(); // as "mooring lock" does under the launcher
     run(LOCAL, quiet);
     run(PLAINTEXT, quiet, "--endpoints", httpUrl);
     run(SECURE, quiet, "--endpoints", httpsUrl, "--certs-dir", certificates, "--user=root:secret");

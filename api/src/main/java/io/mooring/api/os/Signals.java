@@ -73,6 +73,7 @@ public final class Signals {
    * Sends a signal, such as {@code INT}, to processes. {@link ProcessHandle} can only send SIGTERM
    * and SIGKILL. Skips processes that have exited or that this user may not signal.
    *
+   * @param name the signal's name, or the number of a real-time signal
    * @return false if the system cannot send this signal, as on Windows
    */
   public static boolean send(String name, List<ProcessHandle> processes) {
@@ -99,6 +100,9 @@ public final class Signals {
 
   /** Returns a signal's number, which differs between systems, or -1 if there is no such signal. */
   private static int number(String name) {
+    if (Character.isDigit(name.charAt(0))) {
+      return Integer.parseInt(name);
+    }
     try {
       Class<?> type = Class.forName("sun.misc.Signal");
       Object signal = type.getConstructor(String.class).newInstance(name);

@@ -165,7 +165,8 @@ class LockLauncherTest {
 
   @Test
   void eachSignalArrivesOnceAndTheLockOutlastsTheChildren() throws Exception {
-    List<String> names = List.of("HUP", "INT", "QUIT", "TERM", "USR1", "USR2", "ALRM", "PIPE");
+    List<String> names =
+        List.of("HUP", "INT", "QUIT", "TERM", "USR1", "USR2", "ALRM", "PIPE", "IO", "VTALRM", "40");
     runLocked(
         "ulimit -c 0; : >received\n"
             + names.stream()
