@@ -105,7 +105,7 @@
     <!-- Build. -->
     <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
-    <google-java-format.version>1.36.1</google-java-format.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
     <spotless-plugin.version>3.12.0</spotless-plugin.version>
     <jacoco.version>0.8.16</jacoco.version>
     <surefire-plugin.version>3.7.0</surefire-plugin.version>

@@ -375,16 +375,15 @@ public final class MemberBuilder {
     }
     StringJoiner list = new StringJoiner(",");
     new TreeMap<>(peerUrls)
-        .forEach(
-            (name, url) -> {
-              if (name.contains(",") || name.contains("=") || url.contains(",")) {
-                throw new IllegalArgumentException(
-                    "initial-cluster: "
-                        + name
-                        + ": each member needs one URL and a name without ',' or '='");
-              }
-              list.add(name + "=" + url);
-            });
+        .forEach((name, url) -> {
+          if (name.contains(",") || name.contains("=") || url.contains(",")) {
+            throw new IllegalArgumentException(
+                "initial-cluster: "
+                    + name
+                    + ": each member needs one URL and a name without ',' or '='");
+          }
+          list.add(name + "=" + url);
+        });
     return set("initial-cluster", list.toString()).set("initial-cluster-state", state);
   }
 

@@ -94,11 +94,10 @@ public final class MooringMember implements AutoCloseable {
         starting
             .member
             .start()
-            .handle(
-                (serving, failure) ->
-                    failure == null
-                        ? result.complete(starting)
-                        : result.completeExceptionally(startFailure(failure)));
+            .handle((serving, failure) ->
+                failure == null
+                    ? result.complete(starting)
+                    : result.completeExceptionally(startFailure(failure)));
     var _ = result.handle((member, failure) -> member != starting && starting.member.stop(false));
     return result;
   }

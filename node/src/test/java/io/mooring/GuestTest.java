@@ -93,11 +93,10 @@ class GuestTest {
       await()
           .pollInSameThread()
           .atMost(Duration.ofSeconds(30))
-          .untilAsserted(
-              () ->
-                  assertThat(Thread.getAllStackTraces().keySet())
-                      .filteredOn(thread -> !thread.getName().matches(ofLibrary(args[0])))
-                      .isSubsetOf(threads));
+          .untilAsserted(() ->
+              assertThat(Thread.getAllStackTraces().keySet())
+                  .filteredOn(thread -> !thread.getName().matches(ofLibrary(args[0])))
+                  .isSubsetOf(threads));
     }
 
     /** The daemon threads that loading an engine's native library starts, once in a JVM. */

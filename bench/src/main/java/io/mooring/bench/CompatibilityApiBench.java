@@ -224,12 +224,11 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
       throws IOException {
     Waits.Condition isExpected =
         () ->
-            calls.run(
-                () ->
-                    calls
-                        .sendExpectingSuccess(call)
-                        .map(it -> acceptsBody.test(it.body()))
-                        .otherwise(false));
+            calls.run(() ->
+                calls
+                    .sendExpectingSuccess(call)
+                    .map(it -> acceptsBody.test(it.body()))
+                    .otherwise(false));
     Waits.until(
         isExpected,
         POLL_MS,

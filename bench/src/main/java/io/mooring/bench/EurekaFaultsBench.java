@@ -132,13 +132,12 @@ final class EurekaFaultsBench extends Workload {
         .send(call.apply(ports.get(memberIndex % MEMBERS)))
         .map(HttpCalls.Reply::status)
         .otherwise(0)
-        .compose(
-            status -> {
-              if (stopped || (status != 0 && status != 503)) {
-                return Future.succeededFuture(status);
-              }
-              Future<Void> pause = status == 0 ? Future.succeededFuture() : calls.delay(RETRY_MS);
-              return pause.compose(ignored -> sendWithFailover(calls, memberIndex + 1, call));
-            });
+        .compose(status -> {
+          if (stopped || (status != 0 && status != 503)) {
+            return Future.succeededFuture(status);
+          }
+          Future<Void> pause = status == 0 ? Future.succeededFuture() : calls.delay(RETRY_MS);
+          return pause.compose(ignored -> sendWithFailover(calls, memberIndex + 1, call));
+        });
   }
 }

@@ -131,14 +131,13 @@ final class NormalLoad {
   }
 
   private void report(String target, int leader, Period run, Map<String, Period> periods) {
-    periods.forEach(
-        (name, period) -> {
-          for (Figure figure : mainFigures()) {
-            figure.addTo(fleet.metrics, name + ": " + figure.title(), target, period);
-          }
-          fleet.addCpuByRole(fleet.details, name, target, leader, period);
-          fleet.addDetails(name, target, period);
-        });
+    periods.forEach((name, period) -> {
+      for (Figure figure : mainFigures()) {
+        figure.addTo(fleet.metrics, name + ": " + figure.title(), target, period);
+      }
+      fleet.addCpuByRole(fleet.details, name, target, leader, period);
+      fleet.addDetails(name, target, period);
+    });
     mainFigures().forEach(figure -> fleet.addTimeline(target, figure, run));
     FleetBench.DETAILS.forEach(figure -> fleet.addTimeline(target, figure, run));
   }

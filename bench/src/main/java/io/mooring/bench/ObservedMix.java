@@ -65,13 +65,12 @@ record ObservedMix(String mix, long operations, double perSecond, String engine)
               + " member that clients use");
     }
     StringJoiner mix = new StringJoiner(",");
-    counts.forEach(
-        (operation, count) -> {
-          long weight = Math.round(TOTAL_WEIGHT * count / total);
-          if (weight > 0) {
-            mix.add(operation + "=" + weight);
-          }
-        });
+    counts.forEach((operation, count) -> {
+      long weight = Math.round(TOTAL_WEIGHT * count / total);
+      if (weight > 0) {
+        mix.add(operation + "=" + weight);
+      }
+    });
     Matcher start = START.matcher(metrics);
     double seconds =
         start.find() ? now.toEpochMilli() / 1e3 - Double.parseDouble(start.group(1)) : 0;

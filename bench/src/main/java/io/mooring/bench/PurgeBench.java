@@ -135,11 +135,10 @@ final class PurgeBench extends Workload {
         CompletableFuture<?> _ =
             request
                 .get()
-                .whenComplete(
-                    (reply, failure) -> {
-                      respondedNs = System.nanoTime();
-                      succeeded = failure == null;
-                    });
+                .whenComplete((reply, failure) -> {
+                  respondedNs = System.nanoTime();
+                  succeeded = failure == null;
+                });
       }
       long afterNs = (long) (seconds * 1e9);
       return respondedNs != 0 && System.nanoTime() - respondedNs > afterNs;

@@ -71,22 +71,20 @@ final class ResourcePeaks {
   /** Reports the peaks and their growth. In a short run, some thirds may have no samples. */
   void report() {
     String growth = "last third of the run, as a percentage of the middle third";
-    peaksByThird.forEach(
-        (resource, peaks) -> {
-          if (peaks[2] != 0) {
-            preset
-                .details
-                .getOrAdd(
-                    new Metric(
-                        resource.title + ", last third", "highest value", resource.unit, false))
-                .add(target, peaks[2]);
-          }
-          if (peaks[1] != 0 && peaks[2] != 0) {
-            preset
-                .metrics
-                .getOrAdd(new Metric(resource.title + ", level", growth, Unit.PERCENT, false))
-                .add(target, 100 * peaks[2] / peaks[1]);
-          }
-        });
+    peaksByThird.forEach((resource, peaks) -> {
+      if (peaks[2] != 0) {
+        preset
+            .details
+            .getOrAdd(
+                new Metric(resource.title + ", last third", "highest value", resource.unit, false))
+            .add(target, peaks[2]);
+      }
+      if (peaks[1] != 0 && peaks[2] != 0) {
+        preset
+            .metrics
+            .getOrAdd(new Metric(resource.title + ", level", growth, Unit.PERCENT, false))
+            .add(target, 100 * peaks[2] / peaks[1]);
+      }
+    });
   }
 }

@@ -150,11 +150,10 @@ final class Targets implements AutoCloseable {
     // Remove any leftovers from a killed benchmark that had the same PID.
     LocalServers.deleteAll(directory);
     LocalServers servers = new LocalServers(name, withRequestLimit(command), directory);
-    interruptHandler.addCleanup(
-        () -> {
-          servers.close();
-          return name + ": stopped and deleted its data";
-        });
+    interruptHandler.addCleanup(() -> {
+      servers.close();
+      return name + ": stopped and deleted its data";
+    });
     context.progress().startStep(name + ": starting");
     try {
       if (plan.run.isProduction()) {
@@ -184,19 +183,18 @@ final class Targets implements AutoCloseable {
 
   private Target attachExternalServer() {
     ExternalServer server = new ExternalServer(EXTERNAL_SERVER, plan.run.endpoints());
-    interruptHandler.addCleanup(
-        () -> {
-          // Stop the clients first, so that they don't write after the keys are deleted.
-          connector.close();
-          Endpoint first = server.endpoints().get(0);
-          try (GrpcConnector cleanupConnector = new GrpcConnector(1, plan.credentials)) {
-            cleanupConnector.logIn(first);
-            ClientPool.deleteKeysAndLeases(cleanupConnector, first, context.keySpace());
-            return first + ": deleted the benchmark's keys";
-          } catch (IOException e) {
-            return cleanupFailureMessage(first, e);
-          }
-        });
+    interruptHandler.addCleanup(() -> {
+      // Stop the clients first, so that they don't write after the keys are deleted.
+      connector.close();
+      Endpoint first = server.endpoints().get(0);
+      try (GrpcConnector cleanupConnector = new GrpcConnector(1, plan.credentials)) {
+        cleanupConnector.logIn(first);
+        ClientPool.deleteKeysAndLeases(cleanupConnector, first, context.keySpace());
+        return first + ": deleted the benchmark's keys";
+      } catch (IOException e) {
+        return cleanupFailureMessage(first, e);
+      }
+    });
     return server;
   }
 

@@ -48,16 +48,17 @@ public final class EurekaRecords {
     return String.format(
         Locale.ROOT,
         """
-    {"id":"%1$s-%2$s:%4$s","name":"%1$s","version":"%5$s","endpoints":["http://%3$s:%4$s"],\
-    "metadata":{"zone":"eu-west-1%6$s","commit":"%9$08x"},\
-    "Addr":"%3$s:%4$s","since":%10$s,"via":"eureka",\
-    "details":{"instanceId":"%1$s-%2$s:%4$s","hostName":"%3$s","app":"%7$s","ipAddr":"%3$s",\
-    "port":{"$":%4$s,"@enabled":"true"},"securePort":{"$":443,"@enabled":"false"},\
-    "dataCenterInfo":{"@class":"com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo",\
-    "name":"MyOwn"},"leaseInfo":{"renewalIntervalInSecs":30,"durationInSecs":90},\
-    "homePageUrl":"http://%3$s:%4$s/","statusPageUrl":"http://%3$s:%4$s/actuator/info",\
-    "healthCheckUrl":"http://%3$s:%4$s/actuator/health","vipAddress":"%1$s",\
-    "lastDirtyTimestamp":"%8$s"}}""",
+        {"id":"%1$s-%2$s:%4$s","name":"%1$s","version":"%5$s","endpoints":["http://%3$s:%4$s"],\
+        "metadata":{"zone":"eu-west-1%6$s","commit":"%9$08x"},\
+        "Addr":"%3$s:%4$s","since":%10$s,"via":"eureka",\
+        "details":{"instanceId":"%1$s-%2$s:%4$s","hostName":"%3$s","app":"%7$s","ipAddr":"%3$s",\
+        "port":{"$":%4$s,"@enabled":"true"},"securePort":{"$":443,"@enabled":"false"},\
+        "dataCenterInfo":{"@class":"com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo",\
+        "name":"MyOwn"},"leaseInfo":{"renewalIntervalInSecs":30,"durationInSecs":90},\
+        "homePageUrl":"http://%3$s:%4$s/","statusPageUrl":"http://%3$s:%4$s/actuator/info",\
+        "healthCheckUrl":"http://%3$s:%4$s/actuator/health","vipAddress":"%1$s",\
+        "lastDirtyTimestamp":"%8$s"}}\
+        """,
         service,
         pod,
         address,

@@ -214,14 +214,13 @@ public final class GrpcConnector implements AutoCloseable {
         Unpooled.wrappedBuffer(authenticateRequest(user).toByteArray()),
         new LastResponse(reply));
     connection.flush();
-    return reply.thenAccept(
-        response -> {
-          try {
-            connection.setToken(AuthenticateResponse.parseFrom(response).getToken());
-          } catch (InvalidProtocolBufferException e) {
-            throw new UncheckedIOException(e);
-          }
-        });
+    return reply.thenAccept(response -> {
+      try {
+        connection.setToken(AuthenticateResponse.parseFrom(response).getToken());
+      } catch (InvalidProtocolBufferException e) {
+        throw new UncheckedIOException(e);
+      }
+    });
   }
 
   private static AuthenticateRequest authenticateRequest(String user) {
@@ -257,13 +256,12 @@ public final class GrpcConnector implements AutoCloseable {
               }
             })
         .connect(server.host(), server.port())
-        .addListener(
-            connected -> {
-              if (!connected.isSuccess()) {
-                result.completeExceptionally(
-                    new IOException(server + ": " + connected.cause().getMessage()));
-              }
-            });
+        .addListener(connected -> {
+          if (!connected.isSuccess()) {
+            result.completeExceptionally(
+                new IOException(server + ": " + connected.cause().getMessage()));
+          }
+        });
     return result;
   }
 
@@ -274,19 +272,18 @@ public final class GrpcConnector implements AutoCloseable {
     SslHandler handler = tls.newHandler(channel.alloc(), host, server.port());
     channel.pipeline().addLast(UnderscoreHostVerifier.prepare(handler, host));
     var handshake = handler.handshakeFuture();
-    handshake.addListener(
-        ended -> {
-          if (!ended.isSuccess()) {
-            result.completeExceptionally(
-                new IOException("TLS: " + ended.cause().getMessage(), ended.cause()));
-          } else if (UnderscoreHostVerifier.matches(handler, host)) {
-            connection.start(channel.pipeline().context(connection));
-          } else {
-            result.completeExceptionally(
-                new IOException("TLS: the certificate is not valid for " + host));
-            channel.close();
-          }
-        });
+    handshake.addListener(ended -> {
+      if (!ended.isSuccess()) {
+        result.completeExceptionally(
+            new IOException("TLS: " + ended.cause().getMessage(), ended.cause()));
+      } else if (UnderscoreHostVerifier.matches(handler, host)) {
+        connection.start(channel.pipeline().context(connection));
+      } else {
+        result.completeExceptionally(
+            new IOException("TLS: the certificate is not valid for " + host));
+        channel.close();
+      }
+    });
   }
 
   /**

@@ -85,15 +85,14 @@ public final class TimedClient implements AutoCloseable {
     /** Sends a request; {@code last} half-closes the stream. */
     public void send(MessageLite request, boolean last) {
       ByteBuf body = Unpooled.wrappedBuffer(request.toByteArray());
-      loop.execute(
-          () -> {
-            sentNs = System.nanoTime();
-            if (call == null) {
-              call = connection.open(path, new Receiver());
-            }
-            call.send(body, last);
-            connection.flush();
-          });
+      loop.execute(() -> {
+        sentNs = System.nanoTime();
+        if (call == null) {
+          call = connection.open(path, new Receiver());
+        }
+        call.send(body, last);
+        connection.flush();
+      });
     }
 
     /**
@@ -129,13 +128,12 @@ public final class TimedClient implements AutoCloseable {
 
     @Override
     public void close() {
-      loop.execute(
-          () -> {
-            if (call != null) {
-              call.cancel();
-              connection.flush();
-            }
-          });
+      loop.execute(() -> {
+        if (call != null) {
+          call.cancel();
+          connection.flush();
+        }
+      });
     }
 
     private final class Receiver implements ResponseListener {

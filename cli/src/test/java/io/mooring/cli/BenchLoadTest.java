@@ -301,10 +301,9 @@ class BenchLoadTest {
 
   private static void awaitResponsesOfEachKind(OpenLoopTraffic traffic) {
     await()
-        .until(
-            () ->
-                traffic.takeLatencies().join().values().stream()
-                    .allMatch(it -> it.getTotalCount() > 0));
+        .until(() ->
+            traffic.takeLatencies().join().values().stream()
+                .allMatch(it -> it.getTotalCount() > 0));
   }
 
   @Test

@@ -354,15 +354,14 @@ class ClientCommandsTest {
   void aWriteOfUnknownOutcomeHasItsOwnExitCodeAndIsNotRepeated() throws Exception {
     AtomicInteger puts = new AtomicInteger();
     try (WireFixture member =
-        new WireFixture(
-            (routes, loop) ->
-                routes.unary(
-                    "/etcdserverpb.KV/Put",
-                    PutRequest.parser(),
-                    (context, request) -> {
-                      puts.incrementAndGet();
-                      return Future.<ReplyBuffer>failedFuture(new EtcdException(EtcdError.TIMEOUT));
-                    }))) {
+        new WireFixture((routes, loop) ->
+            routes.unary(
+                "/etcdserverpb.KV/Put",
+                PutRequest.parser(),
+                (context, request) -> {
+                  puts.incrementAndGet();
+                  return Future.<ReplyBuffer>failedFuture(new EtcdException(EtcdError.TIMEOUT));
+                }))) {
       assertThat(terminal.run("put a b --endpoints 127.0.0.1:" + member.port())).isEqualTo(4);
       assertThat(terminal.err()).contains("may or may not have been applied");
       assertThat(puts).hasValue(1);

@@ -28,36 +28,36 @@ class CommandSecretsTest {
       delimiter = '|',
       textBlock =
           """
- config check --discovery-password open Sesame | unexpected argument
- config check discovery-password=Sesame | unexpected argument
- config check --discovery-password~Sesame | unknown flag
- config check --log-level --discovery-password=Sesame | log-level
- config check --listen-client-urls ann:Sesame@a:1 | listen-client-urls
- config check --initial-cluster a=http://ann:Sesame~x@a:b | initial-cluster
- config check --engine-option password=Sesame | engine-option
- config check --auth-token jwt,sign-method=HS256,priv-key=Sesame,ttl=x | ttl must
- status --user ann Sesame | unexpected argument
- status ann:Sesame | unexpected argument
- status --user~ann:Sesame | unknown flag
- user add ann Sesame | unexpected argument
- user passwd ann Sesame | unexpected argument
- user add ann -Sesame | unknown flag
- --user ann Sesame status | unknown command
- --user ann --password open Sesame status | unknown command
- --endpoints a:1 --pasword=Sesame status | expected a command
- status --user ann;Sesame | --user has no password
- status --user ann -Sesame | unknown flag
- put password open Sesame | unexpected argument
- put password -Sesame | unknown flag
- put --strict /config/a/b.yml password:~*Sesame | does not parse
- register db tcp://a:1 --meta Sesame | invalid value for --meta KEY=VALUE
- get a --endpoints http://ann:Sesame/x@a:b | endpoints
- get a --endpoints http://ann:Sesame,x@a:b | endpoints
- health ftp://ann:Sesame@a | health
- bench get --endpoints http://ann:Sesame@a | not an address
- bench get --endpoints http://ann:Sesame,x@a | not an address
- bench get --engines lmdb:password=Sesame | password
- """)
+          config check --discovery-password open Sesame | unexpected argument
+          config check discovery-password=Sesame | unexpected argument
+          config check --discovery-password~Sesame | unknown flag
+          config check --log-level --discovery-password=Sesame | log-level
+          config check --listen-client-urls ann:Sesame@a:1 | listen-client-urls
+          config check --initial-cluster a=http://ann:Sesame~x@a:b | initial-cluster
+          config check --engine-option password=Sesame | engine-option
+          config check --auth-token jwt,sign-method=HS256,priv-key=Sesame,ttl=x | ttl must
+          status --user ann Sesame | unexpected argument
+          status ann:Sesame | unexpected argument
+          status --user~ann:Sesame | unknown flag
+          user add ann Sesame | unexpected argument
+          user passwd ann Sesame | unexpected argument
+          user add ann -Sesame | unknown flag
+          --user ann Sesame status | unknown command
+          --user ann --password open Sesame status | unknown command
+          --endpoints a:1 --pasword=Sesame status | expected a command
+          status --user ann;Sesame | --user has no password
+          status --user ann -Sesame | unknown flag
+          put password open Sesame | unexpected argument
+          put password -Sesame | unknown flag
+          put --strict /config/a/b.yml password:~*Sesame | does not parse
+          register db tcp://a:1 --meta Sesame | invalid value for --meta KEY=VALUE
+          get a --endpoints http://ann:Sesame/x@a:b | endpoints
+          get a --endpoints http://ann:Sesame,x@a:b | endpoints
+          health ftp://ann:Sesame@a | health
+          bench get --endpoints http://ann:Sesame@a | not an address
+          bench get --endpoints http://ann:Sesame,x@a | not an address
+          bench get --engines lmdb:password=Sesame | password
+          """)
   void anErrorNamesItsCauseWithoutTheSecret(String line, String cause) {
     List<String> words =
         List.of(line.split(" ", -1)).stream().map(word -> word.replace('~', ' ')).toList();

@@ -224,7 +224,8 @@ class LauncherTest {
     // Hide this machine's JDKs.
     Path launcher = home.resolve("mooring");
     String script = Files.readString(launcher);
-    Files.writeString(launcher, script.replaceFirst("for candidate in [^;]*;", "for candidate in;"));
+    Files.writeString(
+        launcher, script.replaceFirst("for candidate in [^;]*;", "for candidate in;"));
     Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"24.0.2\"\n");
     assertThat(output(start("off")).lines())
         .singleElement()

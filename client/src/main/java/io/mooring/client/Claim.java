@@ -191,11 +191,10 @@ final class Claim {
 
   private void abandon() {
     released = true;
-    steps.run(
-        () -> {
-          leave();
-          outcome.cancel(false);
-        });
+    steps.run(() -> {
+      leave();
+      outcome.cancel(false);
+    });
   }
 
   private <T> CompletableFuture<T> start(Function<Optional<Hold>, T> convert) {

@@ -111,12 +111,11 @@ public final class Discovery implements AutoCloseable {
     }
     return currentOverridesWatcher
         .ready()
-        .exceptionallyCompose(
-            error ->
-                Transport.unwrap(error) instanceof MooringException failure
-                        && failure.reason() == Reason.UNAVAILABLE
-                    ? CompletableFuture.failedFuture(error)
-                    : client.transport().publish(firstListDelivered));
+        .exceptionallyCompose(error ->
+            Transport.unwrap(error) instanceof MooringException failure
+                    && failure.reason() == Reason.UNAVAILABLE
+                ? CompletableFuture.failedFuture(error)
+                : client.transport().publish(firstListDelivered));
   }
 
   /**

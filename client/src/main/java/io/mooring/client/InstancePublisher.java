@@ -481,9 +481,8 @@ final class InstancePublisher {
             Watch.key(key(keys.instances(!onStandby))).fromRevision(revision + 1),
             update -> {
               if (update.events().stream()
-                  .anyMatch(
-                      it ->
-                          it.type() == WatchEvent.Type.DELETE || it.keyValue().lease() != lease)) {
+                  .anyMatch(it ->
+                      it.type() == WatchEvent.Type.DELETE || it.keyValue().lease() != lease)) {
                 recheckKeys();
               }
             },
@@ -540,13 +539,12 @@ final class InstancePublisher {
           .ifPresent(key -> checkResults = RegistryFormat.fieldsOf(key).checks());
     }
     return found
-        .map(
-            key ->
-                new ObservedKey(
-                    key.modRevision(),
-                    key.lease(),
-                    manager.ownsLease(key.lease()),
-                    RegistryFormat.fieldsOf(key).since()))
+        .map(key ->
+            new ObservedKey(
+                key.modRevision(),
+                key.lease(),
+                manager.ownsLease(key.lease()),
+                RegistryFormat.fieldsOf(key).since()))
         .orElse(ObservedKey.ABSENT);
   }
 

@@ -27,30 +27,28 @@ final class KeyHistoryReader {
 
   static CompletableFuture<List<KeyValue>> read(Transport transport, Bytes key, int limit) {
     Op.checkPositive("the limit", limit);
-    return transport.start(
-        caller -> {
-          KeyHistoryReader history =
-              new KeyHistoryReader(transport, Get.of(KeyRange.key(key)), limit, caller);
-          history.read(history.get);
-          return history.result;
-        });
+    return transport.start(caller -> {
+      KeyHistoryReader history =
+          new KeyHistoryReader(transport, Get.of(KeyRange.key(key)), limit, caller);
+      history.read(history.get);
+      return history.result;
+    });
   }
 
   private void read(Get version) {
     var _ =
         transport
             .callOnLoop(version.call().onBehalfOf(caller))
-            .whenComplete(
-                (found, error) -> {
-                  if (error == null) {
-                    found.first().ifPresentOrElse(this::add, this::finish);
-                  } else if (error instanceof MooringException failure
-                      && failure.reason() == MooringException.Reason.COMPACTED) {
-                    finish();
-                  } else {
-                    result.completeExceptionally(error);
-                  }
-                });
+            .whenComplete((found, error) -> {
+              if (error == null) {
+                found.first().ifPresentOrElse(this::add, this::finish);
+              } else if (error instanceof MooringException failure
+                  && failure.reason() == MooringException.Reason.COMPACTED) {
+                finish();
+              } else {
+                result.completeExceptionally(error);
+              }
+            });
   }
 
   private void add(KeyValue version) {

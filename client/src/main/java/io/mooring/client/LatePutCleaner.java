@@ -31,14 +31,13 @@ final class LatePutCleaner {
 
   /** Deletes the key whenever it appears attached to this session's lease. */
   void deleteIfRecreated(String key, Session session) {
-    steps.run(
-        () -> {
-          stop(key);
-          if (watched.size() == MAX_KEYS) {
-            stop(watched.keySet().iterator().next());
-          }
-          watched.put(key, new Watched(key, session));
-        });
+    steps.run(() -> {
+      stop(key);
+      if (watched.size() == MAX_KEYS) {
+        stop(watched.keySet().iterator().next());
+      }
+      watched.put(key, new Watched(key, session));
+    });
   }
 
   /** Stops watching a key, because it has a new owner in this client. */

@@ -34,11 +34,10 @@ public final class Leases {
    * @param ttl the time to live, rounded up to whole seconds
    */
   public CompletableFuture<Lease> grant(Duration ttl) {
-    return transport.start(
-        caller ->
-            keeper
-                .grant(ClientSettings.seconds("the TTL", ttl), caller)
-                .thenApply(it -> new Lease(it.id(), it.ttlSeconds(), it.ttlSeconds(), List.of())));
+    return transport.start(caller ->
+        keeper
+            .grant(ClientSettings.seconds("the TTL", ttl), caller)
+            .thenApply(it -> new Lease(it.id(), it.ttlSeconds(), it.ttlSeconds(), List.of())));
   }
 
   /**
@@ -48,15 +47,14 @@ public final class Leases {
   public CompletableFuture<Lease> renew(long id) {
     return transport.call(
         LeaseKeeper.renewal(id)
-            .map(
-                renewed -> {
-                  if (renewed.getTTL() <= 0) {
-                    throw new MooringException(
-                        MooringException.Reason.NOT_FOUND,
-                        "lease " + Long.toHexString(id) + " does not exist");
-                  }
-                  return new Lease(id, renewed.getTTL(), renewed.getTTL(), List.of());
-                }));
+            .map(renewed -> {
+              if (renewed.getTTL() <= 0) {
+                throw new MooringException(
+                    MooringException.Reason.NOT_FOUND,
+                    "lease " + Long.toHexString(id) + " does not exist");
+              }
+              return new Lease(id, renewed.getTTL(), renewed.getTTL(), List.of());
+            }));
   }
 
   /** Revokes a lease and deletes its keys. Also succeeds if the lease no longer exists. */

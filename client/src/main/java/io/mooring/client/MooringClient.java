@@ -148,11 +148,10 @@ public final class MooringClient implements AutoCloseable {
    * slow or runs application code.
    */
   <R, T> CompletableFuture<T> executeAndDecode(Op<R> op, Function<R, T> conversion) {
-    return transport.start(
-        caller ->
-            transport
-                .callOnLoop(op.call().onBehalfOf(caller))
-                .thenApplyAsync(conversion, transport.newMailbox()));
+    return transport.start(caller ->
+        transport
+            .callOnLoop(op.call().onBehalfOf(caller))
+            .thenApplyAsync(conversion, transport.newMailbox()));
   }
 
   /**
@@ -272,13 +271,11 @@ public final class MooringClient implements AutoCloseable {
     return transport.publish(
         keeper
             .shared()
-            .thenApply(
-                lease ->
-                    sharedSession.updateAndGet(
-                        current ->
-                            current != null && current.leaseId() == lease.id()
-                                ? current
-                                : new Session(lease))));
+            .thenApply(lease ->
+                sharedSession.updateAndGet(current ->
+                    current != null && current.leaseId() == lease.id()
+                        ? current
+                        : new Session(lease))));
   }
 
   /**
@@ -292,12 +289,11 @@ public final class MooringClient implements AutoCloseable {
     CompletableFuture<Session> published = transport.publish(opened);
     // If the future was canceled or timed out, the caller has no way to close the session.
     var _ =
-        published.whenComplete(
-            (session, error) -> {
-              if (error != null) {
-                var _ = opened.thenCompose(Session::closeAsync);
-              }
-            });
+        published.whenComplete((session, error) -> {
+          if (error != null) {
+            var _ = opened.thenCompose(Session::closeAsync);
+          }
+        });
     return published;
   }
 

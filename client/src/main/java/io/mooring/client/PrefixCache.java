@@ -197,13 +197,12 @@ public final class PrefixCache<T> implements AutoCloseable {
 
     void signal() {
       if (signalled.compareAndSet(false, true)) {
-        mailbox.execute(
-            () -> {
-              signalled.set(false);
-              if (!closed && listeners.contains(this)) {
-                consumer.accept(snapshot());
-              }
-            });
+        mailbox.execute(() -> {
+          signalled.set(false);
+          if (!closed && listeners.contains(this)) {
+            consumer.accept(snapshot());
+          }
+        });
       }
     }
   }

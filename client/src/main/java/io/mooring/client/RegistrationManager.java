@@ -69,37 +69,35 @@ final class RegistrationManager {
     Runnable withdraw = () -> steps.then(created, RegistrationManager::withdraw, error -> {});
     CompletableFuture<Registration> result =
         steps.toCallerFuture(stored.thenCompose(done -> created), withdraw);
-    steps.run(
-        () -> {
-          if (closed) {
-            stored.completeExceptionally(
-                new MooringException(Reason.CLOSED, "the client is closed"));
-            return;
-          }
-          Service service = services.computeIfAbsent(instance.name(), Service::new);
-          InstancePublisher publisher =
-              service.publishers.computeIfAbsent(
-                  instance.id(), id -> new InstancePublisher(this, client, steps, instance));
-          if (publisher.isTaken()) {
-            stored.completeExceptionally(
-                new MooringException(
-                    Reason.ALREADY_EXISTS,
-                    "this client has already registered " + instance.name() + "/" + instance.id()));
-            return;
-          }
-          Registration registration = new Registration(this, publisher, instance);
-          for (RegistrationObserver observer : RegistrationObserver.ALL) {
-            observer.opened(
-                registration,
-                client.transport().initialEndpoints(),
-                registration::closeAsync,
-                registration.ended());
-          }
-          created.complete(registration);
-          publisher.open(registration, result, instance, stored);
-          steps.then(stored, done -> {}, error -> withdraw.run());
-          failOnTimeout(stored, Reason.UNAVAILABLE, "the registration of " + instance.name());
-        });
+    steps.run(() -> {
+      if (closed) {
+        stored.completeExceptionally(new MooringException(Reason.CLOSED, "the client is closed"));
+        return;
+      }
+      Service service = services.computeIfAbsent(instance.name(), Service::new);
+      InstancePublisher publisher =
+          service.publishers.computeIfAbsent(
+              instance.id(), id -> new InstancePublisher(this, client, steps, instance));
+      if (publisher.isTaken()) {
+        stored.completeExceptionally(
+            new MooringException(
+                Reason.ALREADY_EXISTS,
+                "this client has already registered " + instance.name() + "/" + instance.id()));
+        return;
+      }
+      Registration registration = new Registration(this, publisher, instance);
+      for (RegistrationObserver observer : RegistrationObserver.ALL) {
+        observer.opened(
+            registration,
+            client.transport().initialEndpoints(),
+            registration::closeAsync,
+            registration.ended());
+      }
+      created.complete(registration);
+      publisher.open(registration, result, instance, stored);
+      steps.then(stored, done -> {}, error -> withdraw.run());
+      failOnTimeout(stored, Reason.UNAVAILABLE, "the registration of " + instance.name());
+    });
     return result;
   }
 
@@ -255,13 +253,12 @@ final class RegistrationManager {
             allPublishers().forEach(publisher -> publisher.onRejected(error));
           }
           if (!closed) {
-            steps.retry(
-                () -> {
-                  openingSession = false;
-                  if (!services.isEmpty()) {
-                    openSession();
-                  }
-                });
+            steps.retry(() -> {
+              openingSession = false;
+              if (!services.isEmpty()) {
+                openSession();
+              }
+            });
           }
         });
   }
@@ -335,12 +332,11 @@ final class RegistrationManager {
               error);
       List.copyOf(publishers.values()).forEach(publisher -> publisher.onRejected(explained));
       if (!closed) {
-        steps.retry(
-            () -> {
-              if (equals(services.get(name))) {
-                overrideWatch = watch();
-              }
-            });
+        steps.retry(() -> {
+          if (equals(services.get(name))) {
+            overrideWatch = watch();
+          }
+        });
       }
     }
   }

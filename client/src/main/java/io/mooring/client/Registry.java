@@ -107,18 +107,17 @@ public final class Registry {
     Get serving = Get.prefix(NamespaceKeys.prefix(keys.serving(), checkName(name)));
     Get standby = Get.prefix(NamespaceKeys.prefix(keys.standby(), name));
     Transport transport = client.transport();
-    return transport.start(
-        caller ->
-            transport
-                .callOnLoop(Txn.of(serving, standby).call().onBehalfOf(caller))
-                .thenComposeAsync(
-                    done -> {
-                      List<StoredInstance> found = new ArrayList<>();
-                      addInstances(keys.serving(), done.result(serving), found);
-                      addInstances(keys.standby(), done.result(standby), found);
-                      return withOverrides(name, found, caller);
-                    },
-                    transport.newMailbox()));
+    return transport.start(caller ->
+        transport
+            .callOnLoop(Txn.of(serving, standby).call().onBehalfOf(caller))
+            .thenComposeAsync(
+                done -> {
+                  List<StoredInstance> found = new ArrayList<>();
+                  addInstances(keys.serving(), done.result(serving), found);
+                  addInstances(keys.standby(), done.result(standby), found);
+                  return withOverrides(name, found, caller);
+                },
+                transport.newMailbox()));
   }
 
   /**
@@ -135,12 +134,11 @@ public final class Registry {
         .transport()
         .call(Get.prefix(prefix).call().onBehalfOf(caller))
         .thenApply(GetResult::keyValues)
-        .exceptionallyCompose(
-            error ->
-                Transport.unwrap(error) instanceof MooringException failure
-                        && failure.reason() == Reason.PERMISSION_DENIED
-                    ? CompletableFuture.completedFuture(List.of())
-                    : CompletableFuture.failedFuture(error))
+        .exceptionallyCompose(error ->
+            Transport.unwrap(error) instanceof MooringException failure
+                    && failure.reason() == Reason.PERMISSION_DENIED
+                ? CompletableFuture.completedFuture(List.of())
+                : CompletableFuture.failedFuture(error))
         .thenApply(overrides -> applyOverrides(prefix, overrides, found));
   }
 

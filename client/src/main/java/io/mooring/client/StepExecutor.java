@@ -58,18 +58,16 @@ final class StepExecutor {
   <T extends @Nullable Object> void then(
       CompletableFuture<T> future, Consumer<T> onResult, Consumer<MooringException> onError) {
     var _ =
-        future.whenComplete(
-            (result, error) ->
-                run(
-                    () -> {
-                      if (error == null) {
-                        onResult.accept(result);
-                      } else if (Transport.unwrap(error) instanceof MooringException failure) {
-                        onError.accept(failure);
-                      } else {
-                        onError.accept(new MooringException(Reason.REFUSED, "" + error, error));
-                      }
-                    }));
+        future.whenComplete((result, error) ->
+            run(() -> {
+              if (error == null) {
+                onResult.accept(result);
+              } else if (Transport.unwrap(error) instanceof MooringException failure) {
+                onError.accept(failure);
+              } else {
+                onError.accept(new MooringException(Reason.REFUSED, "" + error, error));
+              }
+            }));
   }
 
   /**
@@ -81,12 +79,11 @@ final class StepExecutor {
         new CompletableFuture<Boolean>().completeOnTimeout(true, delayNs, TimeUnit.NANOSECONDS);
     var _ = unless.whenComplete((result, error) -> due.complete(false));
     var _ =
-        due.thenAccept(
-            isDue -> {
-              if (isDue) {
-                run(step);
-              }
-            });
+        due.thenAccept(isDue -> {
+          if (isDue) {
+            run(step);
+          }
+        });
   }
 
   /** Runs a step after a backoff that grows with consecutive retries. */
@@ -107,25 +104,22 @@ final class StepExecutor {
   <T> CompletableFuture<T> toCallerFuture(CompletableFuture<T> source, Runnable abandon) {
     CompletableFuture<T> callerFuture = new CompletableFuture<>();
     var _ =
-        source.whenComplete(
-            (result, error) ->
-                transport
-                    .newMailbox()
-                    .execute(
-                        () -> {
-                          if (error != null) {
-                            callerFuture.completeExceptionally(Transport.unwrap(error));
-                          } else if (!callerFuture.complete(result)) {
-                            abandon.run();
-                          }
-                        }));
+        source.whenComplete((result, error) ->
+            transport
+                .newMailbox()
+                .execute(() -> {
+                  if (error != null) {
+                    callerFuture.completeExceptionally(Transport.unwrap(error));
+                  } else if (!callerFuture.complete(result)) {
+                    abandon.run();
+                  }
+                }));
     var _ =
-        callerFuture.whenComplete(
-            (result, error) -> {
-              if (!source.isDone()) {
-                abandon.run();
-              }
-            });
+        callerFuture.whenComplete((result, error) -> {
+          if (!source.isDone()) {
+            abandon.run();
+          }
+        });
     return callerFuture;
   }
 
@@ -166,12 +160,11 @@ final class StepExecutor {
     }
 
     private void runIfOpen(Runnable step) {
-      run(
-          () -> {
-            if (!closed) {
-              step.run();
-            }
-          });
+      run(() -> {
+        if (!closed) {
+          step.run();
+        }
+      });
     }
 
     /** Runs a step if no member has accepted the watch within the client's timeout. */

@@ -232,12 +232,10 @@ final class ClientApi {
     Map<String, DialectServer> dialects =
         registry.createDialectServers(loop, hub, loopServices, readers, number == 0);
     Map<String, Handler<HttpServerRequest>> routers = new HashMap<>();
-    dialects.forEach(
-        (name, listener) ->
-            routers.put(
-                name,
-                new HttpRouter(
-                    vertx, router -> addBrowserGuard(router).route().handler(listener))));
+    dialects.forEach((name, listener) ->
+        routers.put(
+            name,
+            new HttpRouter(vertx, router -> addBrowserGuard(router).route().handler(listener))));
     HttpRouter http =
         new HttpRouter(
             vertx,

@@ -73,11 +73,10 @@ final class DirectoryFileWriter {
 
   /** See {@link DirectoryFile#rejectedAsCopy}. */
   void markRejectedAsCopy() {
-    filesLoop.execute(
-        () -> {
-          current = current.withRejectedAsCopy();
-          write();
-        });
+    filesLoop.execute(() -> {
+      current = current.withRejectedAsCopy();
+      write();
+    });
   }
 
   DirectoryIds ids() {
@@ -85,11 +84,10 @@ final class DirectoryFileWriter {
   }
 
   void store(DirectoryIds ids) {
-    filesLoop.execute(
-        () -> {
-          current = current.withIds(ids);
-          write();
-        });
+    filesLoop.execute(() -> {
+      current = current.withIds(ids);
+      write();
+    });
   }
 
   /** See {@link DirectoryFile#joining}. */
@@ -100,16 +98,15 @@ final class DirectoryFileWriter {
   /** Records that the member may now vote. The future fails if that is not yet on disk. */
   Future<Void> endJoining(Loop caller) {
     Promise<Void> stored = caller.promise();
-    filesLoop.execute(
-        () -> {
-          current = current.withJoinCompleted();
-          write();
-          if (written.joining()) {
-            stored.fail("cannot write to the data directory");
-          } else {
-            stored.complete();
-          }
-        });
+    filesLoop.execute(() -> {
+      current = current.withJoinCompleted();
+      write();
+      if (written.joining()) {
+        stored.fail("cannot write to the data directory");
+      } else {
+        stored.complete();
+      }
+    });
     return stored.future();
   }
 

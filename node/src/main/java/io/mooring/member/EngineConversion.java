@@ -187,13 +187,12 @@ final class EngineConversion {
     String reading = step;
     AtomicLong readBytes = new AtomicLong();
     byte[] digest =
-        store.read(
-            chunk -> {
-              long bytes = readBytes.addAndGet(chunk.length);
-              double fraction = (double) bytes / Math.max(bytes, storeBytes);
-              receiver.accept(chunk, fraction);
-              reportProgressOrAbort(reading + ", " + (int) (100 * fraction) + " %");
-            });
+        store.read(chunk -> {
+          long bytes = readBytes.addAndGet(chunk.length);
+          double fraction = (double) bytes / Math.max(bytes, storeBytes);
+          receiver.accept(chunk, fraction);
+          reportProgressOrAbort(reading + ", " + (int) (100 * fraction) + " %");
+        });
     return HexFormat.of().formatHex(digest);
   }
 

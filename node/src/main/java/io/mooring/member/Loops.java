@@ -180,11 +180,10 @@ public final class Loops {
     for (int i = 0; i < all.size(); i++) {
       String name = prefix + "eventloop-" + i;
       all.get(i)
-          .execute(
-              () -> {
-                Thread.currentThread().setName(name);
-                namedEventLoops.add(Thread.currentThread());
-              });
+          .execute(() -> {
+            Thread.currentThread().setName(name);
+            namedEventLoops.add(Thread.currentThread());
+          });
     }
   }
 

@@ -245,11 +245,10 @@ final class MemberStartup {
     Future<?> caughtUp =
         core.raft()
             .linearizable(loops.caller(), Long.MAX_VALUE)
-            .transform(
-                read ->
-                    config.catalogue().enabled()
-                        ? catalogue.current(loops.caller()).mapEmpty()
-                        : Future.succeededFuture());
+            .transform(read ->
+                config.catalogue().enabled()
+                    ? catalogue.current(loops.caller()).mapEmpty()
+                    : Future.succeededFuture());
     BlockingFutures.awaitWithoutTimeout(opened.fatal.failOnFatalError(caughtUp), "catching up");
   }
 
@@ -298,12 +297,11 @@ final class MemberStartup {
         catalogue
             .current(loops.caller())
             .timeout(CATALOGUE_WAIT_SECONDS, TimeUnit.SECONDS)
-            .onFailure(
-                timeout ->
-                    LOG.warn(
-                        "the catalog did not catch up within {} s; the latest departures may not"
-                            + " be saved",
-                        CATALOGUE_WAIT_SECONDS));
+            .onFailure(timeout ->
+                LOG.warn(
+                    "the catalog did not catch up within {} s; the latest departures may not"
+                        + " be saved",
+                    CATALOGUE_WAIT_SECONDS));
     return opened.fatal.failOnFatalError(processed).otherwiseEmpty();
   }
 

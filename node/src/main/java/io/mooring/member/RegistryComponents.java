@@ -159,16 +159,15 @@ final class RegistryComponents {
   private void reportFullCatalogue() {
     HealthWarnings.HealthWarning warning =
         opened.warnings.declare("catalogue-full", "The service catalog is nearly full");
-    catalogue.addListener(
-        () -> {
-          if (catalogue.view().shares().isOnReserve()) {
-            warning.raise(
-                "New instances are rejected in any namespace that exceeds its share. Deregister"
-                    + " instances, or increase --catalogue-max-bytes or the heap.");
-          } else {
-            warning.clear();
-          }
-        });
+    catalogue.addListener(() -> {
+      if (catalogue.view().shares().isOnReserve()) {
+        warning.raise(
+            "New instances are rejected in any namespace that exceeds its share. Deregister"
+                + " instances, or increase --catalogue-max-bytes or the heap.");
+      } else {
+        warning.clear();
+      }
+    });
   }
 
   DepartureSync departures() {
@@ -238,16 +237,14 @@ final class RegistryComponents {
       ReaderPool readers,
       boolean firstLoop) {
     Map<String, DialectServer> servers = new HashMap<>();
-    apis.forEach(
-        (name, factory) -> {
-          DialectLoop.Shared shared =
-              new DialectLoop.Shared(
-                  name, catalogue, readers, dialectResolver, taskAssignment, dialectMeter);
-          DialectLoop dialectLoop = new DialectLoop(loop, firstLoop, shared);
-          WebApi api = factory.create(access(name, loop, hub, loopServices, readers), dialectLoop);
-          servers.put(
-              name, new DialectServer(name, dialectLoop, api, pipeline(loop, loopServices)));
-        });
+    apis.forEach((name, factory) -> {
+      DialectLoop.Shared shared =
+          new DialectLoop.Shared(
+              name, catalogue, readers, dialectResolver, taskAssignment, dialectMeter);
+      DialectLoop dialectLoop = new DialectLoop(loop, firstLoop, shared);
+      WebApi api = factory.create(access(name, loop, hub, loopServices, readers), dialectLoop);
+      servers.put(name, new DialectServer(name, dialectLoop, api, pipeline(loop, loopServices)));
+    });
     return servers;
   }
 

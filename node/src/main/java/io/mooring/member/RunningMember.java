@@ -113,9 +113,8 @@ public final class RunningMember implements AutoCloseable {
     return registry
         .whenProbed(caller)
         .compose(probed -> tasks.awaitSettled(caller))
-        .compose(
-            isLeader ->
-                isLeader ? registry.whenSettled(caller).map(true) : Future.succeededFuture(false));
+        .compose(isLeader ->
+            isLeader ? registry.whenSettled(caller).map(true) : Future.succeededFuture(false));
   }
 
   /** Returns whether a large delete is running. */

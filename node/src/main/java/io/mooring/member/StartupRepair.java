@@ -283,11 +283,10 @@ final class StartupRepair {
           new RepairSearch(loops.peer(), network, request, config.timing().electionTimeoutNs());
       progress = search::progress;
       Future<Void> outcome = search.start();
-      toClose.push(
-          () -> {
-            search.stop();
-            return outcome.otherwiseEmpty();
-          });
+      toClose.push(() -> {
+        search.stop();
+        return outcome.otherwiseEmpty();
+      });
       return outcome;
     }
 

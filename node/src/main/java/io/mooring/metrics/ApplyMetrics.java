@@ -37,14 +37,13 @@ public final class ApplyMetrics {
         MetricsRegistrar.SECONDS,
         new String[] {"version", "op", "success"},
         all ->
-            meter.forEachKind(
-                (kind, durations) -> {
-                  if (kind != Command.BodyCase.BODY_NOT_SET) {
-                    String op = RequestMetrics.typeName(kind);
-                    all.add(List.of(durations.succeeded), "v3", op, "true");
-                    all.add(List.of(durations.failed), "v3", op, "false");
-                  }
-                }));
+            meter.forEachKind((kind, durations) -> {
+              if (kind != Command.BodyCase.BODY_NOT_SET) {
+                String op = RequestMetrics.typeName(kind);
+                all.add(List.of(durations.succeeded), "v3", op, "true");
+                all.add(List.of(durations.failed), "v3", op, "false");
+              }
+            }));
     metrics.counter(
         "etcd_server_slow_apply_total",
         "Total number of requests that took longer than warning-apply-duration to apply.",

@@ -41,10 +41,8 @@ public final class CorruptionMetrics {
         series ->
             corruptMembers
                 .get()
-                .forEach(
-                    (id, state) ->
-                        series.add(
-                            1, Long.toHexString(id), state.name().toLowerCase(Locale.ROOT))));
+                .forEach((id, state) ->
+                    series.add(1, Long.toHexString(id), state.name().toLowerCase(Locale.ROOT))));
   }
 
   /** Returns the entire metrics page for a member that is repairing itself. */

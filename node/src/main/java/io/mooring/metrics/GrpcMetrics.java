@@ -67,11 +67,10 @@ public final class GrpcMetrics {
         "Total number of client requests, by client API version.",
         new String[] {"type", "client_api_version"},
         series ->
-            stats.forEachClient(
-                (version, requests) -> {
-                  series.add(requests.unary.sum(), "unary", version);
-                  series.add(requests.stream.sum(), "stream", version);
-                }));
+            stats.forEachClient((version, requests) -> {
+              series.add(requests.unary.sum(), "unary", version);
+              series.add(requests.stream.sum(), "stream", version);
+            }));
     registerStreamFailures(metrics, stats);
   }
 

@@ -16,13 +16,12 @@ public final class HttpMetrics {
             + " renewal.",
         new String[] {"api", "type", "code"},
         series ->
-            traffic.forEachReply(
-                (reply, count) ->
-                    series.add(
-                        (double) count,
-                        reply.kind().api(),
-                        reply.kind().type().label(),
-                        Integer.toString(reply.status()))));
+            traffic.forEachReply((reply, count) ->
+                series.add(
+                    (double) count,
+                    reply.kind().api(),
+                    reply.kind().type().label(),
+                    Integer.toString(reply.status()))));
     metrics.histograms(
         "mooring_http_request_duration_seconds",
         "Latency of successful JSON, Consul and Eureka API requests, excluding the wait time of"
@@ -30,9 +29,8 @@ public final class HttpMetrics {
         MetricsRegistrar.SECONDS,
         new String[] {"api", "type"},
         series ->
-            traffic.forEachDuration(
-                (kind, durations) ->
-                    series.add(List.of(durations.succeeded), kind.api(), kind.type().label())));
+            traffic.forEachDuration((kind, durations) ->
+                series.add(List.of(durations.succeeded), kind.api(), kind.type().label())));
     metrics.gauge(
         "mooring_http_watchers",
         "Number of open JSON API streams and waiting blocking queries.",

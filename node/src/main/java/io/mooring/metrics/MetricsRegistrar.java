@@ -122,12 +122,11 @@ public final class MetricsRegistrar {
     Supplier<HistogramSnapshot> snapshot =
         () -> {
           HistogramSnapshot.Builder builder = HistogramSnapshot.builder().name(name).help(help);
-          values.accept(
-              (parts, labelValues) -> {
-                if (!parts.isEmpty()) {
-                  builder.dataPoint(point(parts, divisor, Labels.of(labels, labelValues)));
-                }
-              });
+          values.accept((parts, labelValues) -> {
+            if (!parts.isEmpty()) {
+              builder.dataPoint(point(parts, divisor, Labels.of(labels, labelValues)));
+            }
+          });
           return builder.build();
         };
     registry.register(

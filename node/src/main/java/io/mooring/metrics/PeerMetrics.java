@@ -153,12 +153,11 @@ public final class PeerMetrics {
   /** Visits all peers except those that were removed from the cluster. */
   private void forEachPeer(Visitor visitor) {
     MemberTable members = view.get().members();
-    meters.forEach(
-        (id, meter) -> {
-          if (!members.wasRemoved(id)) {
-            visitor.visit(hex(id), meter);
-          }
-        });
+    meters.forEach((id, meter) -> {
+      if (!members.wasRemoved(id)) {
+        visitor.visit(hex(id), meter);
+      }
+    });
   }
 
   private static String hex(long id) {

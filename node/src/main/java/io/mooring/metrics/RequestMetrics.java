@@ -50,12 +50,11 @@ public final class RequestMetrics {
         all -> {
           addSeries(all, services.rangeRequests, "Range");
           addSeries(all, services.readOnlyTxns, "ReadonlyTxn");
-          services.forEachWrite(
-              (kind, durations) -> {
-                if (kind != Command.BodyCase.BODY_NOT_SET) {
-                  addSeries(all, durations, typeName(kind));
-                }
-              });
+          services.forEachWrite((kind, durations) -> {
+            if (kind != Command.BodyCase.BODY_NOT_SET) {
+              addSeries(all, durations, typeName(kind));
+            }
+          });
         });
     metrics.histograms(
         "etcd_server_range_duration_seconds",

@@ -96,11 +96,10 @@ public class ConsoleAccessTest {
     node = TestNode.start(directory, "memory", "--bcrypt-cost=4", "--cors=*");
     http = new JsonClient(node.clientPort());
     Map.of(2, "azI=", 9, "ejk=")
-        .forEach(
-            (lease, key) -> {
-              http.rpc("lease/grant", "{'TTL': 600, 'ID': %s}".formatted(lease));
-              http.rpc("kv/put", "{'key': '%s', 'lease': %s}".formatted(key, lease));
-            });
+        .forEach((lease, key) -> {
+          http.rpc("lease/grant", "{'TTL': 600, 'ID': %s}".formatted(lease));
+          http.rpc("kv/put", "{'key': '%s', 'lease': %s}".formatted(key, lease));
+        });
     for (String name : List.of("root", "ann", "bob")) {
       http.rpc("auth/user/add", "{'name': '%s', 'password': 'p'}".formatted(name));
       http.rpc("auth/role/add", "{'name': '%s'}".formatted(name));

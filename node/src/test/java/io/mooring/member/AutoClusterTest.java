@@ -241,15 +241,14 @@ class AutoClusterTest {
       long timeoutNs = TimeUnit.SECONDS.toNanos(20);
       JoiningMemberNetwork stray =
           new JoiningMemberNetwork(loop, MemberTls.read(TlsConfig.NONE), timeoutNs);
-      until(
-          () -> {
-            String leaderUrl = (a.leads() ? a : b).peerUrl;
-            Promise<JoinResponse> answer = loop.promise();
-            loop.execute(() -> stray.join(leaderUrl, request, timeoutNs).onComplete(answer));
-            String obstacle = answer.future().await().getFailureReason();
-            assertThat(obstacle).isNotEmpty();
-            return obstacle.contains("cannot reach this member at " + c.peerUrl);
-          });
+      until(() -> {
+        String leaderUrl = (a.leads() ? a : b).peerUrl;
+        Promise<JoinResponse> answer = loop.promise();
+        loop.execute(() -> stray.join(leaderUrl, request, timeoutNs).onComplete(answer));
+        String obstacle = answer.future().await().getFailureReason();
+        assertThat(obstacle).isNotEmpty();
+        return obstacle.contains("cannot reach this member at " + c.peerUrl);
+      });
     } finally {
       vertx.close().await();
     }

@@ -56,16 +56,13 @@ class CatalogueClusterTest {
       renew.run();
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(api.each("instances?held=true", "id"))
-                      .containsExactly("i1", "i2", "i3"));
+          .untilAsserted(() ->
+              assertThat(api.each("instances?held=true", "id")).containsExactly("i1", "i2", "i3"));
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(api.each("instances?ttl=true", "lease"))
-                      .map(lease -> lease.toString().contains("\"held\":true"))
-                      .containsExactly(true, true, true, false));
+          .untilAsserted(() ->
+              assertThat(api.each("instances?ttl=true", "lease"))
+                  .map(lease -> lease.toString().contains("\"held\":true"))
+                  .containsExactly(true, true, true, false));
 
       cluster.besides(leader).get(1).kill(); // first, or it could elect the follower
       leader.kill();

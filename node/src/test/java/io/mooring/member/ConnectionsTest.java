@@ -61,12 +61,11 @@ class ConnectionsTest {
       assertThat(isServed(sockets.get(MAX / 2))).isTrue();
       sockets.remove(0).close();
       Awaitility.await()
-          .until(
-              () -> {
-                Socket next = connect(node);
-                sockets.add(next);
-                return isServed(next);
-              });
+          .until(() -> {
+            Socket next = connect(node);
+            sockets.add(next);
+            return isServed(next);
+          });
     } finally {
       for (Socket socket : sockets) {
         socket.close();

@@ -166,14 +166,13 @@ class DefragmentTest {
   private CompletableFuture<Void> defragmentAndPause() {
     AtomicInteger asked = new AtomicInteger();
     member()
-        .overrideStandbySpace(
-            real -> {
-              if (asked.incrementAndGet() == 2) {
-                paused.complete(null);
-                resumed.join();
-              }
-              return real;
-            });
+        .overrideStandbySpace(real -> {
+          if (asked.incrementAndGet() == 2) {
+            paused.complete(null);
+            resumed.join();
+          }
+          return real;
+        });
     CompletableFuture<Void> call =
         CompletableFuture.runAsync(this::defragment, task -> new Thread(task).start());
     until(paused::isDone);
@@ -264,12 +263,10 @@ class DefragmentTest {
     int hash = hash("a");
     AtomicBoolean stepOnDeleteLoop = new AtomicBoolean();
     member()
-        .overrideStandbySpace(
-            real -> {
-              stepOnDeleteLoop.compareAndSet(
-                  false, member().core().apply().deleteLoop().isCurrent());
-              return real;
-            });
+        .overrideStandbySpace(real -> {
+          stepOnDeleteLoop.compareAndSet(false, member().core().apply().deleteLoop().isCurrent());
+          return real;
+        });
 
     defragment();
 
@@ -298,11 +295,10 @@ class DefragmentTest {
     fragment();
     WeakReference<MvccEngine> replaced = new WeakReference<>(member().view().engine());
     defragment();
-    until(
-        () -> {
-          ManagementFactory.getMemoryMXBean().gc();
-          return replaced.refersTo(null);
-        });
+    until(() -> {
+      ManagementFactory.getMemoryMXBean().gc();
+      return replaced.refersTo(null);
+    });
   }
 
   @Test

@@ -69,10 +69,9 @@ class HistorySpaceTest {
   /** Writes no faster than history is dropped, so that no speed of the machine is asserted. */
   private void churnBelow(int mebibytes, long storeBytes) {
     for (int i = 0; i < mebibytes; i++) {
-      until(
-          () ->
-              cluster.all().stream()
-                  .allMatch(it -> it.view().engine().state().logicalBytes() < storeBytes));
+      until(() ->
+          cluster.all().stream()
+              .allMatch(it -> it.view().engine().state().logicalBytes() < storeBytes));
       churn(1);
     }
   }
@@ -123,11 +122,10 @@ class HistorySpaceTest {
     cluster.flags().put("preset", "registry");
     String members = cluster.initialCluster("a", "b", "c");
     Stream.of(Map.entry("a", "lmdb"), Map.entry("b", "rocksdb"), Map.entry("c", "memory"))
-        .map(
-            member ->
-                cluster.launch(
-                    member.getKey(),
-                    Map.of("initial-cluster", members, "storage-engine", member.getValue())))
+        .map(member ->
+            cluster.launch(
+                member.getKey(),
+                Map.of("initial-cluster", members, "storage-engine", member.getValue())))
         .toList()
         .forEach(life -> life.serving().join());
     cluster.lead("a");

@@ -165,11 +165,10 @@ class JetcdWatchTest {
     // The server answers only when every watch of the stream is up to date, so clients ask again.
     Awaitility.await()
         .atMost(LIMIT)
-        .until(
-            () -> {
-              client.getWatchClient().requestProgress();
-              return progress(asked) == 2;
-            });
+        .until(() -> {
+          client.getWatchClient().requestProgress();
+          return progress(asked) == 2;
+        });
     assertThat(asked.events()).isEmpty();
   }
 

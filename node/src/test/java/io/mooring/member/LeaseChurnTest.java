@@ -137,14 +137,13 @@ class LeaseChurnTest {
       Random random = new Random(seed + i);
       int first = i;
       done.add(
-          workers.submit(
-              () -> {
-                Queue<Life> kept = new ConcurrentLinkedQueue<>();
-                for (int n = first; n < LEASES; n += THREADS) {
-                  live(client, random, kept);
-                }
-                kept.forEach(life -> revoke(client, life));
-              }));
+          workers.submit(() -> {
+            Queue<Life> kept = new ConcurrentLinkedQueue<>();
+            for (int n = first; n < LEASES; n += THREADS) {
+              live(client, random, kept);
+            }
+            kept.forEach(life -> revoke(client, life));
+          }));
     }
     for (Future<?> worker : done) {
       worker.get();

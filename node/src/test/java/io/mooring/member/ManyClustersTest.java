@@ -34,14 +34,13 @@ class ManyClustersTest {
 
     await()
         .pollInSameThread()
-        .untilAsserted(
-            () -> {
-              assertThat(Thread.getAllStackTraces().keySet())
-                  .filteredOn(thread -> !thread.getName().startsWith("awaitility"))
-                  .isSubsetOf(threads);
-              assertThat(Leftovers.openFiles()).hasSizeLessThanOrEqualTo(files);
-              assertThat(Leftovers.memoryBytes()).isLessThan(bytes + SLACK_BYTES);
-            });
+        .untilAsserted(() -> {
+          assertThat(Thread.getAllStackTraces().keySet())
+              .filteredOn(thread -> !thread.getName().startsWith("awaitility"))
+              .isSubsetOf(threads);
+          assertThat(Leftovers.openFiles()).hasSizeLessThanOrEqualTo(files);
+          assertThat(Leftovers.memoryBytes()).isLessThan(bytes + SLACK_BYTES);
+        });
   }
 
   private static void useClusters(int count) throws Exception {

@@ -40,21 +40,20 @@ class MemberStartupTest {
       AtomicReference<Runnable> abort = new AtomicReference<>();
       CountDownLatch checked = new CountDownLatch(1);
       Thread start =
-          new Thread(
-              () -> {
-                try {
-                  RunningMember.start(
-                      config,
-                      (where, cause) -> fault.set(cause),
-                      how -> {
-                        abort.set(how);
-                        checked.countDown();
-                      },
-                      () -> {});
-                } catch (RuntimeException e) {
-                  outcome.set(e);
-                }
-              });
+          new Thread(() -> {
+            try {
+              RunningMember.start(
+                  config,
+                  (where, cause) -> fault.set(cause),
+                  how -> {
+                    abort.set(how);
+                    checked.countDown();
+                  },
+                  () -> {});
+            } catch (RuntimeException e) {
+              outcome.set(e);
+            }
+          });
       start.start();
       checked.await();
       Check.present(abort.get(), "no way to end the start").run();
@@ -74,13 +73,12 @@ class MemberStartupTest {
     int peerPort = config.urls().listenPeer().get(0).getPort();
     for (int i = 0; i < 2; i++) {
       List<ServerSocket> taken = new ArrayList<>();
-      assertThatThrownBy(
-              () ->
-                  RunningMember.start(
-                      config,
-                      (where, cause) -> fault.set(cause),
-                      abort -> taken.add(bound(host, peerPort)),
-                      () -> {}))
+      assertThatThrownBy(() ->
+              RunningMember.start(
+                  config,
+                  (where, cause) -> fault.set(cause),
+                  abort -> taken.add(bound(host, peerPort)),
+                  () -> {}))
           .isInstanceOf(StartupException.class)
           .hasMessageContaining("cannot listen");
       for (ServerSocket socket : taken) {

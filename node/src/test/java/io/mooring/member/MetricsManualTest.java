@@ -216,12 +216,11 @@ class MetricsManualTest {
         .matcher(page)
         .results()
         .filter(family -> family.group(1).matches(names) && !PLACEHOLDERS.contains(family.group(1)))
-        .map(
-            family -> {
-              String series = page.substring(family.end(), page.indexOf('\n', family.end()));
-              return format.formatted(
-                  family.group(1) + labels(series), family.group(3), family.group(2));
-            })
+        .map(family -> {
+          String series = page.substring(family.end(), page.indexOf('\n', family.end()));
+          return format.formatted(
+              family.group(1) + labels(series), family.group(3), family.group(2));
+        })
         .distinct()
         .sorted()
         .collect(Collectors.joining());

@@ -287,14 +287,13 @@ class MetricsPageTest {
             .build());
     await().until(() -> heard.get() > 0);
     await()
-        .until(
-            () -> {
-              requests.onNext(
-                  WatchRequest.newBuilder()
-                      .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-                      .build());
-              return heard.get() > 1;
-            });
+        .until(() -> {
+          requests.onNext(
+              WatchRequest.newBuilder()
+                  .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+                  .build());
+          return heard.get() > 1;
+        });
   }
 
   private static PutRequest put(String value) {

@@ -93,12 +93,11 @@ class PartitionedLoginTest {
     assertThat(rejection("r", "ann", "new")).isEqualTo(EtcdError.NO_LEADER.text());
     until(() -> Files.readString(directory.resolve("audit")).contains("\"login\""));
     Map.of("root", "secret", "ann", "new")
-        .forEach(
-            (user, password) -> {
-              try (MooringClient client = connect(user, password, "r", "a")) {
-                client.blocking().put(user, "");
-              }
-            });
+        .forEach((user, password) -> {
+          try (MooringClient client = connect(user, password, "r", "a")) {
+            client.blocking().put(user, "");
+          }
+        });
 
     try (MooringClient client = connect("root", "secret", "r")) {
       assertThat(client.blocking().execute(Get.key("ann").serializable()).keyValues()).isEmpty();

@@ -58,11 +58,10 @@ class QuotaTest {
       stored = fill(client);
       assertThat(stored).isBetween(10, MAX_PUTS - 1);
       Awaitility.await()
-          .untilAsserted(
-              () ->
-                  assertThat(alarms(client))
-                      .extracting(AlarmMember::getAlarm)
-                      .containsExactly(AlarmType.NOSPACE));
+          .untilAsserted(() ->
+              assertThat(alarms(client))
+                  .extracting(AlarmMember::getAlarm)
+                  .containsExactly(AlarmType.NOSPACE));
       assertFull(client);
       assertThat(count(client)).isEqualTo(stored);
     }

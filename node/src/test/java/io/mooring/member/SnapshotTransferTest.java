@@ -63,12 +63,11 @@ class SnapshotTransferTest {
 
   @BeforeEach
   void collectUnhandledExceptions() {
-    cluster.vertx.exceptionHandler(
-        fault -> {
-          if (!isKnownFaultOfVertx(fault)) {
-            unhandled.add(fault);
-          }
-        });
+    cluster.vertx.exceptionHandler(fault -> {
+      if (!isKnownFaultOfVertx(fault)) {
+        unhandled.add(fault);
+      }
+    });
   }
 
   /** Closing a stream that still has data to write makes Vert.x throw a NullPointerException. */
@@ -283,15 +282,14 @@ class SnapshotTransferTest {
     one.peer.network.update(new PeerAddresses(Map.of(1L, List.of(one.peer.url())), Set.of(2L)));
     int[] refusals = {0};
     await()
-        .until(
-            () -> {
-              if (three.ended.get() > refusals[0]) {
-                refusals[0]++;
-                three.cancelSends(); // forgets the growing delay
-                three.sendTo(two);
-              }
-              return two.apply.view().appliedIndex() > 0;
-            });
+        .until(() -> {
+          if (three.ended.get() > refusals[0]) {
+            refusals[0]++;
+            three.cancelSends(); // forgets the growing delay
+            three.sendTo(two);
+          }
+          return two.apply.view().appliedIndex() > 0;
+        });
     assertThat(two.content()).isEqualTo(three.content());
     assertThat(stuck.closed).isTrue();
   }
@@ -304,14 +302,13 @@ class SnapshotTransferTest {
     connect();
     one.fill(6, 200, 100_000); // 20 MB, and most of it remains after the compaction
     CountDownLatch disk = new CountDownLatch(1);
-    two.work.execute(
-        () -> {
-          try {
-            disk.await();
-          } catch (InterruptedException e) {
-            throw new AssertionError(e);
-          }
-        });
+    two.work.execute(() -> {
+      try {
+        disk.await();
+      } catch (InterruptedException e) {
+        throw new AssertionError(e);
+      }
+    });
     DamagedSource counting = new DamagedSource(one.source(), null);
     one.sendTo(two, counting);
     try {
@@ -419,11 +416,10 @@ class SnapshotTransferTest {
         return switch (kind) {
           case FLIPPED ->
               from.next()
-                  .map(
-                      chunk -> {
-                        chunk[chunk.length / 2] ^= 1;
-                        return chunk;
-                      });
+                  .map(chunk -> {
+                    chunk[chunk.length / 2] ^= 1;
+                    return chunk;
+                  });
           case CUT -> Future.succeededFuture(null);
           case TWICE -> Future.succeededFuture(last);
           case FAILS -> Future.failedFuture("the disk is gone");
@@ -434,11 +430,10 @@ class SnapshotTransferTest {
 
       private Future<byte @Nullable []> intact() {
         return from.next()
-            .onSuccess(
-                chunk -> {
-                  last = chunk;
-                  bytes.addAndGet(chunk == null ? 0 : chunk.length);
-                });
+            .onSuccess(chunk -> {
+              last = chunk;
+              bytes.addAndGet(chunk == null ? 0 : chunk.length);
+            });
       }
 
       @Override

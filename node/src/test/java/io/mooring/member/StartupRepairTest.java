@@ -303,13 +303,12 @@ class StartupRepairTest {
         Command.newBuilder()
             .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("old")))
             .build();
-    until(
-        () -> {
-          for (int i = 0; i < 100; i++) {
-            core.raft().propose(core.loops().caller(), put, Long.MAX_VALUE);
-          }
-          return core.raft().view().hashCheckpoint().index() > before;
-        });
+    until(() -> {
+      for (int i = 0; i < 100; i++) {
+        core.raft().propose(core.loops().caller(), put, Long.MAX_VALUE);
+      }
+      return core.raft().view().hashCheckpoint().index() > before;
+    });
   }
 
   private static List<Path> kept(Machine machine, String prefix) throws IOException {

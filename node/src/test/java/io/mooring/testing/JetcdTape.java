@@ -57,13 +57,12 @@ public final class JetcdTape implements Watch.Listener {
    */
   public List<String> lines() {
     return events().stream()
-        .map(
-            event -> {
-              KeyValue kv = event.getKeyValue();
-              KeyValue previous = event.getPrevKV();
-              String before = previous.getModRevision() == 0 ? "" : " was " + pair(previous);
-              return event.getEventType() + " " + pair(kv) + " @" + kv.getModRevision() + before;
-            })
+        .map(event -> {
+          KeyValue kv = event.getKeyValue();
+          KeyValue previous = event.getPrevKV();
+          String before = previous.getModRevision() == 0 ? "" : " was " + pair(previous);
+          return event.getEventType() + " " + pair(kv) + " @" + kv.getModRevision() + before;
+        })
         .toList();
   }
 

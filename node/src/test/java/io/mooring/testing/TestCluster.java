@@ -209,11 +209,10 @@ public final class TestCluster implements AutoCloseable {
         new ControlledMember(
             flags, resources.heapBytes(), resources.processors(), name, fault::complete);
     CompletableFuture<String> end =
-        fault.thenApply(
-            cause -> {
-              faults.put(member, cause);
-              return cause.getMessage();
-            });
+        fault.thenApply(cause -> {
+          faults.put(member, cause);
+          return cause.getMessage();
+        });
     running.put(name, member);
     CompletableFuture<Void> serving = member.start();
     var _ = serving.handle((done, cause) -> cause != null && end.complete(cause.toString()));
@@ -319,15 +318,14 @@ public final class TestCluster implements AutoCloseable {
     ControlledMember next = running.get(name);
     String path = "etcdserverpb.Maintenance/MoveLeader";
     MoveLeaderRequest move = MoveLeaderRequest.newBuilder().setTargetID(next.memberId()).build();
-    until(
-        () -> {
-          for (ControlledMember other : besides(next)) {
-            if (other.isLeader()) {
-              client(other).call(path, move, MoveLeaderResponse.getDefaultInstance());
-            }
-          }
-          return next.isLeader();
-        });
+    until(() -> {
+      for (ControlledMember other : besides(next)) {
+        if (other.isLeader()) {
+          client(other).call(path, move, MoveLeaderResponse.getDefaultInstance());
+        }
+      }
+      return next.isLeader();
+    });
   }
 
   /** Removes a member. If it runs, it may end for that reason. */
@@ -377,13 +375,12 @@ public final class TestCluster implements AutoCloseable {
   @Override
   public void close() {
     all().forEach(this::kill);
-    faults.forEach(
-        (member, fault) -> {
-          if (!removed.contains(member) || !fault.getMessage().contains("permanently removed")) {
-            throw new AssertionError(
-                "member " + Long.toHexString(member.memberId()) + " has ended", fault);
-          }
-        });
+    faults.forEach((member, fault) -> {
+      if (!removed.contains(member) || !fault.getMessage().contains("permanently removed")) {
+        throw new AssertionError(
+            "member " + Long.toHexString(member.memberId()) + " has ended", fault);
+      }
+    });
     for (Path dataDir : dataDirs) {
       List<String> unlisted = DataFiles.unlisted(dataDir);
       if (!unlisted.isEmpty()) {

@@ -97,13 +97,12 @@ public final class WatchTape implements StreamObserver<WatchResponse> {
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
         .pollInterval(Duration.ofMillis(5))
-        .until(
-            () -> {
-              assertThat(fault()).as("the watch before revision %d", revision).isEmpty();
-              List<Event> events = events();
-              return !events.isEmpty()
-                  && events.get(events.size() - 1).getKv().getModRevision() >= revision;
-            });
+        .until(() -> {
+          assertThat(fault()).as("the watch before revision %d", revision).isEmpty();
+          List<Event> events = events();
+          return !events.isEmpty()
+              && events.get(events.size() - 1).getKv().getModRevision() >= revision;
+        });
     return events();
   }
 

@@ -17,11 +17,10 @@ public final class PinRegistry {
 
   private final Object lock = new Object();
   private final TreeSet<Pin> pins =
-      new TreeSet<>(
-          (a, b) ->
-              a.revision != b.revision
-                  ? Long.compare(a.revision, b.revision)
-                  : Long.compare(a.id, b.id));
+      new TreeSet<>((a, b) ->
+          a.revision != b.revision
+              ? Long.compare(a.revision, b.revision)
+              : Long.compare(a.id, b.id));
   private long nextId;
   private long brokenCount;
 
@@ -143,15 +142,14 @@ public final class PinRegistry {
 
   private void breakIf(Predicate<Pin> condition) {
     synchronized (lock) {
-      pins.removeIf(
-          pin -> {
-            boolean breaks = condition.test(pin);
-            if (breaks) {
-              pin.broken = true;
-              brokenCount++;
-            }
-            return breaks;
-          });
+      pins.removeIf(pin -> {
+        boolean breaks = condition.test(pin);
+        if (breaks) {
+          pin.broken = true;
+          brokenCount++;
+        }
+        return breaks;
+      });
     }
   }
 

@@ -75,15 +75,14 @@ public final class BackupData implements Dataset {
     try (FileChannel file = FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE)) {
       OutputStream out = new BufferedOutputStream(Channels.newOutputStream(file));
       ByteString prefix = ByteString.copyFromUtf8(PREFIX);
-      entries.forEach(
-          entry -> {
-            endOffsets
-                .add(append(prefix.concat(entry.getKey()), out))
-                .add(append(entry.getValue(), out));
-            int bytes = entry.getKey().size() + entry.getValue().size();
-            totalBytes += bytes;
-            largestBytes = Math.max(largestBytes, prefix.size() + bytes);
-          });
+      entries.forEach(entry -> {
+        endOffsets
+            .add(append(prefix.concat(entry.getKey()), out))
+            .add(append(entry.getValue(), out));
+        int bytes = entry.getKey().size() + entry.getValue().size();
+        totalBytes += bytes;
+        largestBytes = Math.max(largestBytes, prefix.size() + bytes);
+      });
       endOffsets.add(append(ByteString.copyFromUtf8(PREFIX.replaceFirst("/$", "0")), out));
       out.flush();
       for (long at = 0; at < fileBytes; at += MAPPING_STRIDE_BYTES) {

@@ -84,11 +84,10 @@ public final class ChangeProbe implements AutoCloseable {
       int address = Instances.address(instances.count() + changes++);
       byte[] put = instances.put(instance, address).toByteArray();
       long sentNs = System.nanoTime();
-      loop.execute(
-          () -> {
-            channel.callUntilSuccess("/etcdserverpb.KV/Put", Unpooled.wrappedBuffer(put), () -> {});
-            channel.flush();
-          });
+      loop.execute(() -> {
+        channel.callUntilSuccess("/etcdserverpb.KV/Put", Unpooled.wrappedBuffer(put), () -> {});
+        channel.flush();
+      });
       Waits.Condition isInDns = () -> dns.hasAddress(instance % instances.services(), address);
       Waits.until(isInDns, POLL_MS, TIMEOUT_SECONDS, "a change has not reached DNS");
       latencies.dns().recordValue((System.nanoTime() - sentNs) / 1_000);

@@ -55,11 +55,10 @@ public final class CheckedInstances implements AutoCloseable {
   /** Registers instances that stay healthy. */
   public void register(int count) throws IOException {
     HttpServer server = calls.newServer();
-    server.requestHandler(
-        request -> {
-          probes.increment();
-          request.response().end("{\"status\":\"UP\"}");
-        });
+    server.requestHandler(request -> {
+      probes.increment();
+      request.response().end("{\"status\":\"UP\"}");
+    });
     int port = listen(server);
     calls.forAll(
         CONCURRENCY, count, i -> register("service-" + i / INSTANCES_PER_SERVICE, i, port));
@@ -91,18 +90,16 @@ public final class CheckedInstances implements AutoCloseable {
       HttpServer server = calls.newServer();
       AtomicInteger remainingProbes =
           new AtomicInteger(2); // the first probe comes ahead of schedule
-      server.requestHandler(
-          request ->
-              request
-                  .response()
-                  .end()
-                  .onComplete(
-                      sent -> {
-                        if (remainingProbes.decrementAndGet() == 0) {
-                          diedNs.put(service, System.nanoTime());
-                          server.close();
-                        }
-                      }));
+      server.requestHandler(request ->
+          request
+              .response()
+              .end()
+              .onComplete(sent -> {
+                if (remainingProbes.decrementAndGet() == 0) {
+                  diedNs.put(service, System.nanoTime());
+                  server.close();
+                }
+              }));
       await(register(service, 0, listen(server)));
     }
     Map<String, Long> tookNs = new HashMap<>();

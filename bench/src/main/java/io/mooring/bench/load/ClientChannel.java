@@ -236,10 +236,9 @@ final class ClientChannel {
       opening = CompletableFuture.completedFuture(null);
     }
     var _ =
-        opening.whenComplete(
-            (open, cause) -> {
-              var _ = loop.schedule(attempt, RETRY_MS, TimeUnit.MILLISECONDS);
-            });
+        opening.whenComplete((open, cause) -> {
+          var _ = loop.schedule(attempt, RETRY_MS, TimeUnit.MILLISECONDS);
+        });
   }
 
   /** Returns the error of the most recent failed call; empty if none has failed. */

@@ -51,16 +51,14 @@ public final class ExpiringSessions {
 
   private Future<?> createAndLock(int number) {
     return put("/v1/session/create", SESSION)
-        .compose(
-            created -> {
-              ids[number] = created.body().toJsonObject().getString("ID");
-              return put(LOCKS + number + "?acquire=" + ids[number], "holder");
-            })
-        .compose(
-            locked ->
-                locked.body().toString().strip().equals("true")
-                    ? Future.succeededFuture()
-                    : Future.failedFuture("cannot acquire the lock on an unlocked key"));
+        .compose(created -> {
+          ids[number] = created.body().toJsonObject().getString("ID");
+          return put(LOCKS + number + "?acquire=" + ids[number], "holder");
+        })
+        .compose(locked ->
+            locked.body().toString().strip().equals("true")
+                ? Future.succeededFuture()
+                : Future.failedFuture("cannot acquire the lock on an unlocked key"));
   }
 
   private Future<Reply> put(String path, String body) {

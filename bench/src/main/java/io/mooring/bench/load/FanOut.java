@@ -160,14 +160,13 @@ public final class FanOut implements AutoCloseable {
       throws IOException {
     long before = events();
     Phase next = new Phase(ratePerSecond, seconds, changes.size(), before);
-    loop.execute(
-        () -> {
-          phase = next;
-          inFlight = 0;
-          loop.schedule(() -> end(next), (long) (seconds * 1e9), TimeUnit.NANOSECONDS);
-          next.arrivals.poll(loop, () -> next.ended, () -> sendDue(next));
-          fillWindow(next);
-        });
+    loop.execute(() -> {
+      phase = next;
+      inFlight = 0;
+      loop.schedule(() -> end(next), (long) (seconds * 1e9), TimeUnit.NANOSECONDS);
+      next.arrivals.poll(loop, () -> next.ended, () -> sendDue(next));
+      fillWindow(next);
+    });
     ClientPool.awaitPhase(
         next.done,
         next.startNs,
@@ -209,11 +208,10 @@ public final class FanOut implements AutoCloseable {
       // Flush after the event loop has processed this iteration's reads, so that many puts share
       // one write.
       flushScheduled = true;
-      loop.execute(
-          () -> {
-            flushScheduled = false;
-            writerChannel.flush();
-          });
+      loop.execute(() -> {
+        flushScheduled = false;
+        writerChannel.flush();
+      });
     }
   }
 
@@ -264,15 +262,14 @@ public final class FanOut implements AutoCloseable {
           missed.thenCombine(
               group.countMissing(currentPhase.firstChange, changes.size()), Long::sum);
     }
-    missed.thenAccept(
-        sum ->
-            currentPhase.done.complete(
-                new Outcome(
-                    events,
-                    currentPhase.toFirstWatcher,
-                    currentPhase.toLastWatcher,
-                    sum,
-                    writerChannel.lastFailure())));
+    missed.thenAccept(sum ->
+        currentPhase.done.complete(
+            new Outcome(
+                events,
+                currentPhase.toFirstWatcher,
+                currentPhase.toLastWatcher,
+                sum,
+                writerChannel.lastFailure())));
   }
 
   @Override

@@ -71,12 +71,10 @@ public final class HttpCalls implements AutoCloseable {
   /** Like {@link #send}, but fails unless the status is 2xx. */
   public Future<Reply> sendExpectingSuccess(HttpCall call) {
     return send(call)
-        .compose(
-            reply ->
-                reply.status / 100 == 2
-                    ? Future.succeededFuture(reply)
-                    : Future.failedFuture(
-                        call.path() + ": HTTP " + reply.status + " " + reply.body));
+        .compose(reply ->
+            reply.status / 100 == 2
+                ? Future.succeededFuture(reply)
+                : Future.failedFuture(call.path() + ": HTTP " + reply.status + " " + reply.body));
   }
 
   /** Starts work on the event loop. */

@@ -44,7 +44,8 @@ public record Instances(int count) {
     String value =
         """
         {"id":"%s","name":"%s","version":"1.4.2","endpoints":["grpc://%s"],\
-        "metadata":{"weight":"100","zone":"eu-west-1a"},"Addr":"%s"}"""
+        "metadata":{"weight":"100","zone":"eu-west-1a"},"Addr":"%s"}\
+        """
             .formatted(id, name, endpoint, endpoint);
     return PutRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8("/services/" + name + "/" + id))

@@ -81,24 +81,23 @@ public final class OpenLoopTraffic {
    * @param maxInFlight arrivals are skipped while this many requests await a response
    */
   public void start(@Nullable Request only, int perSecond, int maxInFlight) {
-    loop.execute(
-        () -> {
-          int run = ++startCount;
-          if (run == 1) {
-            streams.forEach(KeepAliveStream::open);
-          }
-          stopped = false;
-          var _ =
-              Pacer.poisson(perSecond, random)
-                  .forEach(
-                      loop,
-                      () -> stopped || run != startCount || registry.isClosed(),
-                      dueNs -> {
-                        if (inFlight < maxInFlight) {
-                          send(only == null ? nextRequest() : only, dueNs);
-                        }
-                      });
-        });
+    loop.execute(() -> {
+      int run = ++startCount;
+      if (run == 1) {
+        streams.forEach(KeepAliveStream::open);
+      }
+      stopped = false;
+      var _ =
+          Pacer.poisson(perSecond, random)
+              .forEach(
+                  loop,
+                  () -> stopped || run != startCount || registry.isClosed(),
+                  dueNs -> {
+                    if (inFlight < maxInFlight) {
+                      send(only == null ? nextRequest() : only, dueNs);
+                    }
+                  });
+    });
   }
 
   private void send(Request request, long dueNs) {
@@ -123,14 +122,13 @@ public final class OpenLoopTraffic {
           case RENEW -> streams.get(instance % streams.size()).renew(registry.lease(instance));
         };
     var _ =
-        response.thenRun(
-            () -> {
-              Histogram histogram = Objects.requireNonNull(latencies.get(request));
-              Recorder.record(histogram, dueNs, System.nanoTime());
-              if (--inFlight == 0 && stopped) {
-                drained.complete(null);
-              }
-            });
+        response.thenRun(() -> {
+          Histogram histogram = Objects.requireNonNull(latencies.get(request));
+          Recorder.record(histogram, dueNs, System.nanoTime());
+          if (--inFlight == 0 && stopped) {
+            drained.complete(null);
+          }
+        });
   }
 
   private Request nextRequest() {
@@ -166,13 +164,12 @@ public final class OpenLoopTraffic {
   /** Stops sending, waits for the responses, and returns how many did not arrive in time. */
   public CompletableFuture<Integer> stop(int timeoutSeconds) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    loop.execute(
-        () -> {
-          stopped = true;
-          drained = done;
-          long waitSeconds = inFlight == 0 ? 0 : timeoutSeconds;
-          var _ = loop.schedule(() -> done.complete(null), waitSeconds, SECONDS);
-        });
+    loop.execute(() -> {
+      stopped = true;
+      drained = done;
+      long waitSeconds = inFlight == 0 ? 0 : timeoutSeconds;
+      var _ = loop.schedule(() -> done.complete(null), waitSeconds, SECONDS);
+    });
     return done.thenApplyAsync(end -> inFlight, loop);
   }
 

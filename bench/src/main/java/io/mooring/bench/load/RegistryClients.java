@@ -180,13 +180,12 @@ public final class RegistryClients implements AutoCloseable {
     var grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(shape.ttlSeconds()).build();
     return client(instance)
         .send("/etcdserverpb.Lease/LeaseGrant", grant)
-        .thenCompose(
-            granted -> {
-              renewals.startRenewing(instance);
-              CompletableFuture<Void> put = put(instance, System.nanoTime());
-              client(instance).flush();
-              return put;
-            });
+        .thenCompose(granted -> {
+          renewals.startRenewing(instance);
+          CompletableFuture<Void> put = put(instance, System.nanoTime());
+          client(instance).flush();
+          return put;
+        });
   }
 
   /** Starts all watchers. The future completes when the server has accepted each of them. */
@@ -208,13 +207,12 @@ public final class RegistryClients implements AutoCloseable {
 
   /** Updates {@code count} instances at the same time, as a deploy does. */
   public void deploy(int count) {
-    loop.execute(
-        () -> {
-          for (int i = 0; i < count; i++) {
-            var _ = put(nextInstance(), System.nanoTime());
-          }
-          clients.forEach(ClientChannel::flush);
-        });
+    loop.execute(() -> {
+      for (int i = 0; i < count; i++) {
+        var _ = put(nextInstance(), System.nanoTime());
+      }
+      clients.forEach(ClientChannel::flush);
+    });
   }
 
   /**
@@ -326,12 +324,11 @@ public final class RegistryClients implements AutoCloseable {
     unseenEvents += service(instance).watcherCount;
     return calls
         .get()
-        .thenRun(
-            () -> {
-              reregistering.clear(instance);
-              reregistered++;
-              checkDelivered();
-            });
+        .thenRun(() -> {
+          reregistering.clear(instance);
+          reregistered++;
+          checkDelivered();
+        });
   }
 
   /** Returns how many renewals have succeeded so far. */
@@ -376,22 +373,20 @@ public final class RegistryClients implements AutoCloseable {
    * @return microseconds from the end of each TTL until the first watcher sees the delete
    */
   public CompletableFuture<Histogram> stopRenewing(int count, int timeoutSeconds) {
-    return onLoop(
-        () -> {
-          unseenEvents = 0; // already counted by outcome(); don't wait for them again
-          for (int i = 0; i < count; i++) {
-            int instance = (int) ((long) i * shape.instances() / count);
-            expiring.set(instance, !lostInstances.get(instance));
-            renewals.stopRenewing(instance);
-          }
-          return awaitDelivery(shape.ttlSeconds() + timeoutSeconds)
-              .thenApply(
-                  end -> {
-                    expiring.stream().forEach(this::recordExpiry);
-                    expiring.clear();
-                    return take(expiries);
-                  });
-        });
+    return onLoop(() -> {
+      unseenEvents = 0; // already counted by outcome(); don't wait for them again
+      for (int i = 0; i < count; i++) {
+        int instance = (int) ((long) i * shape.instances() / count);
+        expiring.set(instance, !lostInstances.get(instance));
+        renewals.stopRenewing(instance);
+      }
+      return awaitDelivery(shape.ttlSeconds() + timeoutSeconds)
+          .thenApply(end -> {
+            expiring.stream().forEach(this::recordExpiry);
+            expiring.clear();
+            return take(expiries);
+          });
+    });
   }
 
   /** Revokes all leases and closes the connections. */
@@ -403,12 +398,11 @@ public final class RegistryClients implements AutoCloseable {
   /** Closes the connections, leaving the leases to expire. */
   @Override
   public void close() {
-    loop.execute(
-        () -> {
-          closed = true;
-          renewals.stop();
-          allChannels.forEach(ClientChannel::close);
-        });
+    loop.execute(() -> {
+      closed = true;
+      renewals.stop();
+      allChannels.forEach(ClientChannel::close);
+    });
   }
 
   boolean isClosed() {

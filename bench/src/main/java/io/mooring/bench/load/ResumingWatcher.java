@@ -112,14 +112,13 @@ final class ResumingWatcher implements ResponseListener {
    */
   static CompletableFuture<Void> startAll(
       List<ResumingWatcher> watchers, Executor loop, long revision) {
-    loop.execute(
-        () -> {
-          for (ResumingWatcher watcher : watchers) {
-            watcher.watches.forEach(watch -> watch.nextRevision = revision);
-            watcher.start();
-          }
-          watchers.forEach(watcher -> watcher.channel.flush());
-        });
+    loop.execute(() -> {
+      for (ResumingWatcher watcher : watchers) {
+        watcher.watches.forEach(watch -> watch.nextRevision = revision);
+        watcher.start();
+      }
+      watchers.forEach(watcher -> watcher.channel.flush());
+    });
     return Waits.all(watchers.stream().map(watcher -> watcher.accepted).toList());
   }
 

@@ -144,10 +144,9 @@ public final class TransientClients implements AutoCloseable {
   /** Closes the clients that are still running. Their futures never complete. */
   @Override
   public void close() {
-    loop.execute(
-        () -> {
-          closed = true;
-          running.forEach(ClientChannel::close);
-        });
+    loop.execute(() -> {
+      closed = true;
+      running.forEach(ClientChannel::close);
+    });
   }
 }

@@ -84,22 +84,21 @@ final class Worker {
   /** Runs one phase. The future completes when every response has arrived or timed out. */
   CompletableFuture<Recorder> run(Mix mix, double ratePerSecond, long startNs, long endNs) {
     Phase next = new Phase(mix, ratePerSecond, startNs, endNs);
-    loop.execute(
-        () -> {
-          phase = next;
-          succeededCount.set(0);
-          idle.clear();
-          idle.addAll(clients);
-          loop.schedule(() -> finish(next), endNs - System.nanoTime(), TimeUnit.NANOSECONDS);
-          if (next.hasFixedRate) {
-            next.arrivals.poll(loop, () -> next != phase || next.stopped, () -> startDue(next));
-          } else {
-            for (Client client = idle.poll(); client != null; client = idle.poll()) {
-              client.begin(next, System.nanoTime());
-            }
-          }
-          channels.forEach(ClientChannel::flush);
-        });
+    loop.execute(() -> {
+      phase = next;
+      succeededCount.set(0);
+      idle.clear();
+      idle.addAll(clients);
+      loop.schedule(() -> finish(next), endNs - System.nanoTime(), TimeUnit.NANOSECONDS);
+      if (next.hasFixedRate) {
+        next.arrivals.poll(loop, () -> next != phase || next.stopped, () -> startDue(next));
+      } else {
+        for (Client client = idle.poll(); client != null; client = idle.poll()) {
+          client.begin(next, System.nanoTime());
+        }
+      }
+      channels.forEach(ClientChannel::flush);
+    });
     return next.done;
   }
 
@@ -109,12 +108,11 @@ final class Worker {
 
   /** Ends the phase early. */
   void stop() {
-    loop.execute(
-        () -> {
-          if (phase != null) {
-            finish(phase);
-          }
-        });
+    loop.execute(() -> {
+      if (phase != null) {
+        finish(phase);
+      }
+    });
   }
 
   /**
@@ -126,11 +124,10 @@ final class Worker {
   }
 
   void close() {
-    loop.execute(
-        () -> {
-          channels.forEach(ClientChannel::close);
-          request.release();
-        });
+    loop.execute(() -> {
+      channels.forEach(ClientChannel::close);
+      request.release();
+    });
   }
 
   /** Starts the operations that are due, as long as there are idle clients. */

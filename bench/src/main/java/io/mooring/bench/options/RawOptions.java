@@ -46,12 +46,11 @@ public final class RawOptions {
    * @param valuesByOption the values given for each option, keyed by its name including the dashes
    */
   public RawOptions(Map<String, List<String>> valuesByOption, HostApplication application) {
-    valuesByOption.forEach(
-        (name, values) -> {
-          if (values.contains("")) {
-            throw new IllegalArgumentException(name + " requires a value");
-          }
-        });
+    valuesByOption.forEach((name, values) -> {
+      if (values.contains("")) {
+        throw new IllegalArgumentException(name + " requires a value");
+      }
+    });
     this.valuesByOption = valuesByOption;
     this.application = application;
     this.converters = new Converters(application);

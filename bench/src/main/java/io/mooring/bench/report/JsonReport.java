@@ -102,9 +102,8 @@ public final class JsonReport {
     results.stream()
         .collect(
             Collectors.groupingBy(CriterionResult::criterion, TreeMap::new, Collectors.toList()))
-        .forEach(
-            (criterion, criterionResults) ->
-                scores.put(lowerCaseName(criterion), percentOfBest(criterionResults)));
+        .forEach((criterion, criterionResults) ->
+            scores.put(lowerCaseName(criterion), percentOfBest(criterionResults)));
     return scores.put("all together", percentOfBest(results));
   }
 

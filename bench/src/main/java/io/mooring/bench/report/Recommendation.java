@@ -161,13 +161,12 @@ public record Recommendation(Candidate choice, boolean decided, String text) {
     if (!choice.settings.isEmpty()) {
       yaml.append("engine-option:\n");
       new TreeMap<>(choice.settings)
-          .forEach(
-              (name, value) ->
-                  yaml.append(
-                      "  %s.%s\n"
-                          .formatted(
-                              choice.engine,
-                              Secrets.hide(name + "=" + value).replaceFirst("=", ": "))));
+          .forEach((name, value) ->
+              yaml.append(
+                  "  %s.%s\n"
+                      .formatted(
+                          choice.engine,
+                          Secrets.hide(name + "=" + value).replaceFirst("=", ": "))));
     }
     return yaml.toString();
   }

@@ -47,8 +47,7 @@ public record ReliabilityIssues(Set<ReliabilityIssue> all, Set<String> warmingUp
   private boolean couldBeOvertaken(CriterionResult result) {
     return result.ranking().stream()
         .skip(1)
-        .anyMatch(
-            engine ->
-                warmingUp.contains(engine) && result.leadOver(engine).low() < MAX_WARM_UP_GAIN);
+        .anyMatch(engine ->
+            warmingUp.contains(engine) && result.leadOver(engine).low() < MAX_WARM_UP_GAIN);
   }
 }

@@ -65,14 +65,13 @@ final class DelayProxy implements AutoCloseable {
             .handler(new Relay(accepted))
             .connect(loopback(port));
     accepted.pipeline().addLast(new Relay(upstream.channel()));
-    upstream.addListener(
-        done -> {
-          if (done.isSuccess()) {
-            accepted.config().setAutoRead(true);
-          } else {
-            accepted.close();
-          }
-        });
+    upstream.addListener(done -> {
+      if (done.isSuccess()) {
+        accepted.config().setAutoRead(true);
+      } else {
+        accepted.close();
+      }
+    });
   }
 
   private static InetSocketAddress loopback(int port) {

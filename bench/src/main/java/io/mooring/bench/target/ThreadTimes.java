@@ -46,10 +46,8 @@ public record ThreadTimes(Map<Long, ThreadUsage> threads) {
    */
   public Optional<ThreadUsage> busiest() {
     return threads.values().stream()
-        .filter(
-            thread ->
-                thread.workMs() > 0
-                    && POOL_NAME_PREFIXES.stream().noneMatch(thread.name()::startsWith))
+        .filter(thread ->
+            thread.workMs() > 0 && POOL_NAME_PREFIXES.stream().noneMatch(thread.name()::startsWith))
         .max(Comparator.comparingLong(ThreadUsage::workMs));
   }
 

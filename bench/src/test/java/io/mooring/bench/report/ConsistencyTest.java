@@ -60,21 +60,20 @@ class ConsistencyTest {
     Random random = new Random(1);
     return IntStream.range(0, 200)
         .mapToObj(i -> List.of(randomSection(random)))
-        .map(
-            sections ->
-                new Report(
-                    "",
-                    true,
-                    "",
-                    "",
-                    new HostInfo(2, "", 1, "", ""),
-                    1,
-                    TARGETS.stream().map(it -> new Report.TargetInfo(it, "", "")).toList(),
-                    sections,
-                    List.of(),
-                    Verdict.of(
-                        sections, engines, Set.of(), new ReliabilityIssues(Set.of(), Set.of()), 0),
-                    List.of()));
+        .map(sections ->
+            new Report(
+                "",
+                true,
+                "",
+                "",
+                new HostInfo(2, "", 1, "", ""),
+                1,
+                TARGETS.stream().map(it -> new Report.TargetInfo(it, "", "")).toList(),
+                sections,
+                List.of(),
+                Verdict.of(
+                    sections, engines, Set.of(), new ReliabilityIssues(Set.of(), Set.of()), 0),
+                List.of()));
   }
 
   private static List<Metric> metrics(Report report) {

@@ -169,12 +169,11 @@ class ReportTest {
     Report report = withVerdict("rocksdb", Set.of(ReliabilityIssue.BUSY_MACHINE));
     assertThat(HtmlReport.of(report)).contains("<h1>No recommendation from this run");
     assertThat(forms(report))
-        .allSatisfy(
-            form ->
-                assertThat(form)
-                    .contains(
-                        "No recommendation from this run", "unreliable", "storage-engine: rocksdb")
-                    .doesNotContain("Keep", "Switch", "To switch"));
+        .allSatisfy(form ->
+            assertThat(form)
+                .contains(
+                    "No recommendation from this run", "unreliable", "storage-engine: rocksdb")
+                .doesNotContain("Keep", "Switch", "To switch"));
   }
 
   @Test

@@ -197,7 +197,8 @@ public final class MemberCommand {
 
             --name %s --initial-advertise-peer-urls %s \\
             --initial-cluster %s \\
-            --initial-cluster-state existing"""
+            --initial-cluster-state existing\
+          """
               .formatted(
                   SafeText.of(name),
                   id,

@@ -89,11 +89,10 @@ record MemberList(RemoteCluster cluster, List<Member> members) {
     }
     String id = nameIdOrUrl.replaceFirst("^0+", "");
     return members.stream()
-        .filter(
-            member ->
-                member.getName().equals(nameIdOrUrl)
-                    || id(member).equalsIgnoreCase(id)
-                    || member.getPeerURLsList().contains(nameIdOrUrl))
+        .filter(member ->
+            member.getName().equals(nameIdOrUrl)
+                || id(member).equalsIgnoreCase(id)
+                || member.getPeerURLsList().contains(nameIdOrUrl))
         .toList();
   }
 
@@ -104,10 +103,8 @@ record MemberList(RemoteCluster cluster, List<Member> members) {
         .filter(member -> member.getID() == leaderId)
         .findAny()
         .flatMap(this::reachableUrl)
-        .orElseThrow(
-            () ->
-                new StartupException(
-                    "the leader is unreachable; add its client URL to --endpoints"));
+        .orElseThrow(() ->
+            new StartupException("the leader is unreachable; add its client URL to --endpoints"));
   }
 
   /**
@@ -134,12 +131,10 @@ record MemberList(RemoteCluster cluster, List<Member> members) {
     List<String> lines =
         members.stream()
             .filter(member -> !member.getIsLearner() && reachableUrl(member).isEmpty())
-            .map(
-                member ->
-                    ("Member %s is unreachable. Start it or, if it is permanently lost, first run:"
-                            + " %s")
-                        .formatted(
-                            label(member), Hints.command("member remove", uniqueName(member))))
+            .map(member ->
+                ("Member %s is unreachable. Start it or, if it is permanently lost, first run:"
+                        + " %s")
+                    .formatted(label(member), Hints.command("member remove", uniqueName(member))))
             .toList();
     return lines.isEmpty()
         ? "All voting members respond, but some are not connected to each other; check their"

@@ -120,10 +120,9 @@ public final class UserCommand {
       return invocation
           .host()
           .askPassword(prompt)
-          .orElseThrow(
-              () ->
-                  UsageException.invalid(
-                      "cannot prompt for a password: input ended, or output is not a terminal"));
+          .orElseThrow(() ->
+              UsageException.invalid(
+                  "cannot prompt for a password: input ended, or output is not a terminal"));
     }
 
     private static String readLine(InputStream in) {

@@ -213,10 +213,9 @@ public final class ClusterCommand {
           IntStream.rangeClosed(1, LocalCluster.MAX_MEMBERS)
               .filter(n -> text.matches("(" + LocalMember.NAME_PREFIX + "|0*)" + n))
               .findAny()
-              .orElseThrow(
-                  () ->
-                      UsageException.invalid(
-                          "member", text, "must be a name or number from mooring cluster status"));
+              .orElseThrow(() ->
+                  UsageException.invalid(
+                      "member", text, "must be a name or number from mooring cluster status"));
     }
   }
 

@@ -273,9 +273,8 @@ final class ClusterControl {
         .client()
         .cluster()
         .status(member.clientUrl())
-        .handle(
-            (status, failure) ->
-                new Reply(status, StatusException.is(failure, EtcdError.USER_EMPTY)));
+        .handle((status, failure) ->
+            new Reply(status, StatusException.is(failure, EtcdError.USER_EMPTY)));
   }
 
   private void printMembers() {

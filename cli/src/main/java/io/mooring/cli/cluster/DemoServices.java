@@ -125,11 +125,10 @@ final class DemoServices implements AutoCloseable {
     replaceOldestLater(number + 1);
     var _ =
         register(number)
-            .thenCompose(
-                added -> {
-                  registrations.add(added);
-                  return registrations.remove().deregister();
-                });
+            .thenCompose(added -> {
+              registrations.add(added);
+              return registrations.remove().deregister();
+            });
   }
 
   @Override

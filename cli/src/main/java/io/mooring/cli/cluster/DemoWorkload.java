@@ -74,16 +74,15 @@ final class DemoWorkload implements AutoCloseable {
         production
             .lock("/locks/invoices")
             .acquire()
-            .whenComplete(
-                (hold, error) ->
-                    schedule(
-                        LOCK_HOLD_MS,
-                        () -> {
-                          if (hold != null) {
-                            var _ = hold.closeAsync();
-                          }
-                          competeForLock();
-                        }));
+            .whenComplete((hold, error) ->
+                schedule(
+                    LOCK_HOLD_MS,
+                    () -> {
+                      if (hold != null) {
+                        var _ = hold.closeAsync();
+                      }
+                      competeForLock();
+                    }));
   }
 
   /** Generates a few hundred requests per second, at a rate that rises and falls. */

@@ -130,10 +130,9 @@ public record LocalCluster(
    */
   List<LocalMember> readReplicas(int count) {
     return IntStream.range(0, count)
-        .mapToObj(
-            i ->
-                new LocalMember(
-                    engines.size() + i + 1, portOffset, engines.get(i % engines.size()), directory))
+        .mapToObj(i ->
+            new LocalMember(
+                engines.size() + i + 1, portOffset, engines.get(i % engines.size()), directory))
         .toList();
   }
 

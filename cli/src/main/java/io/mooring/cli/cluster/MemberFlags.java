@@ -54,13 +54,12 @@ final class MemberFlags {
     }
     List<String> overrides = new ArrayList<>();
     new TreeMap<>(flags)
-        .forEach(
-            (name, shared) -> {
-              String adapted = memberValue(name, shared, member);
-              if (!adapted.equals(shared)) {
-                overrides.add("--" + name + "=" + adapted);
-              }
-            });
+        .forEach((name, shared) -> {
+          String adapted = memberValue(name, shared, member);
+          if (!adapted.equals(shared)) {
+            overrides.add("--" + name + "=" + adapted);
+          }
+        });
     return overrides;
   }
 

@@ -51,14 +51,13 @@ public final class SafeText {
   public static String message(String text) {
     StringBuilder out = new StringBuilder();
     text.codePoints()
-        .forEach(
-            c -> {
-              if (c == '\n' || c == '\t' || isPrintable(c)) {
-                out.appendCodePoint(c);
-              } else {
-                appendBytes(c, out);
-              }
-            });
+        .forEach(c -> {
+          if (c == '\n' || c == '\t' || isPrintable(c)) {
+            out.appendCodePoint(c);
+          } else {
+            appendBytes(c, out);
+          }
+        });
     return out.toString();
   }
 

@@ -35,30 +35,30 @@ import picocli.CommandLine.Option;
       "Migrate a live etcd or Mooring cluster to a new cluster.",
       "",
       """
-        Clients keep using the source during the migration. Restore a backup of the source as the \
-        target. This command then replays every later change on the target with the same revision, \
-        and keeps the target's leases alive. For example, to migrate from etcd on the host old:
+      Clients keep using the source during the migration. Restore a backup of the source as the \
+      target. This command then replays every later change on the target with the same revision, \
+      and keeps the target's leases alive. For example, to migrate from etcd on the host old:
 
-          mooring snapshot save backup.db --endpoints old:2379
-          mooring snapshot restore backup.db --data-dir new.mooring
-          mooring import --endpoints old:2379 --to 127.0.0.1:2379
+        mooring snapshot save backup.db --endpoints old:2379
+        mooring snapshot restore backup.db --data-dir new.mooring
+        mooring import --endpoints old:2379 --to 127.0.0.1:2379
 
-        While the command waits for the target, start it in another terminal:
+      While the command waits for the target, start it in another terminal:
 
-          mooring --data-dir new.mooring
+        mooring --data-dir new.mooring
 
-        To cut over, stop the source's clients, then press Ctrl-C or send SIGTERM. The command \
-        verifies that both stores are identical and exits with 0. Then start the clients with the \
-        new endpoints. A second Ctrl-C aborts. See docs/guides/moving-from-etcd.md for details and \
-        rollback.
+      To cut over, stop the source's clients, then press Ctrl-C or send SIGTERM. The command \
+      verifies that both stores are identical and exits with 0. Then start the clients with the \
+      new endpoints. A second Ctrl-C aborts. See docs/guides/moving-from-etcd.md for details and \
+      rollback.
 
-        If an endpoint fails, the command tries the next one, and it keeps retrying while a \
-        cluster is unreachable. Changes to users, roles and members are not replicated. With \
-        authentication enabled, it requires the root role on both clusters.
+      If an endpoint fails, the command tries the next one, and it keeps retrying while a \
+      cluster is unreachable. Changes to users, roles and members are not replicated. With \
+      authentication enabled, it requires the root role on both clusters.
 
-        Exit codes: 0 stores identical, 1 import failed or invalid option value, 2 unknown option, \
-        130 aborted.\
-        """
+      Exit codes: 0 stores identical, 1 import failed or invalid option value, 2 unknown option, \
+      130 aborted.\
+      """
     })
 public final class ImportCommand implements Command {
 
@@ -125,13 +125,12 @@ public final class ImportCommand implements Command {
     AtomicBoolean cutoverRequested = new AtomicBoolean();
     invocation
         .host()
-        .onStopSignal(
-            () -> {
-              if (cutoverRequested.getAndSet(true)) {
-                Runtime.getRuntime().halt(EXIT_ABORTED);
-              }
-              invocation.out().println(CUTOVER_MESSAGE);
-            });
+        .onStopSignal(() -> {
+          if (cutoverRequested.getAndSet(true)) {
+            Runtime.getRuntime().halt(EXIT_ABORTED);
+          }
+          invocation.out().println(CUTOVER_MESSAGE);
+        });
     Map<String, String> options = sourceOptions.values(invocation.environment());
     try (RemoteCluster source = sourceOptions.open(invocation);
         RemoteCluster target =

@@ -92,11 +92,10 @@ final class ImportedLeases {
         round
             .completed
             .completeOnTimeout(false, ROUND_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .thenRun(
-                () -> {
-                  stream.cancel();
-                  scheduleRenewal();
-                });
+            .thenRun(() -> {
+              stream.cancel();
+              scheduleRenewal();
+            });
   }
 
   /** Receives the responses for one renewal round, on the client's event loop. */

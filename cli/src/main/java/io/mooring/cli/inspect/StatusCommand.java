@@ -120,10 +120,8 @@ public final class StatusCommand extends ClientCommand {
     // A corrupt member does not serve clients, but it reports its state to the other members.
     Map<String, String> corrupt = new TreeMap<>();
     reports.forEach(report -> corrupt.putAll(report.integrity().corruptMembers()));
-    corrupt.forEach(
-        (id, state) ->
-            problems.add(
-                "member %s has corrupt data (%s); see its server log".formatted(id, state)));
+    corrupt.forEach((id, state) ->
+        problems.add("member %s has corrupt data (%s); see its server log".formatted(id, state)));
     for (MemberReport report : reports) {
       List<String> errors = errors(report, cluster);
       errors.forEach(error -> problems.add(describe(error, members)));
@@ -172,10 +170,8 @@ public final class StatusCommand extends ClientCommand {
     }
     members.stream()
         .filter(member -> member.clientUrls().isEmpty())
-        .forEach(
-            member ->
-                problems.add(
-                    String.format(Locale.ROOT, "member %x has not started yet", member.id())));
+        .forEach(member ->
+            problems.add(String.format(Locale.ROOT, "member %x has not started yet", member.id())));
     problems.forEach(problem -> invocation.err().println("mooring: " + SafeText.of(problem)));
     return problems.isEmpty() ? 0 : 1;
   }
@@ -243,13 +239,12 @@ public final class StatusCommand extends ClientCommand {
     return reports.stream()
         .flatMap(report -> Stream.ofNullable(report.metrics.quota()))
         .max(Comparator.comparingDouble(Quota::usedFraction))
-        .map(
-            it ->
-                "Quota: %s of %s used (%s%%).\n"
-                    .formatted(
-                        MemberFormat.size(it.usedBytes()),
-                        MemberFormat.size(it.limitBytes()),
-                        (long) (100 * it.usedFraction())))
+        .map(it ->
+            "Quota: %s of %s used (%s%%).\n"
+                .formatted(
+                    MemberFormat.size(it.usedBytes()),
+                    MemberFormat.size(it.limitBytes()),
+                    (long) (100 * it.usedFraction())))
         .orElse("");
   }
 
@@ -261,13 +256,12 @@ public final class StatusCommand extends ClientCommand {
     return reports.stream()
         .flatMap(report -> Stream.ofNullable(report.metrics.history()))
         .max(Comparator.comparingLong(History::oldestRevision).thenComparingLong(History::seconds))
-        .map(
-            it ->
-                "History: from revision "
-                    + it.oldestRevision()
-                    + ", at least "
-                    + formatAge(it.seconds())
-                    + ".\n")
+        .map(it ->
+            "History: from revision "
+                + it.oldestRevision()
+                + ", at least "
+                + formatAge(it.seconds())
+                + ".\n")
         .orElse("");
   }
 

@@ -82,11 +82,10 @@ public final class JvmTraining {
             CompletableFuture.delayedExecutor(TIMEOUT_MS, TimeUnit.MILLISECONDS));
     // Otherwise the members' threads would keep a failed training alive until the time limit.
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              terminal.println("JVM training failed: " + failure);
-              Runtime.getRuntime().halt(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          terminal.println("JVM training failed: " + failure);
+          Runtime.getRuntime().halt(1);
+        });
     Engines engines = Engines.find();
     // Start a member process first, or Log4j would configure itself to log nothing. That member
     // then stays idle.
@@ -180,22 +179,21 @@ public final class JvmTraining {
             .collect(Collectors.joining(","));
     List<NodeConfig> members =
         IntStream.range(0, MEMBERS)
-            .mapToObj(
-                i ->
-                    config(
-                        engines,
-                        tls,
-                        "--name=m" + i,
-                        "--storage-engine=" + (i == 0 ? "rocksdb" : "lmdb"),
-                        "--engine-option=value-layout=" + (i < 2 ? "separate" : "auto"),
-                        "--auto-compaction-retention=3s",
-                        "--data-dir=" + directory.resolve("m" + i),
-                        "--listen-client-urls=" + clients.get(i),
-                        "--listen-peer-urls=" + peers.get(i),
-                        "--initial-advertise-peer-urls=" + peers.get(i),
-                        "--listen-eureka=" + eureka.get(i),
-                        "--listen-consul=" + consul.get(i),
-                        "--initial-cluster=" + cluster))
+            .mapToObj(i ->
+                config(
+                    engines,
+                    tls,
+                    "--name=m" + i,
+                    "--storage-engine=" + (i == 0 ? "rocksdb" : "lmdb"),
+                    "--engine-option=value-layout=" + (i < 2 ? "separate" : "auto"),
+                    "--auto-compaction-retention=3s",
+                    "--data-dir=" + directory.resolve("m" + i),
+                    "--listen-client-urls=" + clients.get(i),
+                    "--listen-peer-urls=" + peers.get(i),
+                    "--initial-advertise-peer-urls=" + peers.get(i),
+                    "--listen-eureka=" + eureka.get(i),
+                    "--listen-consul=" + consul.get(i),
+                    "--initial-cluster=" + cluster))
             .toList();
     runCluster(members, nodes -> runClients(nodes, seconds, eureka, consul));
     runCluster(members, nodes -> {});

@@ -173,9 +173,8 @@ public final class Logging {
     root.setLevel(level);
     config
         .getLoggers()
-        .forEach(
-            (logger, loggerConfig) ->
-                loggerConfig.setLevel(debug ? level : LIBRARY_LEVELS.getOrDefault(logger, level)));
+        .forEach((logger, loggerConfig) ->
+            loggerConfig.setLevel(debug ? level : LIBRARY_LEVELS.getOrDefault(logger, level)));
     if (debug) {
       root.removeFilter(root.getFilter());
     } else if (!root.hasFilter()) {
@@ -198,9 +197,8 @@ public final class Logging {
       config.addAppender(appender);
       config.getRootLogger().addAppender(appender, null, DROP_WARM_UP_LINES);
     }
-    LIBRARY_LEVELS.forEach(
-        (logger, level) ->
-            config.addLogger(logger, new LoggerConfig(logger, level, /* additive= */ true)));
+    LIBRARY_LEVELS.forEach((logger, level) ->
+        config.addLogger(logger, new LoggerConfig(logger, level, /* additive= */ true)));
     return config;
   }
 

@@ -166,13 +166,12 @@ public final class RevertCommand extends ClientCommand {
           key -> range.contains(key) || ProtectedKeys.isInternalRecord(key);
       List<Version> versions =
           BackupKeys.read(backup, key -> shouldRead.test(Bytes.of(key.toByteArray()))).stream()
-              .map(
-                  stored ->
-                      new Version(
-                          Bytes.of(stored.getKey().toByteArray()),
-                          Bytes.of(stored.getValue().toByteArray()),
-                          stored.getLease(),
-                          stored.getModRevision()))
+              .map(stored ->
+                  new Version(
+                      Bytes.of(stored.getKey().toByteArray()),
+                      Bytes.of(stored.getValue().toByteArray()),
+                      stored.getLease(),
+                      stored.getModRevision()))
               .toList();
       return subrange -> versions.stream().filter(it -> subrange.contains(it.key())).iterator();
     } catch (IOException e) {

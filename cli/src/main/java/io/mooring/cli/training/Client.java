@@ -197,11 +197,10 @@ final class Client {
   private void flushSoon() {
     if (!flushScheduled) {
       flushScheduled = true;
-      driver.loop.execute(
-          () -> {
-            flushScheduled = false;
-            connection.flush();
-          });
+      driver.loop.execute(() -> {
+        flushScheduled = false;
+        connection.flush();
+      });
     }
   }
 

@@ -74,9 +74,8 @@ final class KeyTraffic {
             CONCURRENT_GRANTS,
             number -> number < leases,
             number -> clients.get(0).grant(firstLease + number, TTL_SECONDS))
-        .thenCompose(
-            granted ->
-                driver.repeat(CONCURRENT_TXNS, txn -> txn * KEYS_PER_TXN < keys, this::putBatch));
+        .thenCompose(granted ->
+            driver.repeat(CONCURRENT_TXNS, txn -> txn * KEYS_PER_TXN < keys, this::putBatch));
   }
 
   private CompletableFuture<Void> putBatch(int number) {
@@ -150,12 +149,11 @@ final class KeyTraffic {
             watchers,
             number -> number < watchers,
             number -> clients.get(1 + number % (CONNECTIONS - 1)).watch(List.of(WATCHED_PREFIX)))
-        .thenCompose(
-            watching ->
-                driver.repeat(
-                    CONCURRENT_WATCHED_PUTS,
-                    Waits.during(seconds),
-                    number -> clients.get(0).put(put(anyKey(WATCHED_PREFIX)))));
+        .thenCompose(watching ->
+            driver.repeat(
+                CONCURRENT_WATCHED_PUTS,
+                Waits.during(seconds),
+                number -> clients.get(0).put(put(anyKey(WATCHED_PREFIX)))));
   }
 
   /**

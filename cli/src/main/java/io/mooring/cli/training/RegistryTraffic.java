@@ -208,12 +208,11 @@ final class RegistryTraffic {
     long lease = nextLease++;
     return client(instance)
         .grant(lease, shape.ttlSeconds)
-        .thenCompose(
-            granted -> {
-              leases[instance] = lease;
-              PutRequest.Builder put = PutRequest.newBuilder().setKey(key(instance));
-              return client(instance).put(put.setValue(value()).setLease(lease).build());
-            });
+        .thenCompose(granted -> {
+          leases[instance] = lease;
+          PutRequest.Builder put = PutRequest.newBuilder().setKey(key(instance));
+          return client(instance).put(put.setValue(value()).setLease(lease).build());
+        });
   }
 
   private CompletableFuture<Void> revoke(int instance) {

@@ -209,10 +209,9 @@ public final class TrainingLoad {
   private static void haltWithParent() {
     ProcessHandle.current()
         .parent()
-        .ifPresent(
-            parent -> {
-              var _ = parent.onExit().thenRun(() -> Runtime.getRuntime().halt(1));
-            });
+        .ifPresent(parent -> {
+          var _ = parent.onExit().thenRun(() -> Runtime.getRuntime().halt(1));
+        });
   }
 
   private static List<Endpoint> endpoints(String urls) {

@@ -67,14 +67,13 @@ class AdminCommandsTest {
 
   private void grow(String name) {
     startLearner(name);
-    TestCluster.until(
-        () -> {
-          try {
-            return terminal.run("member promote " + name) == 0;
-          } catch (StartupException lagging) {
-            return false;
-          }
-        });
+    TestCluster.until(() -> {
+      try {
+        return terminal.run("member promote " + name) == 0;
+      } catch (StartupException lagging) {
+        return false;
+      }
+    });
   }
 
   @Test

@@ -100,13 +100,12 @@ class QuotaCommandTest {
         new JsonObject(terminal.output("du -w json " + PAY).lines().reduce("", (a, b) -> b));
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              String row = terminal.output("quota -w json");
-              assertThat(row)
-                  .contains("\"bytes\":{\"used\":" + du.getLong("live_bytes") + ",")
-                  .contains("\"keys\":{\"used\":" + du.getLong("keys") + ",");
-            });
+        .untilAsserted(() -> {
+          String row = terminal.output("quota -w json");
+          assertThat(row)
+              .contains("\"bytes\":{\"used\":" + du.getLong("live_bytes") + ",")
+              .contains("\"keys\":{\"used\":" + du.getLong("keys") + ",");
+        });
   }
 
   private void putAll(int count, IntFunction<Put> put) {
@@ -293,12 +292,11 @@ class QuotaCommandTest {
   }
 
   private static Throwable repeatUntilRejected(int maxAttempts, IntConsumer write) {
-    return catchThrowable(
-        () -> {
-          for (int i = 0; i < maxAttempts; i++) {
-            write.accept(i);
-          }
-        });
+    return catchThrowable(() -> {
+      for (int i = 0; i < maxAttempts; i++) {
+        write.accept(i);
+      }
+    });
   }
 
   @ParameterizedTest
@@ -394,10 +392,9 @@ class QuotaCommandTest {
             "-n pay --bytes=-1", "KiB",
             "-n pay --keys none", "quota delete",
             "-n pay jobs --keys 1", "slash")
-        .forEach(
-            (options, message) ->
-                assertThatThrownBy(() -> terminal.run("quota set " + options))
-                    .hasMessageContaining(message));
+        .forEach((options, message) ->
+            assertThatThrownBy(() -> terminal.run("quota set " + options))
+                .hasMessageContaining(message));
     for (String value :
         List.of(
             "",

@@ -107,12 +107,11 @@ class ReadReplicaCommandsTest {
   private void awaitStatus(String endpoint, String pattern) {
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () -> {
-              Terminal terminal = at(endpoint);
-              terminal.run("status");
-              assertThat(terminal.out()).containsPattern(pattern);
-            });
+        .untilAsserted(() -> {
+          Terminal terminal = at(endpoint);
+          terminal.run("status");
+          assertThat(terminal.out()).containsPattern(pattern);
+        });
   }
 
   private Terminal at(String name) {

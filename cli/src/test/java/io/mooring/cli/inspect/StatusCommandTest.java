@@ -162,12 +162,11 @@ class StatusCommandTest {
   }
 
   private void awaitStatus(String sentence) {
-    TestCluster.until(
-        () -> {
-          Terminal terminal = terminal();
-          terminal.run("status");
-          return terminal.out().contains(sentence);
-        });
+    TestCluster.until(() -> {
+      Terminal terminal = terminal();
+      terminal.run("status");
+      return terminal.out().contains(sentence);
+    });
   }
 
   private void awaitMetric(int failures) {

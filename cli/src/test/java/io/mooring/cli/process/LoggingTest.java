@@ -79,12 +79,11 @@ class LoggingTest {
     Throwable thrown = new IllegalStateException(HOSTILE, new RuntimeException("b\n" + FORGED));
     assertThat(line(false, "x", thrown).lines().skip(1))
         .hasSizeGreaterThan(10)
-        .allMatch(
-            line ->
-                line.startsWith("\tat ")
-                    || line.startsWith("\t... ")
-                    || line.startsWith("Caused by: java.lang.RuntimeException: b " + FORGED)
-                    || line.startsWith("java.lang.IllegalStateException: a " + FORGED))
+        .allMatch(line ->
+            line.startsWith("\tat ")
+                || line.startsWith("\t... ")
+                || line.startsWith("Caused by: java.lang.RuntimeException: b " + FORGED)
+                || line.startsWith("java.lang.IllegalStateException: a " + FORGED))
         .allMatch(line -> line.strip().chars().noneMatch(Character::isISOControl));
   }
 
@@ -123,10 +122,9 @@ class LoggingTest {
     try (LoggerContext context = new LoggerContext("formats")) {
       context.start(Logging.configuration(logs, descriptor -> descriptor == 2));
       assertThat(List.of("output0", "output1", "output2"))
-          .map(
-              name ->
-                  context.getConfiguration().getAppender(name).getLayout()
-                      instanceof JsonTemplateLayout)
+          .map(name ->
+              context.getConfiguration().getAppender(name).getLayout()
+                  instanceof JsonTemplateLayout)
           .containsExactly(terminal, pipe, file);
     }
   }

@@ -70,14 +70,13 @@ class HistoryCommandTest {
     assertThat(terminal.err()).isEmpty();
 
     assertThat(terminal.output("history a --limit 2 -w json").lines().map(JsonObject::new))
-        .extracting(
-            it ->
-                it.getLong("revision")
-                    - first
-                    + " "
-                    + it.getString("action")
-                    + " "
-                    + it.getString("value"))
+        .extracting(it ->
+            it.getLong("revision")
+                - first
+                + " "
+                + it.getString("action")
+                + " "
+                + it.getString("value"))
         .containsExactly("6 delete null", "5 change 3\n");
     assertThat(terminal.err()).contains("older changes are not shown");
   }

@@ -56,11 +56,10 @@ class BackupSaverTest {
 
     void finish() throws Exception {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(PAGES);
-      loop.execute(
-          () -> {
-            replies.send(message(digest));
-            replies.end();
-          });
+      loop.execute(() -> {
+        replies.send(message(digest));
+        replies.end();
+      });
     }
 
     private static ReplyBuffer message(byte[] bytes) {
@@ -72,18 +71,17 @@ class BackupSaverTest {
   @BeforeEach
   void start() throws Exception {
     member =
-        new WireFixture(
-            (routes, memberLoop) ->
-                routes
-                    .unary(
-                        "/etcdserverpb.Maintenance/Status",
-                        StatusRequest.parser(),
-                        (context, request) -> status())
-                    .serverStream(
-                        "/etcdserverpb.Maintenance/Snapshot",
-                        SnapshotRequest.parser(),
-                        (context, request, replies) ->
-                            snapshots.add(new Snapshot(context.loop(), replies))));
+        new WireFixture((routes, memberLoop) ->
+            routes
+                .unary(
+                    "/etcdserverpb.Maintenance/Status",
+                    StatusRequest.parser(),
+                    (context, request) -> status())
+                .serverStream(
+                    "/etcdserverpb.Maintenance/Snapshot",
+                    SnapshotRequest.parser(),
+                    (context, request, replies) ->
+                        snapshots.add(new Snapshot(context.loop(), replies))));
   }
 
   @AfterEach

@@ -162,17 +162,15 @@ class SaveCommandTest {
     NetClient toMembers = vertx.createNetClient();
     return vertx
         .createNetServer()
-        .connectHandler(
-            client -> {
-              client.pause();
-              toMembers
-                  .connect(nextPort.getAndSet(laterPort), "127.0.0.1")
-                  .onSuccess(
-                      member -> {
-                        client.pipeTo(member);
-                        member.pipeTo(client);
-                      });
-            })
+        .connectHandler(client -> {
+          client.pause();
+          toMembers
+              .connect(nextPort.getAndSet(laterPort), "127.0.0.1")
+              .onSuccess(member -> {
+                client.pipeTo(member);
+                member.pipeTo(client);
+              });
+        })
         .listen(0, "127.0.0.1")
         .await()
         .actualPort();

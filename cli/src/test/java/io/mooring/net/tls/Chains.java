@@ -259,15 +259,14 @@ final class Chains {
     otherKinds.put("registered id", "88012a");
     otherKinds.put("EDI party", "a505a1030c0161");
     otherKinds.put("X.400 address", "a3023000");
-    otherKinds.forEach(
-        (kind, base) -> {
-          for (int list : new int[] {0xa0, 0xa1}) {
-            String value = der(0x30, der(list, der(0x30, base)));
-            String name = (list == 0xa0 ? "permitted " : "excluded ") + kind;
-            atEachLevel(name, it -> it.raw(nameConstraints, false, value));
-            atEachLevel("critical " + name, it -> it.raw(nameConstraints, true, value));
-          }
-        });
+    otherKinds.forEach((kind, base) -> {
+      for (int list : new int[] {0xa0, 0xa1}) {
+        String value = der(0x30, der(list, der(0x30, base)));
+        String name = (list == 0xa0 ? "permitted " : "excluded ") + kind;
+        atEachLevel(name, it -> it.raw(nameConstraints, false, value));
+        atEachLevel("critical " + name, it -> it.raw(nameConstraints, true, value));
+      }
+    });
     String excluded = der(0x30, der(0xa1, der(0x30, LOCALHOST)));
     atEachLevel("localhost excluded", it -> it.raw(nameConstraints, true, excluded));
     String permitted = der(0x30, der(0xa0, der(0x30, LOCALHOST)));
@@ -470,16 +469,14 @@ final class Chains {
     encodings.put("with a byte after it", hex -> hex + "00");
     encodings.put("with a long length", hex -> "3081" + hex.substring(2));
     encodings.put("with a third number", hex -> der(0x30, hex.substring(4), "020101"));
-    encodings.forEach(
-        (name, encoding) ->
-            add(
-                "ECDSA signature " + name,
-                leaf()
-                    .signedBy(
-                        it ->
-                            HEX.parseHex(
-                                encoding.apply(
-                                    HEX.formatHex(sign("SHA256withECDSA", root().key(), it)))))));
+    encodings.forEach((name, encoding) ->
+        add(
+            "ECDSA signature " + name,
+            leaf()
+                .signedBy(it ->
+                    HEX.parseHex(
+                        encoding.apply(
+                            HEX.formatHex(sign("SHA256withECDSA", root().key(), it)))))));
     String offCurve = HEX.formatHex(root().key().getPublic().getEncoded(), 0, 27) + "01".repeat(64);
     CertificateDraft leaf = leaf();
     add(

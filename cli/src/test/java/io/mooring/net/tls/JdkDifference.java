@@ -175,23 +175,20 @@ enum JdkDifference {
   private static boolean hasBaseDistance(X509Certificate ca) {
     return Stream.concat(
             subtrees(ca, Der.CONSTRUCTED).stream(), subtrees(ca, Der.CONSTRUCTED + 1).stream())
-        .anyMatch(
-            subtree -> {
-              subtree.next(); // the base
-              return subtree.hasNext();
-            });
+        .anyMatch(subtree -> {
+          subtree.next(); // the base
+          return subtree.hasNext();
+        });
   }
 
   private static boolean hasIrregularNames(X509Certificate certificate, X509Certificate ca) {
     AlternativeNames names = parse(certificate).names;
     return Stream.of(bases(ca, Der.CONSTRUCTED), bases(ca, Der.CONSTRUCTED + 1))
-        .anyMatch(
-            bases ->
-                anyOf(names.domains, bases.domains, JdkDifference::areIrregularDomains)
-                    || anyOf(names.mailboxes, bases.mailboxes, JdkDifference::areIrregularMailboxes)
-                    || anyOf(names.uris, bases.uris, JdkDifference::areIrregularUris)
-                    || anyOf(
-                        names.addresses, bases.addresses, JdkDifference::areIrregularAddresses));
+        .anyMatch(bases ->
+            anyOf(names.domains, bases.domains, JdkDifference::areIrregularDomains)
+                || anyOf(names.mailboxes, bases.mailboxes, JdkDifference::areIrregularMailboxes)
+                || anyOf(names.uris, bases.uris, JdkDifference::areIrregularUris)
+                || anyOf(names.addresses, bases.addresses, JdkDifference::areIrregularAddresses));
   }
 
   private static boolean areIrregularDomains(String name, String base) {

@@ -61,16 +61,15 @@ final class Authenticator {
     var _ =
         transport
             .callInternal(Call.of(Rpc.AUTHENTICATE, request).leaderOptional())
-            .whenComplete(
-                (response, error) -> {
-                  authenticating = false;
-                  if (error == null || StatusException.is(error, EtcdError.AUTH_NOT_ENABLED)) {
-                    token = error == null ? response.getToken() : "";
-                  } else if (error instanceof MooringException failure
-                      && (failure.reason() != Reason.UNAVAILABLE || settings.failFast)) {
-                    transport.failWaiting(failure);
-                  }
-                  transport.dispatchWaiting();
-                });
+            .whenComplete((response, error) -> {
+              authenticating = false;
+              if (error == null || StatusException.is(error, EtcdError.AUTH_NOT_ENABLED)) {
+                token = error == null ? response.getToken() : "";
+              } else if (error instanceof MooringException failure
+                  && (failure.reason() != Reason.UNAVAILABLE || settings.failFast)) {
+                transport.failWaiting(failure);
+              }
+              transport.dispatchWaiting();
+            });
   }
 }

@@ -311,23 +311,22 @@ final class ConnectionManager {
     long outageNs = System.nanoTime() - failoverStartNs;
     dialer
         .dial(member.endpoint, opened -> checkCluster(member, opened))
-        .onComplete(
-            done -> {
-              member.dialing = false;
-              member.givenUp =
-                  failingOver
-                      && (outageNs / FAILOVER_TIMEOUTS_TO_GIVE_UP >= settings.failoverTimeoutNs
-                          || (done.failed() && !member.configured));
-              if (done.succeeded()) {
-                switchTo(member, done.result());
-              } else {
-                onFailed(member, done.cause());
-                if (wantsConnection()) {
-                  recordOutageFailure();
-                }
-                loop.execute(this::dialNext);
-              }
-            });
+        .onComplete(done -> {
+          member.dialing = false;
+          member.givenUp =
+              failingOver
+                  && (outageNs / FAILOVER_TIMEOUTS_TO_GIVE_UP >= settings.failoverTimeoutNs
+                      || (done.failed() && !member.configured));
+          if (done.succeeded()) {
+            switchTo(member, done.result());
+          } else {
+            onFailed(member, done.cause());
+            if (wantsConnection()) {
+              recordOutageFailure();
+            }
+            loop.execute(this::dialNext);
+          }
+        });
   }
 
   private void onFailed(Member member, Throwable cause) {
@@ -405,27 +404,25 @@ final class ConnectionManager {
     }
     return dialer
         .withTimeout(opened.fetchClusterId(), "no response")
-        .transform(
-            identified -> {
-              if (identified.failed()) {
-                // A learner rejects all watches, but serves serializable reads.
-                return member.configured && identified.cause() instanceof StatusException
-                    ? Future.succeededFuture()
-                    : Future.failedFuture(identified.cause());
-              }
-              if (!isDifferentCluster(opened)) {
-                return Future.succeededFuture();
-              }
-              // Restart the backoff, so that a restored cluster is accepted quickly.
-              member.failures = member.clusterIdMismatches++;
-              if (member.clusterIdMismatches == 1) {
-                member.lastFailure = null; // so that the new cause is logged
-              }
-              return member.configured && members.stream().allMatch(Member::isGone)
-                  ? Future.succeededFuture()
-                  : Future.failedFuture(
-                      new IOException("the member belongs to a different cluster"));
-            });
+        .transform(identified -> {
+          if (identified.failed()) {
+            // A learner rejects all watches, but serves serializable reads.
+            return member.configured && identified.cause() instanceof StatusException
+                ? Future.succeededFuture()
+                : Future.failedFuture(identified.cause());
+          }
+          if (!isDifferentCluster(opened)) {
+            return Future.succeededFuture();
+          }
+          // Restart the backoff, so that a restored cluster is accepted quickly.
+          member.failures = member.clusterIdMismatches++;
+          if (member.clusterIdMismatches == 1) {
+            member.lastFailure = null; // so that the new cause is logged
+          }
+          return member.configured && members.stream().allMatch(Member::isGone)
+              ? Future.succeededFuture()
+              : Future.failedFuture(new IOException("the member belongs to a different cluster"));
+        });
   }
 
   private boolean isDifferentCluster(Connection opened) {

@@ -135,10 +135,8 @@ final class Dialer {
             .compose(opened -> check.apply(opened).onFailure(opened::abort).map(opened));
     return addresses.size() == 1
         ? first
-        : first.recover(
-            cause ->
-                dial(endpoint, addresses.subList(1, addresses.size()), check)
-                    .recover(later -> first));
+        : first.recover(cause ->
+            dial(endpoint, addresses.subList(1, addresses.size()), check).recover(later -> first));
   }
 
   private Future<Connection> dial(Endpoint endpoint, SocketAddress address) {

@@ -65,14 +65,13 @@ public final class ExactlyOnce {
       return CompletableFuture.failedFuture(transport.overloadedError());
     }
     long deadlineNs = System.nanoTime() + timeoutNs;
-    return transport.start(
-        caller -> {
-          Write<T> write = new Write<>(op, deadlineNs, mapper, caller);
-          if (!transport.loop.execute(write::begin)) {
-            write.fail(Transport.closedError());
-          }
-          return write.result;
-        });
+    return transport.start(caller -> {
+      Write<T> write = new Write<>(op, deadlineNs, mapper, caller);
+      if (!transport.loop.execute(write::begin)) {
+        write.fail(Transport.closedError());
+      }
+      return write.result;
+    });
   }
 
   private void checkDoesNotDeleteSlots(RequestOp op) {
@@ -148,21 +147,20 @@ public final class ExactlyOnce {
       CompletableFuture<Slot> slotFuture = slots.take();
       Runnable cancel = slotFuture.isDone() ? () -> {} : startSlotTimeout(remainingNs);
       var _ =
-          slotFuture.whenComplete(
-              (slot, error) -> {
-                cancel.run();
-                if (error == null && result.isDone()) {
-                  slot.release(slot.modRevision);
-                } else if (error == null) {
-                  send(slot);
-                } else if (AttemptFailure.isNoResponse(error)
-                    && !transport.settings.failFast
-                    && !result.isDone()) {
-                  transport.loop.schedule(Backoff.delayNs(1), this::begin);
-                } else {
-                  fail(Transport.unwrap(error));
-                }
-              });
+          slotFuture.whenComplete((slot, error) -> {
+            cancel.run();
+            if (error == null && result.isDone()) {
+              slot.release(slot.modRevision);
+            } else if (error == null) {
+              send(slot);
+            } else if (AttemptFailure.isNoResponse(error)
+                && !transport.settings.failFast
+                && !result.isDone()) {
+              transport.loop.schedule(Backoff.delayNs(1), this::begin);
+            } else {
+              fail(Transport.unwrap(error));
+            }
+          });
     }
 
     /**
@@ -191,18 +189,17 @@ public final class ExactlyOnce {
       var _ =
           transport
               .callInternal(call.withDeadline(deadlineNs).onBehalfOf(caller))
-              .whenComplete(
-                  (response, error) -> {
-                    mayBeApplied = call.mayBeApplied();
-                    if (error != null) {
-                      onFailed(slot, Objects.requireNonNull(call.error()));
-                    } else if (response.getSucceeded()) {
-                      slot.release(response.getHeader().getRevision());
-                      succeed(response.getResponses(0), response.getHeader().getRevision());
-                    } else {
-                      onSlotChanged(slot, response, null);
-                    }
-                  });
+              .whenComplete((response, error) -> {
+                mayBeApplied = call.mayBeApplied();
+                if (error != null) {
+                  onFailed(slot, Objects.requireNonNull(call.error()));
+                } else if (response.getSucceeded()) {
+                  slot.release(response.getHeader().getRevision());
+                  succeed(response.getResponses(0), response.getHeader().getRevision());
+                } else {
+                  onSlotChanged(slot, response, null);
+                }
+              });
     }
 
     private void onFailed(Slot slot, MooringException error) {
@@ -222,22 +219,21 @@ public final class ExactlyOnce {
       var _ =
           transport
               .callInternal(fence)
-              .whenComplete(
-                  (response, failure) -> {
-                    if (StatusException.is(failure, EtcdError.LEASE_NOT_FOUND)) {
-                      slot.lease.markLostNow();
-                      onSlotLost(slot);
-                    } else if (failure != null) {
-                      slot.discard();
-                      fail(error);
-                    } else if (response.getSucceeded()) {
-                      slot.release(response.getHeader().getRevision());
-                      mayBeApplied = false;
-                      fail(error);
-                    } else {
-                      onSlotChanged(slot, response, error);
-                    }
-                  });
+              .whenComplete((response, failure) -> {
+                if (StatusException.is(failure, EtcdError.LEASE_NOT_FOUND)) {
+                  slot.lease.markLostNow();
+                  onSlotLost(slot);
+                } else if (failure != null) {
+                  slot.discard();
+                  fail(error);
+                } else if (response.getSucceeded()) {
+                  slot.release(response.getHeader().getRevision());
+                  mayBeApplied = false;
+                  fail(error);
+                } else {
+                  onSlotChanged(slot, response, error);
+                }
+              });
     }
 
     /**
@@ -279,22 +275,21 @@ public final class ExactlyOnce {
       var _ =
           new ResponseReconstructor(transport, revision, deadlineNs)
               .reconstruct(op, succeeded)
-              .whenComplete(
-                  (response, error) -> {
-                    if (error == null) {
-                      succeed(response, revision);
-                      return;
-                    }
-                    Throwable cause = Transport.unwrap(error);
-                    result.completeExceptionally(
-                        new MooringException(
-                            Reason.OUTCOME_UNKNOWN,
-                            "the write was applied at revision "
-                                + revision
-                                + ", but its result was lost: "
-                                + cause.getMessage(),
-                            cause));
-                  });
+              .whenComplete((response, error) -> {
+                if (error == null) {
+                  succeed(response, revision);
+                  return;
+                }
+                Throwable cause = Transport.unwrap(error);
+                result.completeExceptionally(
+                    new MooringException(
+                        Reason.OUTCOME_UNKNOWN,
+                        "the write was applied at revision "
+                            + revision
+                            + ", but its result was lost: "
+                            + cause.getMessage(),
+                        cause));
+              });
     }
 
     private void succeed(ResponseOp response, long revision) {

@@ -139,12 +139,11 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     response = grpcResponse;
     grpcResponse.invalidMessageHandler(this::abort);
     grpcResponse.exceptionHandler(this::abort);
-    grpcResponse.handler(
-        message -> {
-          if (!ended) {
-            observer.onMessage(message);
-          }
-        });
+    grpcResponse.handler(message -> {
+      if (!ended) {
+        observer.onMessage(message);
+      }
+    });
     if (grpcResponse.status() != null) {
       onStatus(grpcResponse);
     } else {

@@ -43,12 +43,11 @@ public final class LeaseKeeper {
     // A restore brings back keys that a session deleted, and drops keys that it put.
     transport.restoreDetector.addReplacementListener(
         () -> List.copyOf(sessionLeases).forEach(SessionLease::markLostNow));
-    transport.addCloseHook(
-        () -> {
-          List.copyOf(sessionLeases).forEach(SessionLease::closeNow);
-          return CompletableFuture.allOf(
-              new ArrayList<>(pendingRevokes).toArray(CompletableFuture<?>[]::new));
-        });
+    transport.addCloseHook(() -> {
+      List.copyOf(sessionLeases).forEach(SessionLease::closeNow);
+      return CompletableFuture.allOf(
+          new ArrayList<>(pendingRevokes).toArray(CompletableFuture<?>[]::new));
+    });
   }
 
   /**
@@ -59,27 +58,22 @@ public final class LeaseKeeper {
   public CompletableFuture<Granted> grant(long ttlSeconds, @Nullable CompletableFuture<?> caller) {
     long id = Ids.RANDOM.nextLong(1, Long.MAX_VALUE);
     LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build();
-    return onLoop(
-        () -> {
-          // Treat this as a read: a lease whose ID nobody learned has no visible effect, and simply
-          // expires.
-          var call =
-              new Call<>(
-                      Rpc.LEASE_GRANT.as(Rpc.Kind.READ),
-                      request,
-                      it -> new Granted(id, it.getTTL()))
-                  .resendAfter(transport.settings.failoverTimeoutNs)
-                  .onBehalfOf(caller);
-          return transport
-              .callInternal(call)
-              .exceptionallyCompose(
-                  error ->
-                      StatusException.is(error, EtcdError.LEASE_EXISTS)
-                          ? transport
-                              .callInternal(renewal(id).withDeadline(call.deadlineNs))
-                              .thenApply(renewed -> grantedEarlier(id, renewed))
-                          : CompletableFuture.failedFuture(error));
-        });
+    return onLoop(() -> {
+      // Treat this as a read: a lease whose ID nobody learned has no visible effect, and simply
+      // expires.
+      var call =
+          new Call<>(Rpc.LEASE_GRANT.as(Rpc.Kind.READ), request, it -> new Granted(id, it.getTTL()))
+              .resendAfter(transport.settings.failoverTimeoutNs)
+              .onBehalfOf(caller);
+      return transport
+          .callInternal(call)
+          .exceptionallyCompose(error ->
+              StatusException.is(error, EtcdError.LEASE_EXISTS)
+                  ? transport
+                      .callInternal(renewal(id).withDeadline(call.deadlineNs))
+                      .thenApply(renewed -> grantedEarlier(id, renewed))
+                  : CompletableFuture.failedFuture(error));
+    });
   }
 
   private static Granted grantedEarlier(long id, LeaseKeepAliveResponse renewed) {
@@ -111,11 +105,10 @@ public final class LeaseKeeper {
                 Call.withoutResult(Rpc.LEASE_REVOKE, request)
                     .resendAfter(transport.settings.failoverTimeoutNs)
                     .onBehalfOf(caller))
-            .exceptionallyCompose(
-                error ->
-                    StatusException.is(error, EtcdError.LEASE_NOT_FOUND)
-                        ? CompletableFuture.completedFuture(null)
-                        : CompletableFuture.failedFuture(error));
+            .exceptionallyCompose(error ->
+                StatusException.is(error, EtcdError.LEASE_NOT_FOUND)
+                    ? CompletableFuture.completedFuture(null)
+                    : CompletableFuture.failedFuture(error));
     pendingRevokes.add(revoked);
     var _ = revoked.whenComplete((nothing, error) -> pendingRevokes.remove(revoked));
     return revoked;
@@ -138,16 +131,15 @@ public final class LeaseKeeper {
       // The grant was slow, so renew first. Otherwise the session would start close to expiry.
       return transport
           .callInternal(renewal(granted.id))
-          .thenCompose(
-              renewed ->
-                  renewed.getTTL() > 0
-                          && System.nanoTime() - nowNs
-                              < 3 * SessionLease.renewalPeriodNs(granted.ttlSeconds)
-                      ? CompletableFuture.completedFuture(adopt(granted, nowNs))
-                      : CompletableFuture.failedFuture(
-                          new MooringException(
-                              Reason.UNAVAILABLE,
-                              "the cluster's response time exceeds the lease TTL")));
+          .thenCompose(renewed ->
+              renewed.getTTL() > 0
+                      && System.nanoTime() - nowNs
+                          < 3 * SessionLease.renewalPeriodNs(granted.ttlSeconds)
+                  ? CompletableFuture.completedFuture(adopt(granted, nowNs))
+                  : CompletableFuture.failedFuture(
+                      new MooringException(
+                          Reason.UNAVAILABLE,
+                          "the cluster's response time exceeds the lease TTL")));
     }
     return CompletableFuture.completedFuture(adopt(granted, sentNs));
   }

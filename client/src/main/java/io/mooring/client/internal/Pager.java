@@ -75,24 +75,22 @@ public final class Pager {
             request.toBuilder().setLimit(Math.min(pageKeys, remaining)).build(),
             this::advance);
     return (internal ? transport.callInternal(call) : transport.callOnLoop(call))
-        .exceptionallyCompose(
-            error -> {
-              if (pageKeys > 1
-                  && error instanceof MooringException failure
-                  && failure.reason() == MooringException.Reason.LIMIT_EXCEEDED) {
-                pageKeys = Math.max(1, pageKeys / 8);
-                return next();
-              }
-              boolean revisionMissing =
-                  clusterId != 0 && StatusException.is(error, EtcdError.FUTURE_REVISION);
-              if (revisionMissing && request.getSerializable()) {
-                // The member may only be lagging, and a linearizable read waits for it to catch up.
-                request = request.toBuilder().setSerializable(false).build();
-                return next();
-              }
-              return CompletableFuture.failedFuture(
-                  revisionMissing ? historyReplacedError() : error);
-            });
+        .exceptionallyCompose(error -> {
+          if (pageKeys > 1
+              && error instanceof MooringException failure
+              && failure.reason() == MooringException.Reason.LIMIT_EXCEEDED) {
+            pageKeys = Math.max(1, pageKeys / 8);
+            return next();
+          }
+          boolean revisionMissing =
+              clusterId != 0 && StatusException.is(error, EtcdError.FUTURE_REVISION);
+          if (revisionMissing && request.getSerializable()) {
+            // The member may only be lagging, and a linearizable read waits for it to catch up.
+            request = request.toBuilder().setSerializable(false).build();
+            return next();
+          }
+          return CompletableFuture.failedFuture(revisionMissing ? historyReplacedError() : error);
+        });
   }
 
   private static MooringException historyReplacedError() {

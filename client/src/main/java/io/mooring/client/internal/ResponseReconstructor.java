@@ -69,11 +69,10 @@ final class ResponseReconstructor {
    */
   CompletableFuture<ResponseOp> reconstruct(RequestOp op, boolean succeeded) {
     return plan(op, succeeded)
-        .thenCompose(
-            root -> {
-              collectWrites(root);
-              return respond(root);
-            });
+        .thenCompose(root -> {
+          collectWrites(root);
+          return respond(root);
+        });
   }
 
   private CompletableFuture<Step> plan(RequestOp op, boolean succeeded) {
@@ -89,11 +88,10 @@ final class ResponseReconstructor {
   private CompletableFuture<Boolean> evaluateCompare(Compare compare) {
     boolean comparesValue = compare.getTarget() == Compare.CompareTarget.VALUE;
     return read(range(compare.getKey(), compare.getRangeEnd()), revision - 1)
-        .thenApply(
-            found ->
-                found.getKvsCount() == 0
-                    ? !comparesValue && matches(compare, KeyValue.getDefaultInstance())
-                    : found.getKvsList().stream().allMatch(kv -> matches(compare, kv)));
+        .thenApply(found ->
+            found.getKvsCount() == 0
+                ? !comparesValue && matches(compare, KeyValue.getDefaultInstance())
+                : found.getKvsList().stream().allMatch(kv -> matches(compare, kv)));
   }
 
   private static boolean matches(Compare compare, KeyValue kv) {
@@ -134,12 +132,11 @@ final class ResponseReconstructor {
               delete(step.op.getRequestDeleteRange()).thenApply(response::setResponseDeleteRange);
           default ->
               mapAll(step.children, this::respond)
-                  .thenApply(
-                      responses ->
-                          response.setResponseTxn(
-                              TxnResponse.newBuilder()
-                                  .setSucceeded(step.succeeded)
-                                  .addAllResponses(responses)));
+                  .thenApply(responses ->
+                      response.setResponseTxn(
+                          TxnResponse.newBuilder()
+                              .setSucceeded(step.succeeded)
+                              .addAllResponses(responses)));
         };
     return filled.thenApply(ResponseOp.Builder::build);
   }
@@ -161,11 +158,10 @@ final class ResponseReconstructor {
       return CompletableFuture.completedFuture(PutResponse.getDefaultInstance());
     }
     return read(range(put.getKey(), ByteString.EMPTY), revision - 1)
-        .thenApply(
-            found ->
-                found.getKvsCount() == 0
-                    ? PutResponse.getDefaultInstance()
-                    : PutResponse.newBuilder().setPrevKv(found.getKvs(0)).build());
+        .thenApply(found ->
+            found.getKvsCount() == 0
+                ? PutResponse.getDefaultInstance()
+                : PutResponse.newBuilder().setPrevKv(found.getKvs(0)).build());
   }
 
   private CompletableFuture<DeleteRangeResponse> delete(DeleteRangeRequest delete) {
@@ -175,12 +171,11 @@ final class ResponseReconstructor {
     return read(
             range(delete.getKey(), delete.getRangeEnd()).setCountOnly(!delete.getPrevKv()),
             revision - 1)
-        .thenApply(
-            found ->
-                DeleteRangeResponse.newBuilder()
-                    .setDeleted(found.getCount())
-                    .addAllPrevKvs(found.getKvsList())
-                    .build());
+        .thenApply(found ->
+            DeleteRangeResponse.newBuilder()
+                .setDeleted(found.getCount())
+                .addAllPrevKvs(found.getKvsList())
+                .build());
   }
 
   private boolean overlapsWrites(Span span, int from, int to) {

@@ -107,14 +107,13 @@ final class RestoreDetector {
     var _ =
         reportIfReplaced(
                 isInHistory(write).exceptionallyCompose(error -> checkCompactedWrite(write, error)))
-            .whenComplete(
-                (unchanged, error) -> {
-                  verifying = error != null && AttemptFailure.isNoResponse(error);
-                  if (verifying) {
-                    transport.loop.schedule(
-                        Backoff.delayNs(failures + 1), () -> verify(write, failures + 1));
-                  }
-                });
+            .whenComplete((unchanged, error) -> {
+              verifying = error != null && AttemptFailure.isNoResponse(error);
+              if (verifying) {
+                transport.loop.schedule(
+                    Backoff.delayNs(failures + 1), () -> verify(write, failures + 1));
+              }
+            });
   }
 
   private CompletableFuture<Boolean> isInHistory(Write write) {
@@ -159,22 +158,20 @@ final class RestoreDetector {
   CompletableFuture<Boolean> reportIfReplaced(CompletableFuture<Boolean> historyMatches) {
     long replacementsBefore = replacements;
     return historyMatches
-        .exceptionallyCompose(
-            error ->
-                StatusException.is(error, EtcdError.FUTURE_REVISION)
-                    ? CompletableFuture.completedFuture(false)
-                    : CompletableFuture.failedFuture(error))
-        .thenApply(
-            unchanged -> {
-              // Many reads may detect the same replacement. Notify only once, because anything
-              // started since then is valid.
-              if (!unchanged && replacementsBefore == replacements) {
-                replacements++;
-                lastWrite = null;
-                LOG.log(System.Logger.Level.WARNING, HISTORY_REPLACED_MESSAGE);
-                listeners.forEach(Runnable::run);
-              }
-              return unchanged;
-            });
+        .exceptionallyCompose(error ->
+            StatusException.is(error, EtcdError.FUTURE_REVISION)
+                ? CompletableFuture.completedFuture(false)
+                : CompletableFuture.failedFuture(error))
+        .thenApply(unchanged -> {
+          // Many reads may detect the same replacement. Notify only once, because anything
+          // started since then is valid.
+          if (!unchanged && replacementsBefore == replacements) {
+            replacements++;
+            lastWrite = null;
+            LOG.log(System.Logger.Level.WARNING, HISTORY_REPLACED_MESSAGE);
+            listeners.forEach(Runnable::run);
+          }
+          return unchanged;
+        });
   }
 }

@@ -220,20 +220,18 @@ public final class SessionLease {
     var _ =
         transport
             .callInternal(call)
-            .whenComplete(
-                (response, error) -> {
-                  renewal = null;
-                  if (error != null) {
-                    nextRetryNs =
-                        System.nanoTime()
-                            + Math.min(responseTimeoutNs, Backoff.delayNs(++failures));
-                  } else if (response.getTTL() <= 0) {
-                    transitionTo(State.LOST);
-                  } else {
-                    onRenewed(call.successfulAttemptStartNs);
-                  }
-                  step();
-                });
+            .whenComplete((response, error) -> {
+              renewal = null;
+              if (error != null) {
+                nextRetryNs =
+                    System.nanoTime() + Math.min(responseTimeoutNs, Backoff.delayNs(++failures));
+              } else if (response.getTTL() <= 0) {
+                transitionTo(State.LOST);
+              } else {
+                onRenewed(call.successfulAttemptStartNs);
+              }
+              step();
+            });
   }
 
   private void onRenewed(long sentNs) {
@@ -279,16 +277,13 @@ public final class SessionLease {
     var _ =
         keeper
             .revokeNow(id, null)
-            .whenComplete(
-                (nothing, error) -> {
-                  revoked.complete(null);
-                  if (error != null
-                      && AttemptFailure.isNoResponse(error)
-                      && !transport.isClosing()) {
-                    transport.loop.schedule(
-                        Backoff.delayNs(failedAttempts + 1), () -> revoke(failedAttempts + 1));
-                  }
-                });
+            .whenComplete((nothing, error) -> {
+              revoked.complete(null);
+              if (error != null && AttemptFailure.isNoResponse(error) && !transport.isClosing()) {
+                transport.loop.schedule(
+                    Backoff.delayNs(failedAttempts + 1), () -> revoke(failedAttempts + 1));
+              }
+            });
   }
 
   private final class Listener {

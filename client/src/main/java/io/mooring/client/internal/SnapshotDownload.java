@@ -69,11 +69,10 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
   public static CompletableFuture<Long> save(Transport transport, Path file, Duration timeout) {
     long timeoutNs = ClientSettings.nanos("the timeout", timeout);
     SnapshotDownload download = new SnapshotDownload(transport, file, (written, remaining) -> {});
-    return transport.start(
-        caller ->
-            transport.loop.execute(() -> download.applyTimeout(timeoutNs, caller))
-                ? download.start()
-                : CompletableFuture.failedFuture(Transport.closedError()));
+    return transport.start(caller ->
+        transport.loop.execute(() -> download.applyTimeout(timeoutNs, caller))
+            ? download.start()
+            : CompletableFuture.failedFuture(Transport.closedError()));
   }
 
   private void applyTimeout(long timeoutNs, CompletableFuture<?> caller) {
@@ -84,11 +83,10 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
                 stream.fail(
                     new MooringException(Reason.UNAVAILABLE, "the backup download timed out")));
     var _ =
-        caller.whenComplete(
-            (size, error) -> {
-              cancelTimer.run();
-              var _ = cancel();
-            });
+        caller.whenComplete((size, error) -> {
+          cancelTimer.run();
+          var _ = cancel();
+        });
   }
 
   /**
@@ -99,13 +97,12 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
    *     DigestException}.
    */
   public CompletableFuture<Long> start() {
-    perform(
-        () -> {
-          partFile = PartFile.create(file);
-          if (!transport.loop.execute(() -> transport.submit(stream))) {
-            throw Transport.closedError();
-          }
-        });
+    perform(() -> {
+      partFile = PartFile.create(file);
+      if (!transport.loop.execute(() -> transport.submit(stream))) {
+        throw Transport.closedError();
+      }
+    });
     return result;
   }
 
@@ -128,52 +125,49 @@ public final class SnapshotDownload implements StreamingCall.Observer<SnapshotRe
     if (backlog.incrementAndGet() >= MAX_BACKLOG) {
       stream.pause();
     }
-    perform(
-        () -> {
-          digest.update(lastBlob);
-          lastBlob = chunk.getBlob().toByteArray();
-          if (fileBytes == 0) {
-            progress.onSize(lastBlob.length + chunk.getRemainingBytes());
-          }
-          Objects.requireNonNull(partFile).append(lastBlob);
-          fileBytes += lastBlob.length;
-          progress.onWritten(fileBytes, chunk.getRemainingBytes());
-          if (backlog.decrementAndGet() == MAX_BACKLOG / 2) {
-            stream.resume();
-          }
-        });
+    perform(() -> {
+      digest.update(lastBlob);
+      lastBlob = chunk.getBlob().toByteArray();
+      if (fileBytes == 0) {
+        progress.onSize(lastBlob.length + chunk.getRemainingBytes());
+      }
+      Objects.requireNonNull(partFile).append(lastBlob);
+      fileBytes += lastBlob.length;
+      progress.onWritten(fileBytes, chunk.getRemainingBytes());
+      if (backlog.decrementAndGet() == MAX_BACKLOG / 2) {
+        stream.resume();
+      }
+    });
   }
 
   @Override
   public void onEnd(@Nullable MooringException error) {
     backlog.incrementAndGet();
-    perform(
-        () -> {
-          if (error != null) {
-            throw error;
-          }
-          if (!MessageDigest.isEqual(digest.digest(), lastBlob)) {
-            throw new MooringException(
-                Reason.UNAVAILABLE, "backup checksum mismatch", new DigestException());
-          }
-          Objects.requireNonNull(partFile).complete();
-          result.complete(fileBytes);
-        });
+    perform(() -> {
+      if (error != null) {
+        throw error;
+      }
+      if (!MessageDigest.isEqual(digest.digest(), lastBlob)) {
+        throw new MooringException(
+            Reason.UNAVAILABLE, "backup checksum mismatch", new DigestException());
+      }
+      Objects.requireNonNull(partFile).complete();
+      result.complete(fileBytes);
+    });
   }
 
   private void perform(Step step) {
-    mailbox.execute(
-        () -> {
-          try {
-            if (!discarded && !result.isDone()) {
-              step.run();
-            }
-          } catch (IOException e) {
-            fail(new UncheckedIOException("cannot write " + file + ": " + e, e));
-          } catch (RuntimeException e) {
-            fail(e);
-          }
-        });
+    mailbox.execute(() -> {
+      try {
+        if (!discarded && !result.isDone()) {
+          step.run();
+        }
+      } catch (IOException e) {
+        fail(new UncheckedIOException("cannot write " + file + ": " + e, e));
+      } catch (RuntimeException e) {
+        fail(e);
+      }
+    });
   }
 
   private void fail(RuntimeException error) {

@@ -103,14 +103,13 @@ public final class Subscription {
   public CompletableFuture<Void> ready() {
     CompletableFuture<Void> timed = started.copy();
     if (!timed.isDone()) {
-      transport.loop.execute(
-          () -> {
-            Runnable cancel =
-                transport.loop.schedule(
-                    transport.settings.timeoutNs,
-                    () -> timed.completeExceptionally(watches.notStartedError()));
-            var _ = timed.whenComplete((nothing, error) -> cancel.run());
-          });
+      transport.loop.execute(() -> {
+        Runnable cancel =
+            transport.loop.schedule(
+                transport.settings.timeoutNs,
+                () -> timed.completeExceptionally(watches.notStartedError()));
+        var _ = timed.whenComplete((nothing, error) -> cancel.run());
+      });
     }
     return transport.publish(timed);
   }
@@ -140,22 +139,21 @@ public final class Subscription {
     var _ =
         pager
             .next()
-            .whenComplete(
-                (page, error) -> {
-                  if (ended || reachedRevision != 0) {
-                    return;
-                  }
-                  if (error != null) {
-                    allowStaleStart(); // only the pending listing may fail the watch
-                    return;
-                  }
-                  page.forEach(listing::add);
-                  if (pager.hasNext()) {
-                    listStale(pager, listing);
-                  } else {
-                    deliver(listing.finish(pager.revision()), pager.revision(), true);
-                  }
-                });
+            .whenComplete((page, error) -> {
+              if (ended || reachedRevision != 0) {
+                return;
+              }
+              if (error != null) {
+                allowStaleStart(); // only the pending listing may fail the watch
+                return;
+              }
+              page.forEach(listing::add);
+              if (pager.hasNext()) {
+                listStale(pager, listing);
+              } else {
+                deliver(listing.finish(pager.revision()), pager.revision(), true);
+              }
+            });
   }
 
   /** Returns the revision up to which the listener has seen everything. */
@@ -202,16 +200,15 @@ public final class Subscription {
   /** Reports an error to the sink, after all pending events. May be called on any thread. */
   void report(MooringException error) {
     started.completeExceptionally(error);
-    mailbox.execute(
-        () -> {
-          try {
-            if (!closed) {
-              sink.onError(error);
-            }
-          } finally {
-            outcome.completeExceptionally(error);
-          }
-        });
+    mailbox.execute(() -> {
+      try {
+        if (!closed) {
+          sink.onError(error);
+        }
+      } finally {
+        outcome.completeExceptionally(error);
+      }
+    });
   }
 
   /** Resumes from the current position. */
@@ -387,16 +384,15 @@ public final class Subscription {
       watches.detach(this);
     }
     transport.stats.watchEvents.add(events.size());
-    mailbox.execute(
-        () -> {
-          try {
-            if (!closed) {
-              sink.onEvents(events, revision, listing);
-            }
-          } finally {
-            onConsumed(revision, bytes);
-          }
-        });
+    mailbox.execute(() -> {
+      try {
+        if (!closed) {
+          sink.onEvents(events, revision, listing);
+        }
+      } finally {
+        onConsumed(revision, bytes);
+      }
+    });
     return !full;
   }
 
@@ -458,18 +454,17 @@ public final class Subscription {
         transport
             .restoreDetector
             .reportIfReplaced(transport.callInternal(call))
-            .whenComplete(
-                (same, error) -> {
-                  watches.onReadEnded();
-                  if (error != null && AttemptFailure.isNoResponse(error)) {
-                    retryLater();
-                    return;
-                  }
-                  // If the revision is compacted or permission is denied, the create request will
-                  // report it.
-                  verifiedAtInterruptions = interruptions;
-                  proceed();
-                });
+            .whenComplete((same, error) -> {
+              watches.onReadEnded();
+              if (error != null && AttemptFailure.isNoResponse(error)) {
+                retryLater();
+                return;
+              }
+              // If the revision is compacted or permission is denied, the create request will
+              // report it.
+              verifiedAtInterruptions = interruptions;
+              proceed();
+            });
   }
 
   /** Reads the remaining pages, and delivers the difference from what the listener has seen. */
@@ -477,23 +472,22 @@ public final class Subscription {
     var _ =
         pager
             .next()
-            .whenComplete(
-                (page, error) -> {
-                  if (error != null) {
-                    watches.onReadEnded();
-                    onListingFailed(Transport.unwrap(error));
-                    return;
-                  }
-                  page.forEach(listing::add);
-                  if (ended) {
-                    watches.onReadEnded();
-                  } else if (pager.hasNext()) {
-                    list(pager, listing);
-                  } else {
-                    watches.onReadEnded();
-                    onListed(listing.finish(pager.revision()), pager.revision());
-                  }
-                });
+            .whenComplete((page, error) -> {
+              if (error != null) {
+                watches.onReadEnded();
+                onListingFailed(Transport.unwrap(error));
+                return;
+              }
+              page.forEach(listing::add);
+              if (ended) {
+                watches.onReadEnded();
+              } else if (pager.hasNext()) {
+                list(pager, listing);
+              } else {
+                watches.onReadEnded();
+                onListed(listing.finish(pager.revision()), pager.revision());
+              }
+            });
   }
 
   private void onListed(List<Event> changes, long revision) {

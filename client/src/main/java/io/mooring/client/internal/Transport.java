@@ -188,16 +188,14 @@ public final class Transport {
     // returned.
     Executor executor = source.isDone() ? Runnable::run : this::runCallback;
     var _ =
-        source.whenComplete(
-            (result, error) ->
-                executor.execute(
-                    () -> {
-                      if (error == null) {
-                        published.complete(result);
-                      } else {
-                        published.completeExceptionally(unwrap(error));
-                      }
-                    }));
+        source.whenComplete((result, error) ->
+            executor.execute(() -> {
+              if (error == null) {
+                published.complete(result);
+              } else {
+                published.completeExceptionally(unwrap(error));
+              }
+            }));
     return published;
   }
 
@@ -215,15 +213,14 @@ public final class Transport {
 
   /** Runs a task on a callback thread after a delay, unless the client has closed by then. */
   public void schedule(long delayNs, Runnable task) {
-    loop.execute(
-        () ->
-            loop.schedule(
-                delayNs,
-                () -> {
-                  if (!stopped) {
-                    runCallback(() -> CallbackPool.runSafely(task));
-                  }
-                }));
+    loop.execute(() ->
+        loop.schedule(
+            delayNs,
+            () -> {
+              if (!stopped) {
+                runCallback(() -> CallbackPool.runSafely(task));
+              }
+            }));
   }
 
   /**
@@ -278,11 +275,10 @@ public final class Transport {
     Runnable cancelLimit = loop.schedule(CLOSE_TIMEOUT_NS, this::stop);
     var _ =
         CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
-            .whenComplete(
-                (nothing, error) -> {
-                  cancelLimit.run();
-                  loop.execute(this::stop);
-                });
+            .whenComplete((nothing, error) -> {
+              cancelLimit.run();
+              loop.execute(this::stop);
+            });
   }
 
   private void stop() {
@@ -299,11 +295,10 @@ public final class Transport {
     }
     flushCallbacks();
     removeVertxHook.run();
-    loop.close(
-        () -> {
-          closed.complete(null);
-          pool.close();
-        });
+    loop.close(() -> {
+      closed.complete(null);
+      pool.close();
+    });
   }
 
   static MooringException cancelledError() {
@@ -446,13 +441,12 @@ public final class Transport {
     dialer
         .dial(endpoint)
         .onFailure(cause -> operation.fail(AttemptFailure.of(endpoint, cause, false).exception()))
-        .onSuccess(
-            connection -> {
-              if (!operation.done) {
-                operation.start(connection, token);
-              }
-              connection.retire(new IOException("the call has ended"));
-            });
+        .onSuccess(connection -> {
+          if (!operation.done) {
+            operation.start(connection, token);
+          }
+          connection.retire(new IOException("the call has ended"));
+        });
   }
 
   void failWaiting(MooringException error) {
@@ -621,12 +615,11 @@ public final class Transport {
         Call.of(Rpc.MEMBER_LIST, MemberListRequest.newBuilder().setLinearizable(true).build());
     var _ =
         callInternal(call)
-            .thenAccept(
-                list -> {
-                  if (settings.discoverMembers && call.respondedBy != null) {
-                    connectionManager.update(list, call.respondedBy);
-                  }
-                });
+            .thenAccept(list -> {
+              if (settings.discoverMembers && call.respondedBy != null) {
+                connectionManager.update(list, call.respondedBy);
+              }
+            });
   }
 
   private final class MemberListener implements ConnectionManager.Listener {

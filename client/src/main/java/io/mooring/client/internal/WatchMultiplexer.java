@@ -40,13 +40,12 @@ public final class WatchMultiplexer {
     this.transport = transport;
     transport.restoreDetector.addReplacementListener(
         () -> List.copyOf(subscriptions).forEach(Subscription::onHistoryReplaced));
-    transport.addCloseHook(
-        () -> {
-          closed = true;
-          closeStream(); // avoids sending a cancel request for each watch
-          List.copyOf(subscriptions).forEach(watch -> watch.fail(Transport.closedError()));
-          return CompletableFuture.completedFuture(null);
-        });
+    transport.addCloseHook(() -> {
+      closed = true;
+      closeStream(); // avoids sending a cancel request for each watch
+      List.copyOf(subscriptions).forEach(watch -> watch.fail(Transport.closedError()));
+      return CompletableFuture.completedFuture(null);
+    });
   }
 
   /**

@@ -275,21 +275,20 @@ public final class ClientShares {
 
   /** Logs nearly exhausted resources and recent rejections, and advances {@link #traffic}. */
   public void check(long nowNs) {
-    nearlyFullLogThrottles.forEach(
-        (resource, throttle) -> {
-          long held = totalUsage(resource);
-          long capacity = capacity(resource);
-          if (held > WARNING_FRACTION * capacity && throttle.tryAcquire(nowNs)) {
-            Holding largest = largest(resource);
-            LOG.warn(
-                "clients are using {} of {} {}; the largest consumer, with {}, is {}",
-                held,
-                capacity,
-                resource.unit,
-                largest.amount(),
-                largest.holder());
-          }
-        });
+    nearlyFullLogThrottles.forEach((resource, throttle) -> {
+      long held = totalUsage(resource);
+      long capacity = capacity(resource);
+      if (held > WARNING_FRACTION * capacity && throttle.tryAcquire(nowNs)) {
+        Holding largest = largest(resource);
+        LOG.warn(
+            "clients are using {} of {} {}; the largest consumer, with {}, is {}",
+            held,
+            capacity,
+            resource.unit,
+            largest.amount(),
+            largest.holder());
+      }
+    });
     backPressure.logRejections(nowNs);
     traffic.tick(nowNs);
   }

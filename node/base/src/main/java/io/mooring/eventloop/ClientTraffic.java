@@ -121,12 +121,11 @@ public final class ClientTraffic {
     }
     Map<Client, Totals> clients = new HashMap<>();
     for (Period period : periods) {
-      period.counters.forEach(
-          (key, it) ->
-              clients.merge(
-                  key.client,
-                  new Totals(it.requests, it.receivedBytes, it.sentBytes, it.rejections),
-                  Totals::plus));
+      period.counters.forEach((key, it) ->
+          clients.merge(
+              key.client,
+              new Totals(it.requests, it.receivedBytes, it.sentBytes, it.rejections),
+              Totals::plus));
     }
     return new Report(durationNs, clients);
   }

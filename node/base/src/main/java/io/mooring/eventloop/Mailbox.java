@@ -65,11 +65,10 @@ public final class Mailbox<T> {
     boolean added = add(value);
     if (added && waker.get() != sender) {
       waker.set(sender);
-      sender.execute(
-          () -> {
-            waker.compareAndSet(sender, null);
-            schedule();
-          });
+      sender.execute(() -> {
+        waker.compareAndSet(sender, null);
+        schedule();
+      });
     }
     return added;
   }

@@ -78,10 +78,9 @@ public final class Strand implements Loop {
     try {
       queue.remove().action.run();
     } catch (RuntimeException | Error failure) {
-      home.execute(
-          () -> {
-            throw failure;
-          });
+      home.execute(() -> {
+        throw failure;
+      });
       return false;
     } finally {
       runningThread = null;

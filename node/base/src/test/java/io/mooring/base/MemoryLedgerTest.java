@@ -62,14 +62,12 @@ class MemoryLedgerTest {
     List<CompletableFuture<Void>> borrowing =
         BORROWERS.stream()
             .map(ledger::account)
-            .map(
-                account ->
-                    CompletableFuture.runAsync(
-                        () -> {
-                          for (int i = 0; i < 2_000; i++) {
-                            account.tryAcquire(10_000);
-                          }
-                        }))
+            .map(account ->
+                CompletableFuture.runAsync(() -> {
+                  for (int i = 0; i < 2_000; i++) {
+                    account.tryAcquire(10_000);
+                  }
+                }))
             .toList();
     borrowing.forEach(CompletableFuture::join);
     assertThat(usedBytes(ledger)).isLessThanOrEqualTo(ledger.totalBytes());
@@ -181,14 +179,13 @@ class MemoryLedgerTest {
     MemoryAccount budget = new MemoryAccount(1_000_000);
     AtomicBoolean ended = new AtomicBoolean();
     CompletableFuture<Boolean> large =
-        CompletableFuture.supplyAsync(
-            () -> {
-              boolean taken = false;
-              while (!ended.get()) {
-                taken |= budget.tryAcquire(2_000_000);
-              }
-              return taken;
-            });
+        CompletableFuture.supplyAsync(() -> {
+          boolean taken = false;
+          while (!ended.get()) {
+            taken |= budget.tryAcquire(2_000_000);
+          }
+          return taken;
+        });
     int refused = 0;
     for (int i = 0; i < 2_000_000; i++) {
       if (budget.tryAcquire(10)) {

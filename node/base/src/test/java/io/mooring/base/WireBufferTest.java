@@ -99,14 +99,13 @@ class WireBufferTest {
 
     ofAConnection.clear();
     Awaitility.await()
-        .until(
-            () -> {
-              System.gc();
-              WireBuffer next = fill();
-              int lent = pool.lentCount();
-              next.recycle();
-              return lent == LENT_CHUNKS;
-            });
+        .until(() -> {
+          System.gc();
+          WireBuffer next = fill();
+          int lent = pool.lentCount();
+          next.recycle();
+          return lent == LENT_CHUNKS;
+        });
   }
 
   private WireBuffer fill() {

@@ -56,12 +56,11 @@ class StrandTest {
   void theCallerLeavesLongTasksToTheHomeLoop() throws Exception {
     strand
         .callerRuns()
-        .execute(
-            () -> {
-              strand.callerRuns().execute(task("short"));
-              strand.execute(task("long"));
-              task("outer").run();
-            });
+        .execute(() -> {
+          strand.callerRuns().execute(task("short"));
+          strand.execute(task("long"));
+          task("outer").run();
+        });
     assertThat(awaitRuns())
         .containsExactly("outer on the caller", "short on the caller", "long at home");
   }
@@ -78,15 +77,14 @@ class StrandTest {
   void aTimerThatWaitsForTheStrandCanBeCanceled() throws Exception {
     strand
         .callerRuns()
-        .execute(
-            () -> {
-              Loop.Timer canceled = strand.timer(0, task("canceled"));
-              strand.timer(0, task("kept"));
-              CompletableFuture<Void> fired = new CompletableFuture<>();
-              home.timer(1, () -> fired.complete(null));
-              fired.join();
-              canceled.cancel();
-            });
+        .execute(() -> {
+          Loop.Timer canceled = strand.timer(0, task("canceled"));
+          strand.timer(0, task("kept"));
+          CompletableFuture<Void> fired = new CompletableFuture<>();
+          home.timer(1, () -> fired.complete(null));
+          fired.join();
+          canceled.cancel();
+        });
     assertThat(awaitRuns()).containsExactly("kept at home");
   }
 
@@ -95,10 +93,9 @@ class StrandTest {
     RuntimeException bug = new IllegalStateException();
     strand
         .callerRuns()
-        .execute(
-            () -> {
-              throw bug;
-            });
+        .execute(() -> {
+          throw bug;
+        });
     strand.callerRuns().execute(task("later"));
     assertThat(fatal.get(30, TimeUnit.SECONDS)).isSameAs(bug);
     assertThat(runs).isEmpty();

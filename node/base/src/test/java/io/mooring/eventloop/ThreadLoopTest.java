@@ -37,14 +37,13 @@ class ThreadLoopTest {
     CountDownLatch done = new CountDownLatch(1);
     try (ThreadLoop loop = new ThreadLoop("test", fatal)) {
       // On the loop, so that no timer runs before all are set.
-      loop.execute(
-          () -> {
-            loop.timer(TimeUnit.HOURS.toNanos(1), () -> seen.add("not yet"));
-            loop.timer(0, () -> seen.add("a"));
-            loop.timer(TimeUnit.MILLISECONDS.toNanos(5), () -> seen.add("never")).cancel();
-            loop.timer(TimeUnit.MILLISECONDS.toNanos(10), () -> seen.add("b"));
-            loop.timer(TimeUnit.MILLISECONDS.toNanos(30), done::countDown);
-          });
+      loop.execute(() -> {
+        loop.timer(TimeUnit.HOURS.toNanos(1), () -> seen.add("not yet"));
+        loop.timer(0, () -> seen.add("a"));
+        loop.timer(TimeUnit.MILLISECONDS.toNanos(5), () -> seen.add("never")).cancel();
+        loop.timer(TimeUnit.MILLISECONDS.toNanos(10), () -> seen.add("b"));
+        loop.timer(TimeUnit.MILLISECONDS.toNanos(30), done::countDown);
+      });
       assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
     }
     assertThat(seen).containsExactly("a", "b");
@@ -56,10 +55,9 @@ class ThreadLoopTest {
     List<String> seen = new ArrayList<>();
     IllegalStateException defect = new IllegalStateException("defect");
     try (ThreadLoop loop = new ThreadLoop("test", fatal)) {
-      loop.execute(
-          () -> {
-            throw defect;
-          });
+      loop.execute(() -> {
+        throw defect;
+      });
       assertThat(died.get(60, TimeUnit.SECONDS)).isSameAs(defect);
       loop.execute(() -> seen.add("after"));
     }

@@ -22,12 +22,11 @@ class VertxLoopTest {
       VertxLoop loop = new VertxLoop(VertxContext.newEventLoopContext(vertx));
       List<String> order = new CopyOnWriteArrayList<>();
       CompletableFuture<Boolean> done = new CompletableFuture<>();
-      loop.execute(
-          () -> {
-            loop.execute(() -> order.add("second"));
-            loop.execute(() -> done.complete(loop.isCurrent()));
-            order.add("first");
-          });
+      loop.execute(() -> {
+        loop.execute(() -> order.add("second"));
+        loop.execute(() -> done.complete(loop.isCurrent()));
+        order.add("first");
+      });
       assertThat(done.get(60, TimeUnit.SECONDS)).isTrue();
       assertThat(order).containsExactly("first", "second");
     } finally {
@@ -42,13 +41,12 @@ class VertxLoopTest {
     try {
       VertxLoop loop = new VertxLoop(VertxContext.newEventLoopContext(vertx));
       BlockingQueue<String> order = new LinkedBlockingQueue<>();
-      loop.execute(
-          () -> {
-            Promise<Void> promise = loop.promise();
-            promise.future().onSuccess(done -> order.add("first"));
-            CompletableFuture.runAsync(promise::complete).join();
-            promise.future().onSuccess(done -> order.add("second"));
-          });
+      loop.execute(() -> {
+        Promise<Void> promise = loop.promise();
+        promise.future().onSuccess(done -> order.add("first"));
+        CompletableFuture.runAsync(promise::complete).join();
+        promise.future().onSuccess(done -> order.add("second"));
+      });
       assertThat(order.poll(60, TimeUnit.SECONDS)).isEqualTo("first");
       assertThat(order.poll(60, TimeUnit.SECONDS)).isEqualTo("second");
     } finally {

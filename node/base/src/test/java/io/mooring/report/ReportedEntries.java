@@ -23,16 +23,15 @@ public final class ReportedEntries implements TestExecutionListener {
     StringBuilder text = new StringBuilder();
     entry
         .getKeyValuePairs()
-        .forEach(
-            (key, value) ->
-                text.append(entry.getTimestamp())
-                    .append(' ')
-                    .append(test.getDisplayName())
-                    .append(": ")
-                    .append(key)
-                    .append(" = ")
-                    .append(value)
-                    .append('\n'));
+        .forEach((key, value) ->
+            text.append(entry.getTimestamp())
+                .append(' ')
+                .append(test.getDisplayName())
+                .append(": ")
+                .append(key)
+                .append(" = ")
+                .append(value)
+                .append('\n'));
     try {
       Files.writeString(
           FILE, text, StandardCharsets.UTF_8, StandardOpenOption.CREATE, StandardOpenOption.APPEND);

@@ -52,11 +52,10 @@ public final class LogWriter {
    * @param onPersisted runs on the Raft event loop once the group is durable
    */
   public void append(Append append, Consumer<Persisted> onPersisted) {
-    logLoop.execute(
-        () -> {
-          log.append(append);
-          raftLoop.execute(() -> onPersisted.accept(append.persisted()));
-        });
+    logLoop.execute(() -> {
+      log.append(append);
+      raftLoop.execute(() -> onPersisted.accept(append.persisted()));
+    });
   }
 
   /**
@@ -78,16 +77,13 @@ public final class LogWriter {
       long minRetainedBytes,
       long maxRetainedBytes,
       LongConsumer done) {
-    logLoop.execute(
-        () -> {
-          long retainedBytes = diskFull.getAsBoolean() ? 0 : maxRetainedBytes;
-          long firstIndexToKeep =
-              Math.min(retainIndex, log.firstRetainedIndex(0, minRetainedBytes));
-          log.truncateBefore(
-              Math.min(index, log.firstRetainedIndex(firstIndexToKeep, retainedBytes)));
-          long previous = log.previous().index();
-          raftLoop.execute(() -> done.accept(previous));
-        });
+    logLoop.execute(() -> {
+      long retainedBytes = diskFull.getAsBoolean() ? 0 : maxRetainedBytes;
+      long firstIndexToKeep = Math.min(retainIndex, log.firstRetainedIndex(0, minRetainedBytes));
+      log.truncateBefore(Math.min(index, log.firstRetainedIndex(firstIndexToKeep, retainedBytes)));
+      long previous = log.previous().index();
+      raftLoop.execute(() -> done.accept(previous));
+    });
   }
 
   /**
@@ -95,11 +91,10 @@ public final class LogWriter {
    * in flight.
    */
   public Future<Void> resetToSnapshot(EntryId installed, HardState hardState) {
-    return runOnLogLoop(
-        () -> {
-          log.resetToSnapshot(installed, hardState);
-          return null;
-        });
+    return runOnLogLoop(() -> {
+      log.resetToSnapshot(installed, hardState);
+      return null;
+    });
   }
 
   /** Reads the next entries during recovery, and completes on the Raft event loop. */
@@ -118,22 +113,20 @@ public final class LogWriter {
       long committedIndex,
       long maxBytes,
       Consumer<@Nullable CommittedEntries> done) {
-    logLoop.execute(
-        () ->
-            log.readCommitted(
-                previousIndex,
-                committedIndex,
-                maxBytes,
-                part -> raftLoop.execute(() -> done.accept(part))));
+    logLoop.execute(() ->
+        log.readCommitted(
+            previousIndex,
+            committedIndex,
+            maxBytes,
+            part -> raftLoop.execute(() -> done.accept(part))));
   }
 
   /** Closes the log, and completes on the Raft event loop. */
   public Future<Void> close(boolean clean) {
-    return runOnLogLoop(
-        () -> {
-          log.close(clean);
-          return null;
-        });
+    return runOnLogLoop(() -> {
+      log.close(clean);
+      return null;
+    });
   }
 
   private <T> Future<T> runOnLogLoop(Supplier<@Nullable T> work) {

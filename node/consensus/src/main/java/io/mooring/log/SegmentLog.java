@@ -218,11 +218,10 @@ public final class SegmentLog {
       Consumer<@Nullable CommittedEntries> done) {
     List<Segment> currentSegments = List.copyOf(segments);
     long lastGroup = tail.groupNumber();
-    background.execute(
-        () ->
-            done.accept(
-                committedReader.read(
-                    currentSegments, previousIndex, committedIndex, lastGroup, maxBytes)));
+    background.execute(() ->
+        done.accept(
+            committedReader.read(
+                currentSegments, previousIndex, committedIndex, lastGroup, maxBytes)));
   }
 
   /** Writes and syncs a group, which is durable when this method returns. */

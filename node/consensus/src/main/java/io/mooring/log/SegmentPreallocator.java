@@ -93,14 +93,13 @@ final class SegmentPreallocator {
    * the later ones.
    */
   void delete(String name) {
-    background.execute(
-        () -> {
-          pendingDeletes.add(name);
-          if (pendingDeletes.size() == 1) {
-            deleteNext();
-          }
-          meter.undeletedSegments = pendingDeletes.size();
-        });
+    background.execute(() -> {
+      pendingDeletes.add(name);
+      if (pendingDeletes.size() == 1) {
+        deleteNext();
+      }
+      meter.undeletedSegments = pendingDeletes.size();
+    });
   }
 
   private void deleteNext() {
@@ -132,14 +131,13 @@ final class SegmentPreallocator {
   /** Closes the preallocated file, which is deleted at the next startup. */
   void close() {
     closing = true;
-    background.execute(
-        () -> {
-          closed = true;
-          closeQuietly(fileBeingFilled);
-          fileBeingFilled = null;
-          Preallocated prepared = ready.getAndSet(null);
-          closeQuietly(prepared == null ? null : prepared.file());
-        });
+    background.execute(() -> {
+      closed = true;
+      closeQuietly(fileBeingFilled);
+      fileBeingFilled = null;
+      Preallocated prepared = ready.getAndSet(null);
+      closeQuietly(prepared == null ? null : prepared.file());
+    });
   }
 
   private void create(String name) {

@@ -140,13 +140,12 @@ public final class DirectoryGuard {
     DirectoryIds.Builder merged = ids.toBuilder();
     // Only a new member inherits recoveries. One that has data belongs to the history before them.
     boolean hasHistory = ids.containsServed(memberId) || ReplicaIds.isReplica(memberId);
-    bindings.forEach(
-        (member, directory) -> {
-          boolean ignored = member.equals(directory) && hasHistory;
-          if (member != 0 && directory != 0 && !ignored && merged.getServedCount() < MAX_BINDINGS) {
-            merged.putServed(member, directory);
-          }
-        });
+    bindings.forEach((member, directory) -> {
+      boolean ignored = member.equals(directory) && hasHistory;
+      if (member != 0 && directory != 0 && !ignored && merged.getServedCount() < MAX_BINDINGS) {
+        merged.putServed(member, directory);
+      }
+    });
     if (merged.getServedCount() > ids.getServedCount()) {
       ids = merged.build();
       listener.onBindingsChanged(ids);

@@ -137,9 +137,8 @@ final class FrameChannel {
     }
     channel
         .deregister()
-        .addListener(
-            deregistered ->
-                target.register(channel).addListener(done -> moved.complete(this, done.cause())));
+        .addListener(deregistered ->
+            target.register(channel).addListener(done -> moved.complete(this, done.cause())));
   }
 
   /** Starts reading, or replaces the listener if the channel is already open. */

@@ -101,10 +101,8 @@ public final class JoiningMemberNetwork {
       BiConsumer<String, Throwable> onFailure) {
     List<Future<ClusterDescription>> calls =
         urls.stream()
-            .map(
-                url ->
-                    describe(url, request, timeoutNs)
-                        .onFailure(cause -> onFailure.accept(url, cause)))
+            .map(url ->
+                describe(url, request, timeoutNs).onFailure(cause -> onFailure.accept(url, cause)))
             .toList();
     return Future.join(calls)
         .otherwiseEmpty()
@@ -161,12 +159,11 @@ public final class JoiningMemberNetwork {
             });
     client
         .request(url, PeerGrpc.clientMethod(method))
-        .compose(
-            request -> {
-              Future<A> last = request.send(message).compose(GrpcClientResponse::last);
-              response.future().onFailure(cause -> request.cancel());
-              return last;
-            })
+        .compose(request -> {
+          Future<A> last = request.send(message).compose(GrpcClientResponse::last);
+          response.future().onFailure(cause -> request.cancel());
+          return last;
+        })
         .onSuccess(response::tryComplete)
         .onFailure(response::tryFail);
     return response.future().andThen(done -> timeout.cancel());

@@ -71,11 +71,10 @@ final class PeerCalls {
     Future<A> result =
         response
             .future()
-            .onComplete(
-                done -> {
-                  callCount--;
-                  timeout.cancel();
-                });
+            .onComplete(done -> {
+              callCount--;
+              timeout.cancel();
+            });
     connect(call, urls.size());
     return result;
   }
@@ -114,17 +113,16 @@ final class PeerCalls {
     client
         .request(url, PeerGrpc.clientMethod(call.method))
         .onSuccess(request -> send(call, request))
-        .onFailure(
-            cause -> {
-              if (firstUrlIndexByMember.getOrDefault(call.memberId, 0) == first) {
-                firstUrlIndexByMember.put(call.memberId, (first + 1) % call.urls.size());
-              }
-              if (urlsLeft > 1 && !call.isDone()) {
-                connect(call, urlsLeft - 1);
-              } else {
-                call.response.tryFail(cause);
-              }
-            });
+        .onFailure(cause -> {
+          if (firstUrlIndexByMember.getOrDefault(call.memberId, 0) == first) {
+            firstUrlIndexByMember.put(call.memberId, (first + 1) % call.urls.size());
+          }
+          if (urlsLeft > 1 && !call.isDone()) {
+            connect(call, urlsLeft - 1);
+          } else {
+            call.response.tryFail(cause);
+          }
+        });
   }
 
   private <Q extends MessageLite, A extends MessageLite> void send(

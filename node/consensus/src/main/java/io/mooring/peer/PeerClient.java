@@ -121,19 +121,17 @@ final class PeerClient {
             .putHeader(HttpHeaders.UPGRADE, FrameChannel.PROTOCOL);
     return connection
         .request(upgrade)
-        .compose(
-            request ->
-                request
-                    .exceptionHandler(cause -> {}) // the response future reports the failure too
-                    .idleTimeout(TimeUnit.NANOSECONDS.toMillis(connectTimeoutNs))
-                    .connect())
-        .compose(
-            response -> {
-              response.exceptionHandler(cause -> {}); // the response body never completes
-              return response.statusCode() == SWITCHING_PROTOCOLS
-                  ? Future.succeededFuture(Check.present(NettyChannel.of(connection), "no channel"))
-                  : Future.failedFuture(new NotUpgradedException(response.statusCode()));
-            })
+        .compose(request ->
+            request
+                .exceptionHandler(cause -> {}) // the response future reports the failure too
+                .idleTimeout(TimeUnit.NANOSECONDS.toMillis(connectTimeoutNs))
+                .connect())
+        .compose(response -> {
+          response.exceptionHandler(cause -> {}); // the response body never completes
+          return response.statusCode() == SWITCHING_PROTOCOLS
+              ? Future.succeededFuture(Check.present(NettyChannel.of(connection), "no channel"))
+              : Future.failedFuture(new NotUpgradedException(response.statusCode()));
+        })
         .onFailure(cause -> connection.close());
   }
 

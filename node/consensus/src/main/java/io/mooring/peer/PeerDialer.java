@@ -167,19 +167,18 @@ final class PeerDialer {
         loop.timer(config.connectTimeoutNs(), () -> onLookupOverdue(attemptId, url));
     client
         .resolve(url)
-        .onComplete(
-            resolved -> {
-              overdue.cancel();
-              if (attemptId != attempt) {
-                return;
-              }
-              if (resolved.succeeded()) {
-                connect(attemptId, url, lastAddressFirst(resolved.result()), 0);
-              } else {
-                handleFailure(url, resolved.cause());
-                dialLater();
-              }
-            });
+        .onComplete(resolved -> {
+          overdue.cancel();
+          if (attemptId != attempt) {
+            return;
+          }
+          if (resolved.succeeded()) {
+            connect(attemptId, url, lastAddressFirst(resolved.result()), 0);
+          } else {
+            handleFailure(url, resolved.cause());
+            dialLater();
+          }
+        });
   }
 
   private void onLookupOverdue(int attemptId, URI url) {
@@ -211,22 +210,21 @@ final class PeerDialer {
         .compose(network::takeOver)
         .compose(channel -> greet(attemptId, url, channel))
         .onSuccess(stream -> onWelcome(attemptId, stream, target))
-        .onFailure(
-            cause -> {
-              if (attemptId != attempt) {
-                return;
-              }
-              if (index == 0) {
-                handleFailure(url, cause);
-              } else {
-                listener.onConnectFailed();
-              }
-              if (index + 1 < addresses.size()) {
-                connect(attemptId, url, addresses, index + 1);
-              } else {
-                dialLater();
-              }
-            });
+        .onFailure(cause -> {
+          if (attemptId != attempt) {
+            return;
+          }
+          if (index == 0) {
+            handleFailure(url, cause);
+          } else {
+            listener.onConnectFailed();
+          }
+          if (index + 1 < addresses.size()) {
+            connect(attemptId, url, addresses, index + 1);
+          } else {
+            dialLater();
+          }
+        });
   }
 
   private Future<OutgoingStream> greet(int attemptId, URI url, FrameChannel channel) {

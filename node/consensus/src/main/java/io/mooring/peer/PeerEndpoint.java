@@ -92,39 +92,33 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
 
   /** Opens the call on which a member sends this read replica a Raft snapshot. Thread-safe. */
   void fetchSnapshot(long memberId) {
-    loop.execute(
-        () -> {
-          List<URI> urls = network.callUrls(memberId);
-          SnapshotSink sink = snapshotSink;
-          if (urls != null && sink != null) {
-            fetchSnapshot(memberId, urls, sink);
-          }
-        });
+    loop.execute(() -> {
+      List<URI> urls = network.callUrls(memberId);
+      SnapshotSink sink = snapshotSink;
+      if (urls != null && sink != null) {
+        fetchSnapshot(memberId, urls, sink);
+      }
+    });
   }
 
   private void fetchSnapshot(long memberId, List<URI> urls, SnapshotSink sink) {
     PeerClient client = network.newClient(warnings);
     client
         .request(urls, PeerGrpc.clientMethod(PeerGrpc.FETCH))
-        .compose(
-            request -> {
-              request.connection().closeHandler(closed -> client.close());
-              request.exceptionHandler(cause -> {}); // the response reports the failure too
-              request.write(
-                  TransferResponse.newBuilder()
-                      .setGreeting(network.streamGreeting(memberId))
-                      .build());
-              TransferCall<TransferFrame, TransferResponse> call = TransferCall.dialed(request);
-              return call.in()
-                  .onSuccess(in -> new SnapshotReceiver(network, call, in, sink).start());
-            })
-        .onFailure(
-            cause -> {
-              client.close();
-              warnings.warn(
-                  "cannot fetch a Raft snapshot from member %s: %s"
-                      .formatted(network.name(memberId), ConnectFailure.reason(cause)));
-            });
+        .compose(request -> {
+          request.connection().closeHandler(closed -> client.close());
+          request.exceptionHandler(cause -> {}); // the response reports the failure too
+          request.write(
+              TransferResponse.newBuilder().setGreeting(network.streamGreeting(memberId)).build());
+          TransferCall<TransferFrame, TransferResponse> call = TransferCall.dialed(request);
+          return call.in().onSuccess(in -> new SnapshotReceiver(network, call, in, sink).start());
+        })
+        .onFailure(cause -> {
+          client.close();
+          warnings.warn(
+              "cannot fetch a Raft snapshot from member %s: %s"
+                  .formatted(network.name(memberId), ConnectFailure.reason(cause)));
+        });
   }
 
   /**

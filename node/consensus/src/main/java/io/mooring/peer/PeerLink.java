@@ -183,17 +183,16 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
       return;
     }
     OutgoingStream.greet(network, memberId, "over its inbound connection", channel)
-        .onSuccess(
-            welcomed -> {
-              if (closed
-                  || reverseDialer != null
-                  || !network.sessions().isCurrent(memberId, processNonce)) {
-                welcomed.close();
-              } else {
-                senderProcessNonce = processNonce;
-                switchToStream(welcomed);
-              }
-            });
+        .onSuccess(welcomed -> {
+          if (closed
+              || reverseDialer != null
+              || !network.sessions().isCurrent(memberId, processNonce)) {
+            welcomed.close();
+          } else {
+            senderProcessNonce = processNonce;
+            switchToStream(welcomed);
+          }
+        });
   }
 
   @Override

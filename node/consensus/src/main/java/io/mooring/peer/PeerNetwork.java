@@ -223,11 +223,10 @@ public final class PeerNetwork {
    * Thread-safe.
    */
   public void markServed() {
-    raftLoop.execute(
-        () -> {
-          directoryGuard.markServed();
-          pingIfChanged();
-        });
+    raftLoop.execute(() -> {
+      directoryGuard.markServed();
+      pingIfChanged();
+    });
   }
 
   /**
@@ -319,15 +318,14 @@ public final class PeerNetwork {
       boolean needsMutualTls,
       long timeoutNs) {
     Promise<ByteString> response = caller.promise();
-    raftLoop.execute(
-        () -> {
-          PeerLink link = links.get(memberId);
-          if (link != null && needsMutualTls && !(link.isSecure() && self.tls().isMutual())) {
-            response.fail(new PeerUnavailableException("no mutual TLS"));
-          } else if (link == null || !link.tryRequest(request, timeoutNs, response)) {
-            response.fail(new PeerUnavailableException("the stream is down or overloaded"));
-          }
-        });
+    raftLoop.execute(() -> {
+      PeerLink link = links.get(memberId);
+      if (link != null && needsMutualTls && !(link.isSecure() && self.tls().isMutual())) {
+        response.fail(new PeerUnavailableException("no mutual TLS"));
+      } else if (link == null || !link.tryRequest(request, timeoutNs, response)) {
+        response.fail(new PeerUnavailableException("the stream is down or overloaded"));
+      }
+    });
     return response.future();
   }
 
@@ -391,18 +389,16 @@ public final class PeerNetwork {
   /** Closes every link. Thread-safe. */
   public Future<Void> close() {
     Promise<Void> done = raftLoop.promise();
-    raftLoop.execute(
-        () -> {
-          closed = true;
-          links.values().forEach(PeerLink::close);
-          links.clear();
-          calls.forEach((caller, own) -> caller.execute(own::close));
-          peerLoop.execute(
-              () -> {
-                snapshots.close();
-                done.complete();
-              });
-        });
+    raftLoop.execute(() -> {
+      closed = true;
+      links.values().forEach(PeerLink::close);
+      links.clear();
+      calls.forEach((caller, own) -> caller.execute(own::close));
+      peerLoop.execute(() -> {
+        snapshots.close();
+        done.complete();
+      });
+    });
     return done.future();
   }
 
@@ -437,25 +433,23 @@ public final class PeerNetwork {
     urlsByMember.keySet().removeIf(isPartitioned::test);
     links
         .entrySet()
-        .removeIf(
-            link -> {
-              boolean removed = !urlsByMember.containsKey(link.getKey());
-              if (removed) {
-                link.getValue().close();
-              }
-              return removed;
-            });
-    urlsByMember.forEach(
-        (memberId, urls) -> {
-          PeerLink link = links.get(memberId);
-          if (link != null) {
-            link.setUrls(urls);
-          } else if (memberId != self.memberId()) {
-            PeerLink created = new PeerLink(this, memberId, urls);
-            links.put(memberId, created);
-            created.start();
+        .removeIf(link -> {
+          boolean removed = !urlsByMember.containsKey(link.getKey());
+          if (removed) {
+            link.getValue().close();
           }
+          return removed;
         });
+    urlsByMember.forEach((memberId, urls) -> {
+      PeerLink link = links.get(memberId);
+      if (link != null) {
+        link.setUrls(urls);
+      } else if (memberId != self.memberId()) {
+        PeerLink created = new PeerLink(this, memberId, urls);
+        links.put(memberId, created);
+        created.start();
+      }
+    });
   }
 
   // Package-private methods that must be called on the Raft event loop.
@@ -564,13 +558,12 @@ public final class PeerNetwork {
 
   /** See {@link PeerLink#announceSnapshot}. */
   void announceSnapshot(long replicaId) {
-    raftLoop.execute(
-        () -> {
-          PeerLink link = links.get(replicaId);
-          if (link != null) {
-            link.announceSnapshot();
-          }
-        });
+    raftLoop.execute(() -> {
+      PeerLink link = links.get(replicaId);
+      if (link != null) {
+        link.announceSnapshot();
+      }
+    });
   }
 
   /** Returns the directory IDs that this member currently knows. */

@@ -244,15 +244,14 @@ final class PeerReceiver implements FrameChannel.Listener {
         request.getMethod().isEmpty()
             ? network.streamHandler().handle(network.raftLoop(), memberId, request.getPayload())
             : network.endpoint().handleFromStream(request, channel.tlsSession());
-    handled.onComplete(
-        result -> {
-          if (result.succeeded()) {
-            response.setPayload(result.result());
-          }
-          if (!closed) {
-            respond(PeerFrame.newBuilder().setResponse(response));
-          }
-        });
+    handled.onComplete(result -> {
+      if (result.succeeded()) {
+        response.setPayload(result.result());
+      }
+      if (!closed) {
+        respond(PeerFrame.newBuilder().setResponse(response));
+      }
+    });
   }
 
   private void handleSnapshotWaiting() {

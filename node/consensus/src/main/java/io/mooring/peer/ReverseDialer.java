@@ -77,9 +77,8 @@ final class ReverseDialer {
         .compose(network::takeOver)
         .onComplete(done -> connecting = false)
         .onSuccess(this::startReceiving)
-        .onFailure(
-            cause ->
-                failureReason = "the reverse connection failed: " + ConnectFailure.reason(cause));
+        .onFailure(cause ->
+            failureReason = "the reverse connection failed: " + ConnectFailure.reason(cause));
   }
 
   private void startReceiving(FrameChannel channel) {

@@ -180,19 +180,18 @@ final class SnapshotSender {
   /** Passes a read replica's call to the transfer that is waiting for it, or closes it. */
   void onFetch(GrpcServerRequest<TransferResponse, TransferFrame> call) {
     call.exceptionHandler(cause -> call.connection().close());
-    call.handler(
-        first -> {
-          PeerGreeting greeting = first.getGreeting();
-          Transfer transfer = running.get(greeting.getFrom());
-          Transfer.Connection waitingForCall = transfer == null ? null : transfer.connection;
-          if (waitingForCall != null
-              && waitingForCall.stream == null
-              && network.isAcceptedReplica(greeting)) {
-            waitingForCall.onConnected(TransferCall.accepted(call));
-          } else {
-            call.connection().close();
-          }
-        });
+    call.handler(first -> {
+      PeerGreeting greeting = first.getGreeting();
+      Transfer transfer = running.get(greeting.getFrom());
+      Transfer.Connection waitingForCall = transfer == null ? null : transfer.connection;
+      if (waitingForCall != null
+          && waitingForCall.stream == null
+          && network.isAcceptedReplica(greeting)) {
+        waitingForCall.onConnected(TransferCall.accepted(call));
+      } else {
+        call.connection().close();
+      }
+    });
   }
 
   private void onTransferEnded(Request request, boolean installed) {
@@ -294,14 +293,13 @@ final class SnapshotSender {
           .source
           .open(loop)
           .onFailure(this::onReadFailed)
-          .onSuccess(
-              opened -> {
-                if (ended) {
-                  opened.close();
-                } else {
-                  snapshot = opened;
-                }
-              });
+          .onSuccess(opened -> {
+            if (ended) {
+              opened.close();
+            } else {
+              snapshot = opened;
+            }
+          });
     }
 
     private void readNext() {
@@ -385,10 +383,9 @@ final class SnapshotSender {
             Objects.requireNonNullElse(network.callUrls(request.memberId), request.urls);
         client
             .request(urls, PeerGrpc.clientMethod(PeerGrpc.TRANSFER))
-            .onFailure(
-                cause ->
-                    onConnectionFailed(
-                        "it cannot be reached at " + urls + ": " + ConnectFailure.reason(cause)))
+            .onFailure(cause ->
+                onConnectionFailed(
+                    "it cannot be reached at " + urls + ": " + ConnectFailure.reason(cause)))
             .onSuccess(call -> onConnected(TransferCall.dialed(call)));
       }
 
@@ -423,12 +420,11 @@ final class SnapshotSender {
             firstChunk);
         call.in()
             .onFailure(cause -> onConnectionFailed(cause.getMessage()))
-            .onSuccess(
-                response -> {
-                  response.handler(this::onResponse);
-                  response.exceptionHandler(cause -> onConnectionFailed(cause.getMessage()));
-                  response.endHandler(end -> onConnectionFailed("it closed the stream"));
-                });
+            .onSuccess(response -> {
+              response.handler(this::onResponse);
+              response.exceptionHandler(cause -> onConnectionFailed(cause.getMessage()));
+              response.endHandler(end -> onConnectionFailed("it closed the stream"));
+            });
         PeerIdentity self = network.self();
         Message message =
             new Message.InstallSnapshot(

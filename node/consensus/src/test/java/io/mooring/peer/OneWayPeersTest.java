@@ -63,12 +63,11 @@ class OneWayPeersTest {
     try (CapturedLog log = CapturedLog.of(PeerLink.class)) {
       list(one.url(), two, one);
       await()
-          .until(
-              () -> {
-                sent.add(new Message.Appended(2, 1, 7, sent.size()));
-                two.send(sent.get(sent.size() - 1));
-                return log.take().toString().contains("connected to member 1 at " + one.url());
-              });
+          .until(() -> {
+            sent.add(new Message.Appended(2, 1, 7, sent.size()));
+            two.send(sent.get(sent.size() - 1));
+            return log.take().toString().contains("connected to member 1 at " + one.url());
+          });
     }
     await().until(() -> one.received.containsAll(sent));
     assertThat(one.received)
@@ -175,11 +174,10 @@ class OneWayPeersTest {
     awaitWarning("member 2 cannot reach this member");
     long dropped = two.network.meters().get(1L).sendFailures.sum();
     await()
-        .until(
-            () -> {
-              two.send(new Message.TimeoutNow(2, 1, 3));
-              return two.network.meters().get(1L).sendFailures.sum() > dropped;
-            });
+        .until(() -> {
+          two.send(new Message.TimeoutNow(2, 1, 3));
+          return two.network.meters().get(1L).sendFailures.sum() > dropped;
+        });
     assertThat(two.network.connectedForNs(1)).isNegative();
     assertThat(one.received).isEmpty();
   }
@@ -206,10 +204,9 @@ class OneWayPeersTest {
 
   private void awaitWarning(String text) {
     await()
-        .untilAsserted(
-            () -> {
-              lines.addAll(warnings.take());
-              assertThat(lines).anyMatch(line -> line.contains(text));
-            });
+        .untilAsserted(() -> {
+          lines.addAll(warnings.take());
+          assertThat(lines).anyMatch(line -> line.contains(text));
+        });
   }
 }

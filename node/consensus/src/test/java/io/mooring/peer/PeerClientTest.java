@@ -23,12 +23,11 @@ class PeerClientTest {
         ServerSocket server = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       Peer caller = cluster.member(1);
       URI url = URI.create("http://127.0.0.1:" + server.getLocalPort());
-      caller.peerLoop.execute(
-          () ->
-              caller
-                  .network
-                  .newClient(new PeerWarnings(caller.peerLoop))
-                  .request(url, PeerGrpc.clientMethod(PeerGrpc.FETCH)));
+      caller.peerLoop.execute(() ->
+          caller
+              .network
+              .newClient(new PeerWarnings(caller.peerLoop))
+              .request(url, PeerGrpc.clientMethod(PeerGrpc.FETCH)));
       server.setSoTimeout(TIMEOUT_MS);
       try (Socket socket = server.accept()) {
         socket.setSoTimeout(TIMEOUT_MS);

@@ -168,18 +168,16 @@ public final class PeerCluster implements AutoCloseable {
     /** Binds the listener again on the same port. */
     void listen() {
       Future<HttpServer> listening =
-          Future.future(
-              bound ->
-                  peerLoop.execute(
-                      () ->
-                          vertx
-                              .createHttpServer(
-                                  tls == NO_TLS
-                                      ? new HttpServerOptions()
-                                      : tls.enableTls(new HttpServerOptions()))
-                              .requestHandler(this::handle)
-                              .listen(port, "127.0.0.1")
-                              .onComplete(bound)));
+          Future.future(bound ->
+              peerLoop.execute(() ->
+                  vertx
+                      .createHttpServer(
+                          tls == NO_TLS
+                              ? new HttpServerOptions()
+                              : tls.enableTls(new HttpServerOptions()))
+                      .requestHandler(this::handle)
+                      .listen(port, "127.0.0.1")
+                      .onComplete(bound)));
       server = await(listening);
       port = server.actualPort();
     }
@@ -215,11 +213,10 @@ public final class PeerCluster implements AutoCloseable {
     /** Repeats a message until it arrives, as Raft does: a link that times out loses it. */
     void deliver(Message message, Peer recipient) {
       Awaitility.await()
-          .until(
-              () -> {
-                send(message);
-                return recipient.received.contains(message);
-              });
+          .until(() -> {
+            send(message);
+            return recipient.received.contains(message);
+          });
     }
 
     @Override
@@ -267,12 +264,11 @@ public final class PeerCluster implements AutoCloseable {
       network.serve(ASK, this::answer);
       network.serve(ECHO, (request, call) -> Future.succeededFuture(request));
       network.serve(SECRET, (request, call) -> Future.succeededFuture(request));
-      network.serveOnStream(
-          (loop, memberId, request) -> {
-            Promise<ByteString> response = loop.promise();
-            onStream.add(response);
-            return response.future();
-          });
+      network.serveOnStream((loop, memberId, request) -> {
+        Promise<ByteString> response = loop.promise();
+        onStream.add(response);
+        return response.future();
+      });
     }
 
     private Future<ForwardedResponse> answer(ForwardedRequest ask, PeerMethod.Call call) {

@@ -194,10 +194,9 @@ class PeerNamesTest {
 
   private void awaitWarning(String text) {
     await()
-        .untilAsserted(
-            () -> {
-              lines.addAll(warnings.take());
-              assertThat(lines).anyMatch(line -> line.contains(text));
-            });
+        .untilAsserted(() -> {
+          lines.addAll(warnings.take());
+          assertThat(lines).anyMatch(line -> line.contains(text));
+        });
   }
 }

@@ -179,11 +179,10 @@ class PeerNetworkTest {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     CountDownLatch blocked = new CountDownLatch(2);
     for (Peer member : List.of(one, two)) {
-      member.peerLoop.execute(
-          () -> {
-            blocked.countDown();
-            over.join();
-          });
+      member.peerLoop.execute(() -> {
+        blocked.countDown();
+        over.join();
+      });
     }
     try {
       await().until(() -> blocked.getCount() == 0);
@@ -287,12 +286,11 @@ class PeerNetworkTest {
     List<String> urls = List.of(one.url().toString(), two.url().toString());
     List<String> failed = new CopyOnWriteArrayList<>();
     Promise<List<ClusterDescription>> described = Promise.promise();
-    one.loop.execute(
-        () ->
-            network
-                .describeAll(urls, 20 * SECOND_NS, (url, cause) -> failed.add(url))
-                .andThen(done -> network.close())
-                .onComplete(described));
+    one.loop.execute(() ->
+        network
+            .describeAll(urls, 20 * SECOND_NS, (url, cause) -> failed.add(url))
+            .andThen(done -> network.close())
+            .onComplete(described));
     List<ClusterDescription> answers = PeerCluster.await(described.future());
     assertThat(failed).containsExactly(two.url().toString());
     assertThat(answers).hasSize(1);
@@ -530,9 +528,8 @@ class PeerNetworkTest {
 
   private static void connected(Peer one, Peer two) {
     await()
-        .until(
-            () ->
-                one.network.connectedForNs(two.id) >= 0 && two.network.connectedForNs(one.id) >= 0);
+        .until(() ->
+            one.network.connectedForNs(two.id) >= 0 && two.network.connectedForNs(one.id) >= 0);
   }
 
   /** A reverse stream may connect first, and does not pass the proxy. */
@@ -540,11 +537,10 @@ class PeerNetworkTest {
     int bytes = 16 << 10; // more than a greeting
     long before = link.passedBytes();
     await()
-        .until(
-            () -> {
-              sender.send(append(bytes));
-              return link.passedBytes() > before + bytes;
-            });
+        .until(() -> {
+          sender.send(append(bytes));
+          return link.passedBytes() > before + bytes;
+        });
   }
 
   private static Message append(int bytes) {

@@ -123,13 +123,12 @@ class StreamRequestsTest {
       // The outbox overflows only after the connection has become full.
       follower.unreachable.clear();
       Awaitility.await("a full outbox")
-          .until(
-              () -> {
-                for (int i = 0; i < 10; i++) {
-                  follower.send(largeProposal(leader));
-                }
-                return !follower.unreachable.isEmpty();
-              });
+          .until(() -> {
+            for (int i = 0; i < 10; i++) {
+              follower.send(largeProposal(leader));
+            }
+            return !follower.unreachable.isEmpty();
+          });
       request = call(PATIENCE_NS);
       await(Future.<Void>future(turn -> follower.loop.execute(turn::complete)));
     } finally {

@@ -103,14 +103,13 @@ public final class Assets {
             : readers.submit(loop, () -> load(name), EtcdError.TOO_MANY_REQUESTS);
     found
         .onFailure(busy -> context.response().setStatusCode(503).end())
-        .onSuccess(
-            asset -> {
-              if (asset == null) {
-                context.next();
-              } else if (!context.response().closed()) {
-                send(context, asset);
-              }
-            });
+        .onSuccess(asset -> {
+          if (asset == null) {
+            context.next();
+          } else if (!context.response().closed()) {
+            send(context, asset);
+          }
+        });
   }
 
   /** Makes browsers revalidate on every use, so that they never mix files from two releases. */

@@ -176,19 +176,18 @@ public final class BusiestClients {
             .toList();
     return Future.join(reports)
         .otherwiseEmpty()
-        .map(
-            done -> {
-              Map<Client, Load> loads = new HashMap<>();
-              JsonArray missing = new JsonArray();
-              for (int i = 0; i < sources.size(); i++) {
-                if (reports.get(i).succeeded()) {
-                  mergeReport(reports.get(i).result(), loads);
-                } else {
-                  missing.add(describeMissing(sources.get(i), reports.get(i).cause()));
-                }
-              }
-              return busiest(loads, order, limit).put("missing", missing);
-            });
+        .map(done -> {
+          Map<Client, Load> loads = new HashMap<>();
+          JsonArray missing = new JsonArray();
+          for (int i = 0; i < sources.size(); i++) {
+            if (reports.get(i).succeeded()) {
+              mergeReport(reports.get(i).result(), loads);
+            } else {
+              missing.add(describeMissing(sources.get(i), reports.get(i).cause()));
+            }
+          }
+          return busiest(loads, order, limit).put("missing", missing);
+        });
   }
 
   private static void mergeReport(JsonObject report, Map<Client, Load> loads) {
@@ -221,26 +220,22 @@ public final class BusiestClients {
     List<Future<Map<Client, Load>>> watchers =
         hubs.stream().map(hub -> watchersOf(hub, loop)).toList();
     return Future.all(watchers)
-        .compose(
-            all ->
-                readers.submit(
-                    loop,
-                    () -> busiest(loads(all.list()), order, MAX_CLIENTS),
-                    EtcdError.TOO_MANY_REQUESTS));
+        .compose(all ->
+            readers.submit(
+                loop,
+                () -> busiest(loads(all.list()), order, MAX_CLIENTS),
+                EtcdError.TOO_MANY_REQUESTS));
   }
 
   private static Future<Map<Client, Load>> watchersOf(WatchHub hub, Loop caller) {
     Promise<Map<Client, Load>> counted = caller.promise();
     hub.loop()
-        .execute(
-            () -> {
-              Map<Client, Load> loads = new HashMap<>();
-              hub.forEachClient(
-                  (it, count) ->
-                      loads.merge(
-                          new Client(it.user(), it.address()), Load.ofWatchers(count), Load::plus));
-              counted.complete(loads);
-            });
+        .execute(() -> {
+          Map<Client, Load> loads = new HashMap<>();
+          hub.forEachClient((it, count) ->
+              loads.merge(new Client(it.user(), it.address()), Load.ofWatchers(count), Load::plus));
+          counted.complete(loads);
+        });
     return counted.future();
   }
 
@@ -258,9 +253,8 @@ public final class BusiestClients {
     // A connection has no user, because each request carries its own credentials.
     connections
         .get()
-        .forEach(
-            (address, count) ->
-                loads.merge(new Client("", address), Load.ofConnections(count), Load::plus));
+        .forEach((address, count) ->
+            loads.merge(new Client("", address), Load.ofConnections(count), Load::plus));
     return loads;
   }
 

@@ -126,12 +126,11 @@ public final class Console {
    */
   private static void rewriteUnauthorizedForConsole(RoutingContext context) {
     if (context.request().getHeader(BrowserGuard.CONSOLE_HEADER) != null) {
-      context.addHeadersEndHandler(
-          ending -> {
-            if (context.response().getStatusCode() == 401) {
-              context.response().setStatusCode(403);
-            }
-          });
+      context.addHeadersEndHandler(ending -> {
+        if (context.response().getStatusCode() == 401) {
+          context.response().setStatusCode(403);
+        }
+      });
     }
     context.next();
   }

@@ -106,11 +106,8 @@ final class ConsoleSessionRoutes {
         other.getClientURLsList().stream()
             .filter(url -> url.startsWith("http://") || url.startsWith("https://"))
             .findFirst()
-            .map(
-                url ->
-                    new JsonObject()
-                        .put("name", other.getName())
-                        .put("console", url + Console.PATH))
+            .map(url ->
+                new JsonObject().put("name", other.getName()).put("console", url + Console.PATH))
             .ifPresent(others::add);
       }
     }

@@ -22,14 +22,8 @@ public final class ConsoleUrl {
     NodeConfig.Urls urls = config.urls();
     return firstTcpUrl(urls.listenHttp().isEmpty() ? urls.listenClient() : urls.listenHttp())
         .filter(url -> config.http().console() && MemberUrl.port(url) != 0)
-        .map(
-            url ->
-                url.getScheme()
-                    + "://"
-                    + host(url, urls)
-                    + ":"
-                    + MemberUrl.port(url)
-                    + Console.PATH);
+        .map(url ->
+            url.getScheme() + "://" + host(url, urls) + ":" + MemberUrl.port(url) + Console.PATH);
   }
 
   private static String host(URI listening, NodeConfig.Urls urls) {

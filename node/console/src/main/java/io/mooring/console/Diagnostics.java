@@ -72,9 +72,8 @@ public final class Diagnostics {
         call ->
             quotas
                 .catchUp(call.context().loop())
-                .compose(
-                    ready ->
-                        keys.read(call.context(), readable -> QuotaReport.of(quotas, readable))));
+                .compose(ready ->
+                    keys.read(call.context(), readable -> QuotaReport.of(quotas, readable))));
     api.post(
         "clients",
         Privilege.ROOT,

@@ -53,15 +53,14 @@ public final class DnsRoutes {
     }
     return catalogueService
         .authenticateReader(call.context())
-        .compose(
-            reader -> {
-              // Don't reveal that a service exists to a user who cannot read any of its instances.
-              Service service = catalogue.view().service(name);
-              if (service == null || InstanceFilter.of(reader).count(service).total() == 0) {
-                return Future.succeededFuture(response);
-              }
-              return Future.fromCompletionStage(server.nameOf(name), Vertx.currentContext())
-                  .map(found -> response.put("name", found.orElse(null)));
-            });
+        .compose(reader -> {
+          // Don't reveal that a service exists to a user who cannot read any of its instances.
+          Service service = catalogue.view().service(name);
+          if (service == null || InstanceFilter.of(reader).count(service).total() == 0) {
+            return Future.succeededFuture(response);
+          }
+          return Future.fromCompletionStage(server.nameOf(name), Vertx.currentContext())
+              .map(found -> response.put("name", found.orElse(null)));
+        });
   }
 }

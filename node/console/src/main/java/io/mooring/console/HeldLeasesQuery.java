@@ -51,10 +51,7 @@ public final class HeldLeasesQuery {
         new CallContext(call.loop(), call.loop().nowNs() + TIMEOUT_NS, call.credentials(), false);
     return peerQueries
         .query(context, leaderId, TOPIC, new JsonObject())
-        .map(
-            it ->
-                it.getJsonArray("ids").stream()
-                    .mapToLong(id -> ((Number) id).longValue())
-                    .toArray());
+        .map(it ->
+            it.getJsonArray("ids").stream().mapToLong(id -> ((Number) id).longValue()).toArray());
   }
 }

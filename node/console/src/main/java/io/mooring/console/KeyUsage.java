@@ -278,13 +278,12 @@ final class KeyUsage {
     children.values().stream()
         .sorted(LARGEST_FIRST)
         .limit(limit)
-        .forEach(
-            child ->
-                rows.add(
-                    child
-                        .toJson()
-                        .put("name", KeyRows.base64(child.name))
-                        .put("is_prefix", isPrefix(child.name))));
+        .forEach(child ->
+            rows.add(
+                child
+                    .toJson()
+                    .put("name", KeyRows.base64(child.name))
+                    .put("is_prefix", isPrefix(child.name))));
     return JsonObject.of("children", rows, "total", total.toJson(), "compacted", compacted);
   }
 

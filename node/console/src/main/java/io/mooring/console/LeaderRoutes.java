@@ -40,11 +40,10 @@ final class LeaderRoutes {
                 .moveLeader(
                     context,
                     MoveLeaderRequest.newBuilder().setTargetID(arguments.getLong("to", 0L)).build())
-                .map(
-                    reply -> {
-                      reply.close();
-                      return new JsonObject();
-                    }));
+                .map(reply -> {
+                  reply.close();
+                  return new JsonObject();
+                }));
   }
 
   void addTo(ApiRoutes api) {

@@ -66,15 +66,14 @@ final class LeaseRoutes {
     ByteString prefix = call.arguments().bytes("prefix");
     return keysFactory
         .read(context, keys -> candidates(keys, prefix))
-        .compose(
-            found -> {
-              Future<Map<Long, Long>> remainingMs =
-                  found.all
-                      ? expiries.nextToExpire(context, MAX_ROWS)
-                      : expiries.nextToExpireAmong(context, found.ids.toLongArray(), MAX_ROWS);
-              return remainingMs.compose(
-                  known -> keysFactory.read(context, keys -> list(keys, found, known)));
-            });
+        .compose(found -> {
+          Future<Map<Long, Long>> remainingMs =
+              found.all
+                  ? expiries.nextToExpire(context, MAX_ROWS)
+                  : expiries.nextToExpireAmong(context, found.ids.toLongArray(), MAX_ROWS);
+          return remainingMs.compose(
+              known -> keysFactory.read(context, keys -> list(keys, found, known)));
+        });
   }
 
   private static Candidates candidates(ReadableKeys keys, ByteString prefix) {
@@ -169,26 +168,24 @@ final class LeaseRoutes {
     record Found(JsonObject response, LeaseTable table) {}
     return keysFactory
         .read(context, keys -> new Found(read.apply(keys), keys.view().leases()))
-        .compose(
-            found -> {
-              List<JsonObject> requests =
-                  queues.apply(found.response).stream()
-                      .flatMap(queue -> objects(queue.getJsonArray("requests")).stream())
-                      .toList();
-              long[] ids = requests.stream().mapToLong(LeaseRoutes::leaseOf).toArray();
-              return expiries
-                  .nextToExpireAmong(context, ids, ids.length)
-                  .map(
-                      remainingMs -> {
-                        for (JsonObject request : requests) {
-                          Lease lease = found.table.get(leaseOf(request));
-                          if (lease != null) {
-                            request.mergeIn(row(lease, remainingMs));
-                          }
-                        }
-                        return found.response;
-                      });
-            });
+        .compose(found -> {
+          List<JsonObject> requests =
+              queues.apply(found.response).stream()
+                  .flatMap(queue -> objects(queue.getJsonArray("requests")).stream())
+                  .toList();
+          long[] ids = requests.stream().mapToLong(LeaseRoutes::leaseOf).toArray();
+          return expiries
+              .nextToExpireAmong(context, ids, ids.length)
+              .map(remainingMs -> {
+                for (JsonObject request : requests) {
+                  Lease lease = found.table.get(leaseOf(request));
+                  if (lease != null) {
+                    request.mergeIn(row(lease, remainingMs));
+                  }
+                }
+                return found.response;
+              });
+        });
   }
 
   private static long leaseOf(JsonObject row) {

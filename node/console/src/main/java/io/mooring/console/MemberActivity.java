@@ -69,11 +69,10 @@ public final class MemberActivity {
         Privilege.ROOT,
         (context, arguments) ->
             laggingStreams(context.loop())
-                .map(
-                    streams ->
-                        new JsonObject()
-                            .put("slowRequests", slowRequests())
-                            .put("laggingStreams", streams)));
+                .map(streams ->
+                    new JsonObject()
+                        .put("slowRequests", slowRequests())
+                        .put("laggingStreams", streams)));
   }
 
   private JsonArray slowRequests() {
@@ -106,15 +105,14 @@ public final class MemberActivity {
     List<Future<List<LaggingStream>>> perHub =
         hubs.stream().map(hub -> laggingStreams(caller, hub)).toList();
     return Future.all(perHub)
-        .map(
-            done ->
-                new JsonArray(
-                    perHub.stream()
-                        .flatMap(hubResult -> hubResult.result().stream())
-                        .sorted(LaggingStream.WORST_FIRST)
-                        .limit(MAX_STREAMS)
-                        .map(MemberActivity::toJson)
-                        .toList()));
+        .map(done ->
+            new JsonArray(
+                perHub.stream()
+                    .flatMap(hubResult -> hubResult.result().stream())
+                    .sorted(LaggingStream.WORST_FIRST)
+                    .limit(MAX_STREAMS)
+                    .map(MemberActivity::toJson)
+                    .toList()));
   }
 
   private static Future<List<LaggingStream>> laggingStreams(Loop caller, WatchHub hub) {
@@ -123,11 +121,10 @@ public final class MemberActivity {
     }
     Promise<List<LaggingStream>> found = caller.promise();
     hub.loop()
-        .execute(
-            () -> {
-              List<LaggingStream> streams = LaggingStream.of(hub, MAX_STREAMS);
-              caller.execute(() -> found.complete(streams));
-            });
+        .execute(() -> {
+          List<LaggingStream> streams = LaggingStream.of(hub, MAX_STREAMS);
+          caller.execute(() -> found.complete(streams));
+        });
     return found.future();
   }
 

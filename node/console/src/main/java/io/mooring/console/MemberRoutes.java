@@ -105,14 +105,13 @@ final class MemberRoutes {
       Loop.Timer waitTimer = loop.timer(MAX_WAIT_NS, done::tryComplete);
       peerQueries
           .query(context(Credentials.NONE), memberId, MemberStats.TOPIC, new JsonObject())
-          .onComplete(
-              response -> {
-                waitTimer.cancel();
-                inFlight = null;
-                latest = response;
-                latestNs = loop.nowNs();
-                done.tryComplete();
-              });
+          .onComplete(response -> {
+            waitTimer.cancel();
+            inFlight = null;
+            latest = response;
+            latestNs = loop.nowNs();
+            done.tryComplete();
+          });
       return done.future();
     }
 

@@ -45,11 +45,8 @@ final class ReadableKeys {
     <T> Future<T> read(CallContext context, Function<ReadableKeys, T> work) {
       return access
           .authorizeLocal(context, () -> Access.need(Access.Privilege.USER))
-          .compose(
-              view ->
-                  access
-                      .authenticate(context)
-                      .compose(caller -> read(context, view, caller, work)));
+          .compose(view ->
+              access.authenticate(context).compose(caller -> read(context, view, caller, work)));
     }
 
     private <T> Future<T> read(
@@ -57,20 +54,19 @@ final class ReadableKeys {
       List<KeyRange> ranges = Authorizer.readable(authView.auth(), caller);
       return access
           .authorizeLocal(context, () -> Access.reading(ranges))
-          .compose(
-              view ->
-                  readers.submit(
-                      context.loop(),
-                      () -> {
-                        if (context.isAbandoned()) {
-                          throw EtcdError.DEADLINE_EXCEEDED.exception();
-                        }
-                        try (Snapshot snapshot = view.engine().snapshot()) {
-                          return work.apply(
-                              new ReadableKeys(context.loop(), view, caller, ranges, snapshot));
-                        }
-                      },
-                      EtcdError.TOO_MANY_REQUESTS));
+          .compose(view ->
+              readers.submit(
+                  context.loop(),
+                  () -> {
+                    if (context.isAbandoned()) {
+                      throw EtcdError.DEADLINE_EXCEEDED.exception();
+                    }
+                    try (Snapshot snapshot = view.engine().snapshot()) {
+                      return work.apply(
+                          new ReadableKeys(context.loop(), view, caller, ranges, snapshot));
+                    }
+                  },
+                  EtcdError.TOO_MANY_REQUESTS));
     }
   }
 

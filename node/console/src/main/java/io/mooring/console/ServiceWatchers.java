@@ -88,34 +88,26 @@ public final class ServiceWatchers {
       Promise<List<WatchingStream>> found = caller.promise();
       perHub.add(found.future());
       hub.loop()
-          .execute(
-              () ->
-                  found.complete(
-                      WatchingStream.of(hub, keys, range -> overrideKeys.contains(range.from()))));
+          .execute(() ->
+              found.complete(
+                  WatchingStream.of(hub, keys, range -> overrideKeys.contains(range.from()))));
     }
     return Future.all(perHub)
-        .map(
-            done -> {
-              List<WatchingStream> all =
-                  perHub.stream().flatMap(hubResult -> hubResult.result().stream()).toList();
-              List<HttpTraffic.Watcher> overHttp =
-                  httpWatchers(new ServiceName(namespace, service));
-              List<JsonObject> rows =
-                  Stream.concat(
-                          all.stream().map(stream -> row(stream, namespace, keys)),
-                          overHttp.stream()
-                              .map(
-                                  it ->
-                                      row(
-                                          it.address(),
-                                          it.user(),
-                                          List.of(),
-                                          it.interest().byName())))
-                      .limit(MAX_ROWS)
-                      .toList();
-              return JsonObject.of(
-                  "total", all.size() + overHttp.size(), "watchers", new JsonArray(rows));
-            });
+        .map(done -> {
+          List<WatchingStream> all =
+              perHub.stream().flatMap(hubResult -> hubResult.result().stream()).toList();
+          List<HttpTraffic.Watcher> overHttp = httpWatchers(new ServiceName(namespace, service));
+          List<JsonObject> rows =
+              Stream.concat(
+                      all.stream().map(stream -> row(stream, namespace, keys)),
+                      overHttp.stream()
+                          .map(it ->
+                              row(it.address(), it.user(), List.of(), it.interest().byName())))
+                  .limit(MAX_ROWS)
+                  .toList();
+          return JsonObject.of(
+              "total", all.size() + overHttp.size(), "watchers", new JsonArray(rows));
+        });
   }
 
   private List<HttpTraffic.Watcher> httpWatchers(ServiceName service) {
@@ -133,13 +125,11 @@ public final class ServiceWatchers {
     // Some frameworks omit the prefix's trailing slash.
     boolean byName =
         stream.watched().stream()
-            .anyMatch(
-                range ->
-                    keys.stream()
-                        .anyMatch(
-                            serviceRange ->
-                                serviceRange.overlaps(range)
-                                    && range.from().length >= serviceRange.from().length - 1));
+            .anyMatch(range ->
+                keys.stream()
+                    .anyMatch(serviceRange ->
+                        serviceRange.overlaps(range)
+                            && range.from().length >= serviceRange.from().length - 1));
     return row(stream.address(), stream.user(), registeredServices, byName);
   }
 
@@ -173,10 +163,8 @@ public final class ServiceWatchers {
     ServiceName service = call.arguments().service();
     List<String> prefixes =
         sources.stream()
-            .filter(
-                source ->
-                    source.isFollowedIn(service.namespace().keys())
-                        && source.layout() != Layout.SKYDNS)
+            .filter(source ->
+                source.isFollowedIn(service.namespace().keys()) && source.layout() != Layout.SKYDNS)
             .map(service::prefixIn)
             .filter(text -> reader.mayRead(prefixRange(text)))
             .toList();
@@ -196,34 +184,30 @@ public final class ServiceWatchers {
     return dependencies
         .cluster()
         .queryAllMembers(call.context(), reader.view().members(), TOPIC, queryArguments, TIMEOUT_NS)
-        .map(
-            responses -> {
-              JsonArray rows = new JsonArray();
-              for (JsonObject response : responses.values()) {
-                response
-                    .getJsonArray("watchers")
-                    .forEach(
-                        row -> rows.add(redact((JsonObject) row, service.namespace(), reader)));
-              }
-              return JsonObject.of(
-                  "watchers",
-                  rows,
-                  "total",
-                  responses.values().stream().mapToInt(it -> it.getInteger("total")).sum(),
-                  "silentMembers",
-                  Math.max(0, expected - responses.size()));
-            });
+        .map(responses -> {
+          JsonArray rows = new JsonArray();
+          for (JsonObject response : responses.values()) {
+            response
+                .getJsonArray("watchers")
+                .forEach(row -> rows.add(redact((JsonObject) row, service.namespace(), reader)));
+          }
+          return JsonObject.of(
+              "watchers",
+              rows,
+              "total",
+              responses.values().stream().mapToInt(it -> it.getInteger("total")).sum(),
+              "silentMembers",
+              Math.max(0, expected - responses.size()));
+        });
   }
 
   private static JsonObject redact(
       JsonObject row, Namespace namespace, CatalogueService.AuthorizedCaller reader) {
     List<Object> services =
         row.getJsonArray("services").stream()
-            .filter(
-                name ->
-                    reader.mayRead(
-                        prefixRange(
-                            NamespaceKeys.prefix(namespace.keys().serving(), name.toString()))))
+            .filter(name ->
+                reader.mayRead(
+                    prefixRange(NamespaceKeys.prefix(namespace.keys().serving(), name.toString()))))
             .toList();
     boolean root =
         Authorizer.isRoot(

@@ -98,16 +98,14 @@ public final class SharedClusterState {
             .filter(id -> id == memberId || links.connectedNs(id) >= 0);
     List<Future<JsonObject>> queries =
         Stream.concat(connected, servingReplicas().stream().map(ReplicaStatus::getId))
-            .map(
-                id ->
-                    peerQueries
-                        .query(context, id, topic, arguments)
-                        .andThen(
-                            response -> {
-                              if (response.succeeded()) {
-                                responses.put(Long.toHexString(id), response.result());
-                              }
-                            }))
+            .map(id ->
+                peerQueries
+                    .query(context, id, topic, arguments)
+                    .andThen(response -> {
+                      if (response.succeeded()) {
+                        responses.put(Long.toHexString(id), response.result());
+                      }
+                    }))
             .toList();
     return Future.join(queries).otherwiseEmpty().map(responses);
   }

@@ -97,12 +97,11 @@ public final class TrafficSampler {
    */
   public JsonObject read() {
     List<DurationsByResult> writes = new ArrayList<>();
-    services.forEachWrite(
-        (kind, durations) -> {
-          if (WRITES.contains(kind)) {
-            writes.add(durations);
-          }
-        });
+    services.forEachWrite((kind, durations) -> {
+      if (WRITES.contains(kind)) {
+        writes.add(durations);
+      }
+    });
     GrpcMethod renew =
         Check.present(EtcdApi.byPath("/etcdserverpb.Lease/LeaseKeepAlive"), "unknown RPC path");
     // All other HTTP reads and writes go through the etcd services, which already count them.

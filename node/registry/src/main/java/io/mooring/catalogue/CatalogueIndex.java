@@ -411,11 +411,10 @@ public final class CatalogueIndex {
     boolean moved = history.add(change);
     if (moved && change.after() != null) {
       // The old key was deleted before the new one was put.
-      unloggedDepartures.removeIf(
-          departure ->
-              departure.revision() == change.revision()
-                  && departure.service().equals(change.service())
-                  && departure.instance().id().equals(change.instance().id()));
+      unloggedDepartures.removeIf(departure ->
+          departure.revision() == change.revision()
+              && departure.service().equals(change.service())
+              && departure.instance().id().equals(change.instance().id()));
     } else if (!moved && deletion != null) {
       unloggedDepartures.add(
           new Change(

@@ -120,9 +120,8 @@ public final class DepartureLog {
 
   /** Records that deletes after a revision were missed. */
   void openGap(long afterRevision) {
-    gap.updateAndGet(
-        open ->
-            new Gap(open == null ? afterRevision : Math.min(afterRevision, open.afterRevision)));
+    gap.updateAndGet(open ->
+        new Gap(open == null ? afterRevision : Math.min(afterRevision, open.afterRevision)));
   }
 
   /** Closes a gap that has been copied, unless more deletes were missed in the meantime. */

@@ -34,11 +34,10 @@ final class PackedDetails {
     write(out, version);
     write(out, urls.size());
     urls.forEach(url -> write(out, url));
-    metadata.forEach(
-        (key, value) -> {
-          write(out, key);
-          write(out, value);
-        });
+    metadata.forEach((key, value) -> {
+      write(out, key);
+      write(out, value);
+    });
     return out.toByteArray();
   }
 

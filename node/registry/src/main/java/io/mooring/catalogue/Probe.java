@@ -68,13 +68,12 @@ public record Probe(
       require(
           method.matches("[A-Z]{1,16}") && !method.equals("CONNECT"),
           "the check method must be an HTTP method such as GET or HEAD");
-      headers.forEach(
-          (name, value) ->
-              require(
-                  TOKEN.matcher(name).matches()
-                      && PRINTABLE.matcher(value).matches()
-                      && !FRAMING_HEADERS.contains(name.toLowerCase(Locale.ROOT)),
-                  "check headers must be printable ASCII and must not control request framing"));
+      headers.forEach((name, value) ->
+          require(
+              TOKEN.matcher(name).matches()
+                  && PRINTABLE.matcher(value).matches()
+                  && !FRAMING_HEADERS.contains(name.toLowerCase(Locale.ROOT)),
+              "check headers must be printable ASCII and must not control request framing"));
       require(
           serverName.matches("[\\w.-]{0,253}"),
           "the check's server name must be a valid host name");

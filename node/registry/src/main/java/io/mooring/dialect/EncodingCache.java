@@ -84,11 +84,10 @@ public final class EncodingCache<V> {
       if (entry == newEntry) {
         return loop.offLoop(encode)
             .onFailure(newEntry.value::completeExceptionally)
-            .onSuccess(
-                encoded -> {
-                  newEntry.value.complete(encoded);
-                  cache.resize(cacheKey, newEntry, keyBytes + sizeBytes.applyAsLong(encoded));
-                });
+            .onSuccess(encoded -> {
+              newEntry.value.complete(encoded);
+              cache.resize(cacheKey, newEntry, keyBytes + sizeBytes.applyAsLong(encoded));
+            });
       }
       value = entry.value;
     }

@@ -279,11 +279,10 @@ public final class RegistryAccess {
   public Future<CatalogReading> read(Requester requester, Consistency consistency) {
     return service
         .authenticateReader(requester.context())
-        .compose(
-            reader ->
-                awaitConsistency(requester, consistency)
-                    .compose(done -> member.catalogue.current(loop))
-                    .map(view -> new CatalogReading(requireLoaded(view), reader)));
+        .compose(reader ->
+            awaitConsistency(requester, consistency)
+                .compose(done -> member.catalogue.current(loop))
+                .map(view -> new CatalogReading(requireLoaded(view), reader)));
   }
 
   private Future<?> awaitConsistency(Requester requester, Consistency consistency) {

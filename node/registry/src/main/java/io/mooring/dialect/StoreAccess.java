@@ -91,11 +91,10 @@ public final class StoreAccess {
         .onSuccess(view -> requester.markCaughtUp())
         .compose(view -> access.authenticate(requester.context()))
         .map(caller -> Authorizer.mayWriteAny(consensus.view().auth(), caller, keys.range()))
-        .compose(
-            allowed ->
-                allowed
-                    ? Future.succeededFuture()
-                    : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception()));
+        .compose(allowed ->
+            allowed
+                ? Future.succeededFuture()
+                : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception()));
   }
 
   /**

@@ -176,22 +176,21 @@ final class HealthChecker implements LeaderTask.Job {
   private void run(CheckTask task) {
     Future.succeededFuture(task)
         .compose(this::check)
-        .onComplete(
-            done -> {
-              if (done.cause() instanceof NotProbedException) {
-                meter.skipped.increment();
-              }
-              if (done.failed()) {
-                policy.warn(
-                    "cannot run a health check, so its status is unchanged: "
-                        + done.cause().getMessage());
-              }
-              queue.release(task);
-              schedule.scheduleNext(task, clock.nowNs(), unresponsive.deferralEndNs(task));
-              if (!awaitingIdle.isEmpty()) {
-                loop.execute(this::wake);
-              }
-            });
+        .onComplete(done -> {
+          if (done.cause() instanceof NotProbedException) {
+            meter.skipped.increment();
+          }
+          if (done.failed()) {
+            policy.warn(
+                "cannot run a health check, so its status is unchanged: "
+                    + done.cause().getMessage());
+          }
+          queue.release(task);
+          schedule.scheduleNext(task, clock.nowNs(), unresponsive.deferralEndNs(task));
+          if (!awaitingIdle.isEmpty()) {
+            loop.execute(this::wake);
+          }
+        });
   }
 
   private Future<Void> check(CheckTask task) {
@@ -221,14 +220,13 @@ final class HealthChecker implements LeaderTask.Job {
     }
     return indirectProbes
         .confirm(probe, localResult)
-        .compose(
-            confirmed -> {
-              task.overruled = !confirmed.isCritical();
-              if (task.overruled) {
-                meter.overruled.increment();
-              }
-              return applyResult(task, probe, confirmed);
-            });
+        .compose(confirmed -> {
+          task.overruled = !confirmed.isCritical();
+          if (task.overruled) {
+            meter.overruled.increment();
+          }
+          return applyResult(task, probe, confirmed);
+        });
   }
 
   private void trackResponsiveness(CheckTask task, ProbeResult result) {
@@ -269,11 +267,10 @@ final class HealthChecker implements LeaderTask.Job {
       return writeStatus(task, result);
     }
     return kindOf(task)
-        .compose(
-            kind ->
-                !leaderTask.isRunning() || unresponsive.shouldDefer(task, kind)
-                    ? Future.succeededFuture()
-                    : writeStatus(task, result));
+        .compose(kind ->
+            !leaderTask.isRunning() || unresponsive.shouldDefer(task, kind)
+                ? Future.succeededFuture()
+                : writeStatus(task, result));
   }
 
   /** Reads the store to determine whether a lock depends on the check. */
@@ -349,11 +346,10 @@ final class HealthChecker implements LeaderTask.Job {
     var _ =
         catalogue
             .current(loop)
-            .onComplete(
-                current -> {
-                  awaitingIdle.add(idle);
-                  wake();
-                });
+            .onComplete(current -> {
+              awaitingIdle.add(idle);
+              wake();
+            });
     return idle.future();
   }
 }

@@ -88,11 +88,10 @@ public final class ProbePolicy {
       if (probe != null) {
         all.add(
             resolveAllowed(context, probe.target())
-                .recover(
-                    cause ->
-                        cause instanceof NotProbedException
-                            ? Future.failedFuture(reject(cause))
-                            : Future.succeededFuture()));
+                .recover(cause ->
+                    cause instanceof NotProbedException
+                        ? Future.failedFuture(reject(cause))
+                        : Future.succeededFuture()));
       }
     }
     return Future.all(all);
@@ -130,10 +129,9 @@ public final class ProbePolicy {
     }
     return resolver
         .resolve(context, target.host())
-        .compose(
-            resolved ->
-                memberAddressMatcher(context, target.port())
-                    .map(isMemberAddress -> filterAllowed(target, resolved, isMemberAddress)));
+        .compose(resolved ->
+            memberAddressMatcher(context, target.port())
+                .map(isMemberAddress -> filterAllowed(target, resolved, isMemberAddress)));
   }
 
   private List<InetAddress> filterAllowed(
@@ -197,11 +195,10 @@ public final class ProbePolicy {
     List<Future<List<InetAddress>>> hosts =
         current.hosts.stream().map(host -> resolver.resolve(context, host)).toList();
     return Future.all(hosts)
-        .<Predicate<InetAddress>>map(
-            all ->
-                address ->
-                    isLocal(address)
-                        || hosts.stream().anyMatch(host -> host.result().contains(address)))
+        .<Predicate<InetAddress>>map(all ->
+            address ->
+                isLocal(address)
+                    || hosts.stream().anyMatch(host -> host.result().contains(address)))
         .recover(unknown -> Future.succeededFuture(address -> true));
   }
 
@@ -224,13 +221,12 @@ public final class ProbePolicy {
     for (Member member : table.list()) {
       Stream.concat(member.getPeerURLsList().stream(), member.getClientURLsList().stream())
           .map(Endpoint::parse)
-          .forEach(
-              url -> {
-                if (url != null && url.scheme().startsWith("http")) {
-                  hosts.add(url.host());
-                  ports.add(url.port());
-                }
-              });
+          .forEach(url -> {
+            if (url != null && url.scheme().startsWith("http")) {
+              hosts.add(url.host());
+              ports.add(url.port());
+            }
+          });
     }
     Members current = new Members(table, hosts, ports);
     cachedMembers.set(current);

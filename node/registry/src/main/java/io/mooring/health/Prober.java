@@ -137,14 +137,13 @@ final class Prober {
       begin();
       return result
           .future()
-          .andThen(
-              done -> {
-                cancelTimeout();
-                if (--inFlight == 0) {
-                  pauses.stop();
-                }
-                close();
-              });
+          .andThen(done -> {
+            cancelTimeout();
+            if (--inFlight == 0) {
+              pauses.stop();
+            }
+            close();
+          });
     }
 
     private void begin() {
@@ -238,11 +237,10 @@ final class Prober {
           };
       return addresses.size() == 1
           ? outcome
-          : outcome.recover(
-              cause ->
-                  cause instanceof SocketException
-                      ? send(probe, target, addresses.subList(1, addresses.size()))
-                      : Future.failedFuture(cause));
+          : outcome.recover(cause ->
+              cause instanceof SocketException
+                  ? send(probe, target, addresses.subList(1, addresses.size()))
+                  : Future.failedFuture(cause));
     }
 
     private Future<ProbeResult> probeTcp(SocketAddress address) {
@@ -273,18 +271,17 @@ final class Prober {
                   .setHost(host.contains(":") ? "[" + host + "]" : host)
                   .setPort(target.port())
                   .setConnectTimeout(probe.timeoutMs()))
-          .onSuccess(
-              httpConnection -> {
-                connection =
-                    httpConnection.exceptionHandler(lost -> {}); // reported through the request
-                Channel channel = NettyChannel.of(httpConnection);
-                if (channel != null && channel.isOpen()) {
-                  NettyChannel.addBeforeVertx(channel, new InterimResponses());
-                }
-                if (result.future().isComplete()) {
-                  close();
-                }
-              });
+          .onSuccess(httpConnection -> {
+            connection =
+                httpConnection.exceptionHandler(lost -> {}); // reported through the request
+            Channel channel = NettyChannel.of(httpConnection);
+            if (channel != null && channel.isOpen()) {
+              NettyChannel.addBeforeVertx(channel, new InterimResponses());
+            }
+            if (result.future().isComplete()) {
+              close();
+            }
+          });
     }
 
     private HttpClientAgent newClient(ClientKind kind) {
@@ -350,17 +347,14 @@ final class Prober {
               .putHeader("te", "trailers");
       return httpConnection
           .request(request)
-          .compose(
-              sent ->
-                  sent.send(
-                      Buffer.buffer()
-                          .appendByte((byte) 0)
-                          .appendInt(message.length)
-                          .appendBytes(message)))
-          .compose(
-              response ->
-                  readBody(response, MAX_GRPC_BYTES)
-                      .map(body -> evaluateGrpcResponse(response, body)));
+          .compose(sent ->
+              sent.send(
+                  Buffer.buffer()
+                      .appendByte((byte) 0)
+                      .appendInt(message.length)
+                      .appendBytes(message)))
+          .compose(response ->
+              readBody(response, MAX_GRPC_BYTES).map(body -> evaluateGrpcResponse(response, body)));
     }
   }
 
@@ -385,13 +379,12 @@ final class Prober {
     Buffer kept = Buffer.buffer(0);
     AtomicInteger receivedBytes = new AtomicInteger();
     Promise<Buffer> read = Promise.promise();
-    response.handler(
-        chunk -> {
-          kept.appendBuffer(chunk, 0, Math.min(chunk.length(), maxKeptBytes - kept.length()));
-          if (receivedBytes.addAndGet(chunk.length()) > MAX_BODY_BYTES) {
-            read.tryComplete(kept);
-          }
-        });
+    response.handler(chunk -> {
+      kept.appendBuffer(chunk, 0, Math.min(chunk.length(), maxKeptBytes - kept.length()));
+      if (receivedBytes.addAndGet(chunk.length()) > MAX_BODY_BYTES) {
+        read.tryComplete(kept);
+      }
+    });
     response.end().onComplete(end -> read.tryComplete(kept), read::tryFail);
     return read.future();
   }

@@ -71,8 +71,7 @@ final class Redirects {
         reference.substring(0, pathStart)
             + ILLEGAL
                 .matcher(pathAndQuery)
-                .replaceAll(
-                    illegal ->
-                        String.format(Locale.ROOT, "%%%02X", illegal.group().charAt(0) & 0xff)));
+                .replaceAll(illegal ->
+                    String.format(Locale.ROOT, "%%%02X", illegal.group().charAt(0) & 0xff)));
   }
 }

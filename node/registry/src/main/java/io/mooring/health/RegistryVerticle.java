@@ -159,11 +159,10 @@ public final class RegistryVerticle extends VerticleBase {
         .probe(probe)
         .andThen(done -> peerProbesInFlight--)
         .map(IndirectProbes::toJson)
-        .recover(
-            cause ->
-                Future.failedFuture(
-                    new TransportError(Code.FAILED_PRECONDITION, "mooring: " + cause.getMessage())
-                        .exception()));
+        .recover(cause ->
+            Future.failedFuture(
+                new TransportError(Code.FAILED_PRECONDITION, "mooring: " + cause.getMessage())
+                    .exception()));
   }
 
   /**

@@ -257,12 +257,11 @@ class CatalogueTest {
         });
     current();
     AtomicBoolean pausesPublish = new AtomicBoolean(true);
-    catalogue.addListener(
-        () -> {
-          if (pausesPublish.getAndSet(false)) {
-            pause.run();
-          }
-        });
+    catalogue.addListener(() -> {
+      if (pausesPublish.getAndSet(false)) {
+        pause.run();
+      }
+    });
 
     delete(store, "/services/pay/before");
     store.run();

@@ -55,11 +55,10 @@ class ProbePolicyTest {
 
   private static String decide(String networks, String target) {
     HostResolver resolver =
-        new HostResolver(
-            name ->
-                Stream.of(HOSTS.get(name).split(" "))
-                    .map(NetUtil::createInetAddressFromIpAddressString)
-                    .toList());
+        new HostResolver(name ->
+            Stream.of(HOSTS.get(name).split(" "))
+                .map(NetUtil::createInetAddressFromIpAddressString)
+                .toList());
     List<IpNetwork> allowed =
         Stream.of(networks.split(" ")).map(IpNetwork::parse).filter(Objects::nonNull).toList();
     return new ProbePolicy(allowed, Set.of(8600), () -> MEMBERS, resolver)

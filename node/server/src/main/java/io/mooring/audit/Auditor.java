@@ -111,14 +111,12 @@ public final class Auditor {
   }
 
   private void record(Author author, Command command, Future<Outcome> outcome) {
-    outcome.onComplete(
-        result -> {
-          JsonObject change =
-              changes.describe(command, result.result(), isRejection(result.cause()));
-          if (change != null) {
-            write(author, change, result);
-          }
-        });
+    outcome.onComplete(result -> {
+      JsonObject change = changes.describe(command, result.result(), isRejection(result.cause()));
+      if (change != null) {
+        write(author, change, result);
+      }
+    });
   }
 
   /**
@@ -138,19 +136,17 @@ public final class Auditor {
         access
             .authenticate(context)
             .map(Caller::user)
-            .compose(
-                name ->
-                    authEnabled && name.isEmpty()
-                        ? Future.failedFuture(EtcdError.USER_EMPTY.exception())
-                        : Future.succeededFuture(name));
+            .compose(name ->
+                authEnabled && name.isEmpty()
+                    ? Future.failedFuture(EtcdError.USER_EMPTY.exception())
+                    : Future.succeededFuture(name));
     Author author = new Author(adminOrigin, user);
     return call.get()
-        .onComplete(
-            result -> {
-              if (!adminOrigin.proposed) {
-                write(author, change, result);
-              }
-            });
+        .onComplete(result -> {
+          if (!adminOrigin.proposed) {
+            write(author, change, result);
+          }
+        });
   }
 
   /**
@@ -205,17 +201,16 @@ public final class Auditor {
     }
     // An unauthenticated write can succeed if authentication is disabled concurrently.
     Future<String> known = result.succeeded() ? author.user.otherwise("") : author.user;
-    known.onSuccess(
-        user -> {
-          JsonObject line =
-              file.newLine()
-                  .put("user", KeyEscaper.of(user))
-                  .put("address", author.address)
-                  .put("call", author.call)
-                  .mergeIn(change);
-          putResult(line, result.cause());
-          file.add(line);
-        });
+    known.onSuccess(user -> {
+      JsonObject line =
+          file.newLine()
+              .put("user", KeyEscaper.of(user))
+              .put("address", author.address)
+              .put("call", author.call)
+              .mergeIn(change);
+      putResult(line, result.cause());
+      file.add(line);
+    });
   }
 
   private static void putResult(JsonObject line, @Nullable Throwable failure) {

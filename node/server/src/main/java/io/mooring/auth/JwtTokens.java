@@ -94,16 +94,15 @@ public final class JwtTokens implements Tokens {
   public Future<@Nullable Caller> verifyNew(Loop loop, long deadlineNs, String token, View view) {
     return verifiers
         .submit(loop, () -> verifyAndCache(token), EtcdError.TOO_MANY_REQUESTS)
-        .compose(
-            signed -> {
-              if (signed == null || !isWithinValidityPeriod(signed)) {
-                return Future.succeededFuture(null);
-              }
-              // Clients reauthenticate and retry, as they do for an invalid token.
-              return isOutdated(signed.caller, view)
-                  ? Future.failedFuture(EtcdError.OLD_AUTH_REVISION.exception())
-                  : Future.succeededFuture(signed.caller);
-            });
+        .compose(signed -> {
+          if (signed == null || !isWithinValidityPeriod(signed)) {
+            return Future.succeededFuture(null);
+          }
+          // Clients reauthenticate and retry, as they do for an invalid token.
+          return isOutdated(signed.caller, view)
+              ? Future.failedFuture(EtcdError.OLD_AUTH_REVISION.exception())
+              : Future.succeededFuture(signed.caller);
+        });
   }
 
   private boolean isWithinValidityPeriod(VerifiedToken signed) {

@@ -119,16 +119,15 @@ public final class PasswordHasher {
       return Future.succeededFuture(true);
     }
     return pool.run(loop, deadlineNs, user, verbatim, () -> check(verbatim, verifiedPasswords))
-        .compose(
-            correct ->
-                correct || withoutBom.equals(verbatim)
-                    ? Future.succeededFuture(correct)
-                    : pool.run(
-                        loop,
-                        deadlineNs,
-                        user,
-                        withoutBom,
-                        () -> check(withoutBom, verifiedPasswords)));
+        .compose(correct ->
+            correct || withoutBom.equals(verbatim)
+                ? Future.succeededFuture(correct)
+                : pool.run(
+                    loop,
+                    deadlineNs,
+                    user,
+                    withoutBom,
+                    () -> check(withoutBom, verifiedPasswords)));
   }
 
   /** Runs on a pool thread. */

@@ -147,11 +147,10 @@ public final class SimpleTokens implements Tokens {
   private Future<View> currentView(Loop loop, long deadlineNs) {
     return consensus
         .linearizable(loop, deadlineNs)
-        .recover(
-            cause ->
-                EtcdException.is(cause, EtcdError.LEADER_CHANGED)
-                    ? currentView(loop, deadlineNs)
-                    : Future.failedFuture(cause));
+        .recover(cause ->
+            EtcdException.is(cause, EtcdError.LEADER_CHANGED)
+                ? currentView(loop, deadlineNs)
+                : Future.failedFuture(cause));
   }
 
   @Override
@@ -171,11 +170,10 @@ public final class SimpleTokens implements Tokens {
         Command.newBuilder().setAuth(AuthCommand.newBuilder().setIssueToken(issue)).build();
     return consensus
         .propose(loop, command, deadlineNs)
-        .compose(
-            outcome ->
-                outcome.rejection() == null
-                    ? Future.succeededFuture(secret + "." + indexOf(outcome))
-                    : Future.failedFuture(outcome.rejection().exception()));
+        .compose(outcome ->
+            outcome.rejection() == null
+                ? Future.succeededFuture(secret + "." + indexOf(outcome))
+                : Future.failedFuture(outcome.rejection().exception()));
   }
 
   @Override

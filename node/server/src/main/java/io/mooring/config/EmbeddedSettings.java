@@ -225,9 +225,8 @@ public final class EmbeddedSettings {
     List<String> notes = new ArrayList<>(settings.notes());
     LOG_FLAGS.stream()
         .filter(settings::isSet)
-        .forEach(
-            flag ->
-                notes.add(flag + " has no effect: the embedding application configures logging"));
+        .forEach(flag ->
+            notes.add(flag + " has no effect: the embedding application configures logging"));
     return notes;
   }
 }

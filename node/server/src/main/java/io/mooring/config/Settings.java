@@ -191,12 +191,11 @@ public final class Settings {
     Setting directory = get("certs-dir");
     String origin = "certs-dir of " + directory.origin();
     TlsSettings.impliedBy(directory, get("client-cert-auth"))
-        .forEach(
-            (name, value) -> {
-              if (!isSet(name)) {
-                put(name, value, directory.source(), origin);
-              }
-            });
+        .forEach((name, value) -> {
+          if (!isSet(name)) {
+            put(name, value, directory.source(), origin);
+          }
+        });
   }
 
   private void addPreset() {

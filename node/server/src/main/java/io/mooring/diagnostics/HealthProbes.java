@@ -142,9 +142,8 @@ public final class HealthProbes {
    */
   public Future<String> health(Set<String> excludedAlarms, boolean serializable) {
     return findProblem(excludedAlarms, serializable)
-        .onSuccess(
-            reason ->
-                (reason.isEmpty() ? stats.healthSuccesses : stats.healthFailures).increment());
+        .onSuccess(reason ->
+            (reason.isEmpty() ? stats.healthSuccesses : stats.healthFailures).increment());
   }
 
   private Future<String> findProblem(Set<String> excludedAlarms, boolean serializable) {
@@ -165,13 +164,12 @@ public final class HealthProbes {
       return Future.succeededFuture("STATE DISPUTED");
     }
     return testRead(serializable)
-        .map(
-            error -> {
-              if (!error.isEmpty()) {
-                return "RANGE ERROR:" + error;
-              }
-              return serializable || listening() ? "" : NOT_LISTENING;
-            });
+        .map(error -> {
+          if (!error.isEmpty()) {
+            return "RANGE ERROR:" + error;
+          }
+          return serializable || listening() ? "" : NOT_LISTENING;
+        });
   }
 
   /**
@@ -183,14 +181,12 @@ public final class HealthProbes {
         serializable
             ? Future.succeededFuture(consensus.view())
             : consensus.linearizable(loop, CallContext.NO_DEADLINE);
-    return view.compose(
-            fresh ->
-                reader.read(TEST_READ, 0, fresh, CallContext.NO_DEADLINE, ClientIdentity.MEMBER))
-        .map(
-            reply -> {
-              reply.close();
-              return "";
-            })
+    return view.compose(fresh ->
+            reader.read(TEST_READ, 0, fresh, CallContext.NO_DEADLINE, ClientIdentity.MEMBER))
+        .map(reply -> {
+          reply.close();
+          return "";
+        })
         .recover(cause -> Future.succeededFuture(String.valueOf(cause.getMessage())));
   }
 }

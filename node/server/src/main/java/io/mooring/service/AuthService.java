@@ -81,10 +81,9 @@ public final class AuthService {
       CallContext context, AuthenticateRequest request, Consumer<Throwable> onFailure) {
     return authenticate(context, request, 1)
         .onFailure(onFailure::accept)
-        .recover(
-            cause ->
-                StreamRetries.failLogin(
-                    context, mayBeOutdated(cause) ? EtcdError.NO_LEADER.exception() : cause));
+        .recover(cause ->
+            StreamRetries.failLogin(
+                context, mayBeOutdated(cause) ? EtcdError.NO_LEADER.exception() : cause));
   }
 
   /**
@@ -110,11 +109,10 @@ public final class AuthService {
             : consensus.linearizable(context.loop(), context.deadlineNs());
     return current
         .compose(view -> login(context, request, view, false))
-        .recover(
-            cause ->
-                isTransient(cause) && attempt < MAX_ATTEMPTS
-                    ? authenticate(context, request, attempt + 1)
-                    : Future.failedFuture(cause));
+        .recover(cause ->
+            isTransient(cause) && attempt < MAX_ATTEMPTS
+                ? authenticate(context, request, attempt + 1)
+                : Future.failedFuture(cause));
   }
 
   /**
@@ -149,16 +147,14 @@ public final class AuthService {
     String name = request.getName();
     return credentialCache
         .verify(context.loop(), context.deadlineNs(), view.auth(), name, request.getPassword())
-        .compose(
-            _ ->
-                leaderless
-                    ? tokens.issueLocally(context.loop(), context.deadlineNs(), name, view)
-                    : tokens.issue(context.loop(), context.deadlineNs(), name, view))
-        .map(
-            token ->
-                proposer.reply(
-                    AuthenticateResponse.newBuilder().setToken(token).build(),
-                    consensus.view().revision()));
+        .compose(_ ->
+            leaderless
+                ? tokens.issueLocally(context.loop(), context.deadlineNs(), name, view)
+                : tokens.issue(context.loop(), context.deadlineNs(), name, view))
+        .map(token ->
+            proposer.reply(
+                AuthenticateResponse.newBuilder().setToken(token).build(),
+                consensus.view().revision()));
   }
 
   /** Serves Auth.UserAdd. The password is hashed first, so that the plaintext is never stored. */
@@ -168,11 +164,9 @@ public final class AuthService {
       return propose(context, AuthCommand.newBuilder().setUserAdd(add));
     }
     return authorizeAndHash(context, request.getName(), request.getPassword())
-        .compose(
-            hash ->
-                propose(
-                    context,
-                    AuthCommand.newBuilder().setUserAdd(add.setHashedPassword(base64(hash)))));
+        .compose(hash ->
+            propose(
+                context, AuthCommand.newBuilder().setUserAdd(add.setHashedPassword(base64(hash)))));
   }
 
   /**
@@ -185,13 +179,12 @@ public final class AuthService {
       return propose(context, AuthCommand.newBuilder().setUserChangePassword(request));
     }
     return authorizeAndHash(context, request.getName(), request.getPassword())
-        .compose(
-            hash ->
-                propose(
-                    context,
-                    AuthCommand.newBuilder()
-                        .setUserChangePassword(
-                            request.toBuilder().clearPassword().setHashedPassword(base64(hash)))));
+        .compose(hash ->
+            propose(
+                context,
+                AuthCommand.newBuilder()
+                    .setUserChangePassword(
+                        request.toBuilder().clearPassword().setHashedPassword(base64(hash)))));
   }
 
   /** Hashes a new password. Checks the caller's permission first, because hashing is expensive. */

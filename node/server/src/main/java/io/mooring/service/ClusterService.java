@@ -77,12 +77,10 @@ public final class ClusterService {
     return (request.getLinearizable()
             ? access.authorizeLinearizable(context, anyUser)
             : access.authorizeLocal(context, anyUser))
-        .map(
-            view ->
-                // etcd leaves the revision unset in membership responses.
-                proposer.reply(
-                    MemberListResponse.newBuilder().addAllMembers(view.members().list()).build(),
-                    0));
+        .map(view ->
+            // etcd leaves the revision unset in membership responses.
+            proposer.reply(
+                MemberListResponse.newBuilder().addAllMembers(view.members().list()).build(), 0));
   }
 
   /** Serves Cluster.MemberAdd, for a voting member or a learner. */
@@ -92,21 +90,20 @@ public final class ClusterService {
       return Future.failedFuture(EtcdError.BAD_MEMBER_URLS.exception());
     }
     return authorizeRoot(context)
-        .compose(
-            view -> {
-              WireError rejection = reconfigCheck.checkAdd(view.members(), request.getIsLearner());
-              if (rejection != null) {
-                return Future.failedFuture(rejection.exception());
-              }
-              AddMember add =
-                  AddMember.newBuilder()
-                      .setId(unusedId(view, peerUrls))
-                      .addAllPeerUrls(peerUrls)
-                      .setLearner(request.getIsLearner())
-                      .setMaxLearners(reconfigCheck.maxLearners())
-                      .build();
-              return propose(context, Command.newBuilder().setAddMember(add));
-            });
+        .compose(view -> {
+          WireError rejection = reconfigCheck.checkAdd(view.members(), request.getIsLearner());
+          if (rejection != null) {
+            return Future.failedFuture(rejection.exception());
+          }
+          AddMember add =
+              AddMember.newBuilder()
+                  .setId(unusedId(view, peerUrls))
+                  .addAllPeerUrls(peerUrls)
+                  .setLearner(request.getIsLearner())
+                  .setMaxLearners(reconfigCheck.maxLearners())
+                  .build();
+          return propose(context, Command.newBuilder().setAddMember(add));
+        });
   }
 
   /**
@@ -163,20 +160,19 @@ public final class ClusterService {
   /** Serves Cluster.MemberRemove. */
   public Future<ReplyBuffer> memberRemove(CallContext context, MemberRemoveRequest request) {
     return authorizeRoot(context)
-        .compose(
-            view -> {
-              WireError rejection = reconfigCheck.checkRemove(view.members(), request.getID());
-              if (rejection == null && request.getID() == 0) {
-                // Other unknown IDs are rejected when the command is applied, but consensus accepts
-                // only IDs that a member could have.
-                rejection = EtcdError.MEMBER_NOT_FOUND;
-              }
-              if (rejection != null) {
-                return Future.failedFuture(rejection.exception());
-              }
-              RemoveMember remove = RemoveMember.newBuilder().setId(request.getID()).build();
-              return propose(context, Command.newBuilder().setRemoveMember(remove));
-            });
+        .compose(view -> {
+          WireError rejection = reconfigCheck.checkRemove(view.members(), request.getID());
+          if (rejection == null && request.getID() == 0) {
+            // Other unknown IDs are rejected when the command is applied, but consensus accepts
+            // only IDs that a member could have.
+            rejection = EtcdError.MEMBER_NOT_FOUND;
+          }
+          if (rejection != null) {
+            return Future.failedFuture(rejection.exception());
+          }
+          RemoveMember remove = RemoveMember.newBuilder().setId(request.getID()).build();
+          return propose(context, Command.newBuilder().setRemoveMember(remove));
+        });
   }
 
   /** Serves Cluster.MemberUpdate. As in etcd, any text is accepted as a peer URL. */
@@ -196,16 +192,15 @@ public final class ClusterService {
   public Future<ReplyBuffer> memberPromote(CallContext context, MemberPromoteRequest request) {
     return access
         .authenticate(context)
-        .compose(
-            caller ->
-                leaderRouter.call(
-                    context.loop(),
-                    context.deadlineNs(),
-                    () -> promoteLocally(context, request),
-                    (leader, leaderId, timeoutNs) ->
-                        context.isAbandoned() // Canceled while waiting for a leader.
-                            ? Future.failedFuture(EtcdError.REQUEST_CANCELED.exception())
-                            : leader.promote(context.loop(), leaderId, caller, request, timeoutNs)))
+        .compose(caller ->
+            leaderRouter.call(
+                context.loop(),
+                context.deadlineNs(),
+                () -> promoteLocally(context, request),
+                (leader, leaderId, timeoutNs) ->
+                    context.isAbandoned() // Canceled while waiting for a leader.
+                        ? Future.failedFuture(EtcdError.REQUEST_CANCELED.exception())
+                        : leader.promote(context.loop(), leaderId, caller, request, timeoutNs)))
         .map(response -> proposer.reply(response, 0));
   }
 
@@ -239,9 +234,7 @@ public final class ClusterService {
   private Future<ReplyBuffer> propose(CallContext context, Command.Builder command) {
     return proposer
         .submit(context, command)
-        .map(
-            outcome ->
-                proposer.reply(
-                    Check.present(outcome.response(), "the outcome has no response"), 0));
+        .map(outcome ->
+            proposer.reply(Check.present(outcome.response(), "the outcome has no response"), 0));
   }
 }

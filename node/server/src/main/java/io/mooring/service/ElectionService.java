@@ -98,24 +98,21 @@ public final class ElectionService {
     LeaderKey leader = request.getLeader();
     return client
         .leaseOrGrant(context, leader.getLease())
-        .compose(
-            leaseId -> {
-              PutRequest.Builder put =
-                  PutRequest.newBuilder()
-                      .setKey(leader.getKey())
-                      .setValue(request.getValue())
-                      .setLease(leaseId);
-              return client.txn(
-                  context, ifStillLeader(leader, RequestOp.newBuilder().setRequestPut(put)));
-            })
-        .compose(
-            response ->
-                response.getSucceeded()
-                    ? Future.succeededFuture(
-                        proposer.reply(
-                            ProclaimResponse.getDefaultInstance(),
-                            response.getHeader().getRevision()))
-                    : Future.failedFuture(EtcdError.ELECTION_NOT_LEADER.exception()))
+        .compose(leaseId -> {
+          PutRequest.Builder put =
+              PutRequest.newBuilder()
+                  .setKey(leader.getKey())
+                  .setValue(request.getValue())
+                  .setLease(leaseId);
+          return client.txn(
+              context, ifStillLeader(leader, RequestOp.newBuilder().setRequestPut(put)));
+        })
+        .compose(response ->
+            response.getSucceeded()
+                ? Future.succeededFuture(
+                    proposer.reply(
+                        ProclaimResponse.getDefaultInstance(), response.getHeader().getRevision()))
+                : Future.failedFuture(EtcdError.ELECTION_NOT_LEADER.exception()))
         .recover(cause -> Future.failedFuture(LocalClient.withoutCode(cause)));
   }
 
@@ -128,10 +125,8 @@ public final class ElectionService {
     DeleteRangeRequest.Builder delete = DeleteRangeRequest.newBuilder().setKey(leader.getKey());
     return client
         .txn(context, ifStillLeader(leader, RequestOp.newBuilder().setRequestDeleteRange(delete)))
-        .map(
-            response ->
-                proposer.reply(
-                    ResignResponse.getDefaultInstance(), response.getHeader().getRevision()))
+        .map(response ->
+            proposer.reply(ResignResponse.getDefaultInstance(), response.getHeader().getRevision()))
         .recover(cause -> Future.failedFuture(LocalClient.withoutCode(cause)));
   }
 
@@ -150,12 +145,10 @@ public final class ElectionService {
   public Future<ReplyBuffer> leader(CallContext context, LeaderRequest request) {
     return client
         .range(context, KeyQueue.oldest(request.getName()).build())
-        .compose(
-            found ->
-                found.getKvsCount() > 0
-                    ? Future.succeededFuture(
-                        reply(found.getKvs(0), found.getHeader().getRevision()))
-                    : Future.failedFuture(EtcdError.ELECTION_NO_LEADER.exception()))
+        .compose(found ->
+            found.getKvsCount() > 0
+                ? Future.succeededFuture(reply(found.getKvs(0), found.getHeader().getRevision()))
+                : Future.failedFuture(EtcdError.ELECTION_NO_LEADER.exception()))
         .recover(cause -> Future.failedFuture(LocalClient.withoutCode(cause)));
   }
 
@@ -239,14 +232,13 @@ public final class ElectionService {
         client
             .range(session.context(), KeyQueue.oldest(name).build())
             .onSuccess(this::follow)
-            .onFailure(
-                cause -> {
-                  if (LocalClient.isTransient(cause)) {
-                    call.loop().timer(KeyQueue.RETRY_NS, this::findLeader);
-                  } else {
-                    endObserving(replies, cause);
-                  }
-                });
+            .onFailure(cause -> {
+              if (LocalClient.isTransient(cause)) {
+                call.loop().timer(KeyQueue.RETRY_NS, this::findLeader);
+              } else {
+                endObserving(replies, cause);
+              }
+            });
       }
     }
 

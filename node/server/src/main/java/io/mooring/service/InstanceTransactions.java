@@ -69,13 +69,12 @@ final class InstanceTransactions {
    */
   private static boolean requiresKey(TxnRequest txn, ByteString key) {
     return txn.getCompareList().stream()
-        .anyMatch(
-            compare ->
-                compare.getKey().equals(key)
-                    && compare.getRangeEnd().isEmpty()
-                    && compare.getTarget() == Compare.CompareTarget.MOD
-                    && compare.getResult() == Compare.CompareResult.EQUAL
-                    && compare.getModRevision() > 0);
+        .anyMatch(compare ->
+            compare.getKey().equals(key)
+                && compare.getRangeEnd().isEmpty()
+                && compare.getTarget() == Compare.CompareTarget.MOD
+                && compare.getResult() == Compare.CompareResult.EQUAL
+                && compare.getModRevision() > 0);
   }
 
   private static boolean areKeysOfOneInstance(String serving, String standby) {

@@ -142,30 +142,24 @@ public final class KvService {
     long readStartNs = context.loop().nowNs();
     return reader
         .read(request, view, context.deadlineNs(), context.clientIdentity())
-        .onComplete(
-            reply -> {
-              long nowNs = context.loop().nowNs();
-              stats.readOnlyTxns.record(reply.succeeded(), nowNs - startNs);
-              stats
-                  .slowRequestLog()
-                  .recordTxn(
-                      context.clientIdentity(),
-                      request,
-                      nowNs - startNs,
-                      nowNs - readStartNs,
-                      reply);
-            });
+        .onComplete(reply -> {
+          long nowNs = context.loop().nowNs();
+          stats.readOnlyTxns.record(reply.succeeded(), nowNs - startNs);
+          stats
+              .slowRequestLog()
+              .recordTxn(
+                  context.clientIdentity(), request, nowNs - startNs, nowNs - readStartNs, reply);
+        });
   }
 
   /** Proposes a write, and then reads any key-values that the apply thread deferred. */
   private Future<ReplyBuffer> write(CallContext context, Command.Builder command) {
     return proposer
         .submit(context, command)
-        .compose(
-            outcome ->
-                outcome.deferred() == null
-                    ? Future.succeededFuture(proposer.reply(outcome))
-                    : reader.readDeferred(outcome));
+        .compose(outcome ->
+            outcome.deferred() == null
+                ? Future.succeededFuture(proposer.reply(outcome))
+                : reader.readDeferred(outcome));
   }
 
   /** Serves KV.Range. */
@@ -195,20 +189,15 @@ public final class KvService {
             view,
             context.deadlineNs(),
             context.clientIdentity())
-        .onComplete(
-            reply -> {
-              long nowNs = context.loop().nowNs();
-              stats.scans.record(reply.succeeded(), nowNs - readStartNs);
-              stats.rangeRequests.record(reply.succeeded(), nowNs - startNs);
-              stats
-                  .slowRequestLog()
-                  .recordRange(
-                      context.clientIdentity(),
-                      request,
-                      nowNs - startNs,
-                      nowNs - readStartNs,
-                      reply);
-            });
+        .onComplete(reply -> {
+          long nowNs = context.loop().nowNs();
+          stats.scans.record(reply.succeeded(), nowNs - readStartNs);
+          stats.rangeRequests.record(reply.succeeded(), nowNs - startNs);
+          stats
+              .slowRequestLog()
+              .recordRange(
+                  context.clientIdentity(), request, nowNs - startNs, nowNs - readStartNs, reply);
+        });
   }
 
   /** Serves KV.RangeStream. */
@@ -220,19 +209,17 @@ public final class KvService {
     }
     stats.ranges.increment();
     authorizedView(context, request.getSerializable(), () -> Access.of(request))
-        .compose(
-            view ->
-                reader.stream(
-                    RangeQuery.of(request),
-                    request.getRevision(),
-                    view,
-                    limits.maxRequestBytes(),
-                    context.clientIdentity()))
-        .onSuccess(
-            range -> {
-              replies.onClose(range::close);
-              sendNext(range, replies);
-            })
+        .compose(view ->
+            reader.stream(
+                RangeQuery.of(request),
+                request.getRevision(),
+                view,
+                limits.maxRequestBytes(),
+                context.clientIdentity()))
+        .onSuccess(range -> {
+          replies.onClose(range::close);
+          sendNext(range, replies);
+        })
         .onFailure(replies::fail);
   }
 
@@ -240,21 +227,19 @@ public final class KvService {
   private void sendNext(StreamedRange range, ReplyStream replies) {
     reader
         .next(range)
-        .onSuccess(
-            chunk -> {
-              replies.send(chunk.reply());
-              if (chunk.last()) {
-                replies.end();
-              } else if (replies.isFull()) {
-                replies.onDrain(
-                    () -> {
-                      replies.onDrain(() -> {});
-                      sendNext(range, replies);
-                    });
-              } else if (!replies.isClosed()) {
-                sendNext(range, replies);
-              }
-            })
+        .onSuccess(chunk -> {
+          replies.send(chunk.reply());
+          if (chunk.last()) {
+            replies.end();
+          } else if (replies.isFull()) {
+            replies.onDrain(() -> {
+              replies.onDrain(() -> {});
+              sendNext(range, replies);
+            });
+          } else if (!replies.isClosed()) {
+            sendNext(range, replies);
+          }
+        })
         .onFailure(replies::fail);
   }
 

@@ -103,12 +103,11 @@ public final class LeaseService {
       return propose(context, grant);
     }
     return propose(context, grant.setID(unusedId()))
-        .recover(
-            cause ->
-                // Another grant may have taken the same ID before this one was applied.
-                EtcdException.is(cause, EtcdError.LEASE_EXISTS)
-                    ? propose(context, grant.setID(unusedId()))
-                    : Future.failedFuture(cause));
+        .recover(cause ->
+            // Another grant may have taken the same ID before this one was applied.
+            EtcdException.is(cause, EtcdError.LEASE_EXISTS)
+                ? propose(context, grant.setID(unusedId()))
+                : Future.failedFuture(cause));
   }
 
   private Future<ReplyBuffer> propose(CallContext context, LeaseGrantRequest.Builder grant) {
@@ -135,13 +134,10 @@ public final class LeaseService {
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(leaseId).build();
     return reader
         .withKeysUnbatched(consensus.view(), keys -> keys.allMatch(leaseId, anyKey -> false))
-        .compose(
-            empty ->
-                empty
-                    ? proposer
-                        .submit(context, Command.newBuilder().setLeaseRevoke(request))
-                        .mapEmpty()
-                    : Future.succeededFuture());
+        .compose(empty ->
+            empty
+                ? proposer.submit(context, Command.newBuilder().setLeaseRevoke(request)).mapEmpty()
+                : Future.succeededFuture());
   }
 
   /** Serves Lease.LeaseTimeToLive. */
@@ -149,10 +145,9 @@ public final class LeaseService {
     return access
         .authorizeLocal(context, () -> Access.need(Access.Privilege.USER))
         .compose(view -> forwarder.remainingNs(context.deadlineNs(), request.getID()))
-        .compose(
-            remainingNs ->
-                viewWithLease(context)
-                    .compose(view -> timeToLive(context, request, remainingNs, view)));
+        .compose(remainingNs ->
+            viewWithLease(context)
+                .compose(view -> timeToLive(context, request, remainingNs, view)));
   }
 
   /**
@@ -179,10 +174,9 @@ public final class LeaseService {
     }
     return access
         .authorize(context, view, () -> Access.readingKeysOf(List.of(id)))
-        .compose(
-            allowed ->
-                reader.appendKeys(
-                    view, id, proposer.beginReply(context, response.build(), view.revision())));
+        .compose(allowed ->
+            reader.appendKeys(
+                view, id, proposer.beginReply(context, response.build(), view.revision())));
   }
 
   private Future<ReplyBuffer> reply(MessageLite response, View view) {
@@ -239,12 +233,11 @@ public final class LeaseService {
       access
           .authorizeRenewal(context, request.getID())
           .compose(view -> forwarder.renew(request.getID()))
-          .onSuccess(
-              ttlSeconds -> {
-                renewal.ttlSeconds = ttlSeconds;
-                renewal.completed = true;
-                sendCompleted();
-              })
+          .onSuccess(ttlSeconds -> {
+            renewal.ttlSeconds = ttlSeconds;
+            renewal.completed = true;
+            sendCompleted();
+          })
           .onFailure(replies::fail);
       pauseOrResume();
     }

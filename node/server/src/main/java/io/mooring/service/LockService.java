@@ -47,10 +47,8 @@ public final class LockService {
   public Future<ReplyBuffer> unlock(CallContext context, UnlockRequest request) {
     return client
         .delete(context, request.getKey())
-        .map(
-            deleted ->
-                proposer.reply(
-                    UnlockResponse.getDefaultInstance(), deleted.getHeader().getRevision()))
+        .map(deleted ->
+            proposer.reply(UnlockResponse.getDefaultInstance(), deleted.getHeader().getRevision()))
         .recover(cause -> Future.failedFuture(LocalClient.withoutCode(cause)));
   }
 }

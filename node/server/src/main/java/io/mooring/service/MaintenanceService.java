@@ -161,11 +161,10 @@ public final class MaintenanceService {
     return access
         .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(allowed -> access.currentView(context))
-        .compose(
-            view ->
-                runUntilShutdown(
-                        () -> scans.hashKv(context.loop(), view, request.getRevision(), canceled))
-                    .map(hash -> proposer.reply(toResponse(hash), view.revision())));
+        .compose(view ->
+            runUntilShutdown(
+                    () -> scans.hashKv(context.loop(), view, request.getRevision(), canceled))
+                .map(hash -> proposer.reply(toResponse(hash), view.revision())));
   }
 
   /**
@@ -177,16 +176,12 @@ public final class MaintenanceService {
     return access
         .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
         .compose(allowed -> access.currentView(context))
-        .compose(
-            view ->
-                runUntilShutdown(
-                        () ->
-                            scans.databaseHash(
-                                context.loop(), view, member.clusterVersion(), canceled))
-                    .map(
-                        hash ->
-                            proposer.reply(
-                                HashResponse.newBuilder().setHash(hash).build(), view.revision())));
+        .compose(view ->
+            runUntilShutdown(() ->
+                    scans.databaseHash(context.loop(), view, member.clusterVersion(), canceled))
+                .map(hash ->
+                    proposer.reply(
+                        HashResponse.newBuilder().setHash(hash).build(), view.revision())));
   }
 
   /** Fails the calls whose duration depends on the store's size, so they don't delay a shutdown. */
@@ -225,16 +220,15 @@ public final class MaintenanceService {
     authorizeBackup(context)
         .compose(permitted -> runUntilShutdown(() -> access.catchUp(context)))
         .onFailure(replies::fail)
-        .onSuccess(
-            upToDate ->
-                sendBackup(
-                    context,
-                    replies,
-                    () -> {
-                      if (upToDate) {
-                        scans.meter().recordBackup(startUnixSeconds);
-                      }
-                    }));
+        .onSuccess(upToDate ->
+            sendBackup(
+                context,
+                replies,
+                () -> {
+                  if (upToDate) {
+                    scans.meter().recordBackup(startUnixSeconds);
+                  }
+                }));
   }
 
   /**
@@ -263,16 +257,14 @@ public final class MaintenanceService {
     scans
         .startBackup(context.loop(), consensus.view(), member.clusterVersion(), replies::isClosed)
         .onFailure(replies::fail)
-        .onSuccess(
-            outgoingBackup -> {
-              replies.onClose(
-                  () -> {
-                    interruptActions.remove(interrupt);
-                    outgoingBackup.close();
-                  });
-              outgoingBackup.onTooSlow(() -> replies.fail(OutgoingBackup.TOO_SLOW));
-              sendNext(outgoingBackup, replies, onSent);
-            });
+        .onSuccess(outgoingBackup -> {
+          replies.onClose(() -> {
+            interruptActions.remove(interrupt);
+            outgoingBackup.close();
+          });
+          outgoingBackup.onTooSlow(() -> replies.fail(OutgoingBackup.TOO_SLOW));
+          sendNext(outgoingBackup, replies, onSent);
+        });
   }
 
   /** Reads and sends one batch at a time, and pauses while the client is not keeping up. */
@@ -281,28 +273,26 @@ public final class MaintenanceService {
       return;
     }
     if (replies.isFull()) {
-      replies.onDrain(
-          () -> {
-            replies.onDrain(() -> {});
-            sendNext(outgoingBackup, replies, onSent);
-          });
+      replies.onDrain(() -> {
+        replies.onDrain(() -> {});
+        sendNext(outgoingBackup, replies, onSent);
+      });
       return;
     }
     outgoingBackup
         .next()
         .onFailure(replies::fail)
-        .onSuccess(
-            batch -> {
-              if (!batch.last()) {
-                // Read ahead while this batch is being sent.
-                sendNext(outgoingBackup, replies, onSent);
-              }
-              batch.messages().forEach(message -> replies.send(ReplyBuffer.of(message)));
-              if (batch.last()) {
-                onSent.run();
-                replies.end();
-              }
-            });
+        .onSuccess(batch -> {
+          if (!batch.last()) {
+            // Read ahead while this batch is being sent.
+            sendNext(outgoingBackup, replies, onSent);
+          }
+          batch.messages().forEach(message -> replies.send(ReplyBuffer.of(message)));
+          if (batch.last()) {
+            onSent.run();
+            replies.end();
+          }
+        });
   }
 
   /**
@@ -313,25 +303,24 @@ public final class MaintenanceService {
   public Future<ReplyBuffer> downgrade(CallContext context, DowngradeRequest request) {
     return access
         .authorizeLocal(context, () -> Access.need(Access.Privilege.ROOT))
-        .compose(
-            view -> {
-              WireError rejection =
-                  switch (request.getAction()) {
-                    case CANCEL -> null;
-                    case VALIDATE, ENABLE ->
-                        VERSION.matcher(request.getVersion()).matches()
-                            ? EtcdError.BAD_DOWNGRADE_TARGET
-                            : EtcdError.BAD_DOWNGRADE_FORMAT;
-                    case UNRECOGNIZED -> EtcdError.UNKNOWN_METHOD;
-                  };
-              if (rejection != null) {
-                return Future.failedFuture(rejection.exception());
-              }
-              String minor = member.clusterVersion().replaceFirst("\\.\\d+$", "");
-              return Future.succeededFuture(
-                  proposer.reply(
-                      DowngradeResponse.newBuilder().setVersion(minor).build(), view.revision()));
-            });
+        .compose(view -> {
+          WireError rejection =
+              switch (request.getAction()) {
+                case CANCEL -> null;
+                case VALIDATE, ENABLE ->
+                    VERSION.matcher(request.getVersion()).matches()
+                        ? EtcdError.BAD_DOWNGRADE_TARGET
+                        : EtcdError.BAD_DOWNGRADE_FORMAT;
+                case UNRECOGNIZED -> EtcdError.UNKNOWN_METHOD;
+              };
+          if (rejection != null) {
+            return Future.failedFuture(rejection.exception());
+          }
+          String minor = member.clusterVersion().replaceFirst("\\.\\d+$", "");
+          return Future.succeededFuture(
+              proposer.reply(
+                  DowngradeResponse.newBuilder().setVersion(minor).build(), view.revision()));
+        });
   }
 
   /**

@@ -97,11 +97,10 @@ public final class Proposer {
     Caller before = new Caller(command.getUser(), command.getAuthRevision());
     return access
         .authenticate(context)
-        .compose(
-            current ->
-                current.equals(before)
-                    ? Future.failedFuture(cause)
-                    : submit(context, command.clearUser().clearAuthRevision()));
+        .compose(current ->
+            current.equals(before)
+                ? Future.failedFuture(cause)
+                : submit(context, command.clearUser().clearAuthRevision()));
   }
 
   private Future<Outcome> authenticateAndSubmit(CallContext context, Command.Builder command) {
@@ -110,11 +109,10 @@ public final class Proposer {
     }
     return access
         .authenticate(context)
-        .compose(
-            caller ->
-                submit(
-                    context,
-                    command.setUser(caller.user()).setAuthRevision(caller.authRevision()).build()));
+        .compose(caller ->
+            submit(
+                context,
+                command.setUser(caller.user()).setAuthRevision(caller.authRevision()).build()));
   }
 
   private Future<Outcome> submit(CallContext context, Command built) {

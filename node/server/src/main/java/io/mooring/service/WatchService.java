@@ -210,21 +210,20 @@ public final class WatchService {
         // requests are handled in order.
         replies.pauseRequests();
       }
-      allowed.onComplete(
-          done -> {
-            if (replies.isClosed()) {
-              return;
-            }
-            if (done.succeeded()) {
-              user = done.result().user();
-              createOrReject(spec);
-            } else {
-              rejectOrRetry(done.cause());
-            }
-            if (authorizationPending && !paused && !replies.isClosed()) {
-              replies.resumeRequests();
-            }
-          });
+      allowed.onComplete(done -> {
+        if (replies.isClosed()) {
+          return;
+        }
+        if (done.succeeded()) {
+          user = done.result().user();
+          createOrReject(spec);
+        } else {
+          rejectOrRetry(done.cause());
+        }
+        if (authorizationPending && !paused && !replies.isClosed()) {
+          replies.resumeRequests();
+        }
+      });
     }
 
     /**
@@ -278,26 +277,24 @@ public final class WatchService {
       // yet.
       access
           .authenticate(context)
-          .onComplete(
-              done -> {
-                user = done.succeeded() ? done.result().user() : "";
-                Throwable cause = done.failed() ? done.cause() : EtcdError.USER_EMPTY.exception();
-                WireError retry = user.isEmpty() ? retryError(cause) : null;
-                if (retry != null) {
-                  replies.fail(retry);
-                } else {
-                  cancelDenied(consensus.view().auth());
-                }
-              });
+          .onComplete(done -> {
+            user = done.succeeded() ? done.result().user() : "";
+            Throwable cause = done.failed() ? done.cause() : EtcdError.USER_EMPTY.exception();
+            WireError retry = user.isEmpty() ? retryError(cause) : null;
+            if (retry != null) {
+              replies.fail(retry);
+            } else {
+              cancelDenied(consensus.view().auth());
+            }
+          });
     }
 
     private void cancelDenied(AuthTable auth) {
       Caller caller = new Caller(user, auth.revision());
-      session.cancelIf(
-          range -> {
-            WireError rejection = Authorizer.check(auth, caller, Access.reading(range));
-            return rejection == null ? null : rejectionText(rejection.exception());
-          });
+      session.cancelIf(range -> {
+        WireError rejection = Authorizer.check(auth, caller, Access.reading(range));
+        return rejection == null ? null : rejectionText(rejection.exception());
+      });
     }
 
     /**

@@ -86,12 +86,11 @@ class PasswordLoginsTest {
     hash = a.hash("secret");
     add("bob");
     sync =
-        b.syncOver(
-            (memberId, request, timeoutNs) -> {
-              PasswordsResponse page = a.logins.page(request);
-              transferred += page.getPasswordsCount();
-              return Future.succeededFuture(page);
-            });
+        b.syncOver((memberId, request, timeoutNs) -> {
+          PasswordsResponse page = a.logins.page(request);
+          transferred += page.getPasswordsCount();
+          return Future.succeededFuture(page);
+        });
   }
 
   private void add(String user) {
@@ -112,11 +111,10 @@ class PasswordLoginsTest {
   void aMemberIsNotPolledWhileItReportsTheFetchedVersion() {
     AtomicInteger calls = new AtomicInteger();
     PasswordSync counted =
-        b.syncOver(
-            (memberId, request, timeoutNs) -> {
-              calls.incrementAndGet();
-              return Future.succeededFuture(a.logins.page(request));
-            });
+        b.syncOver((memberId, request, timeoutNs) -> {
+          calls.incrementAndGet();
+          return Future.succeededFuture(a.logins.page(request));
+        });
     b.reportedVersion = a.logins.version();
     await(counted.run());
     await(counted.run());

@@ -72,12 +72,11 @@ class AuthServiceTest {
           AuthEnableResponse.getDefaultInstance());
       member.consensus.backlogged(true);
       long index = member.consensus.view().appliedIndex();
-      assertThatThrownBy(
-              () ->
-                  member.call(
-                      "Lease/LeaseRevoke",
-                      LeaseRevokeRequest.newBuilder().setID(1).build(),
-                      LeaseRevokeResponse.getDefaultInstance()))
+      assertThatThrownBy(() ->
+              member.call(
+                  "Lease/LeaseRevoke",
+                  LeaseRevokeRequest.newBuilder().setID(1).build(),
+                  LeaseRevokeResponse.getDefaultInstance()))
           .hasMessageContaining("user name is empty");
       assertThat(member.consensus.view().appliedIndex())
           .as("the revocation was proposed")
@@ -91,11 +90,10 @@ class AuthServiceTest {
         RawClient client = new RawClient(member.wire.port())) {
       Users.enable(client, "secret");
       AtomicInteger reads = new AtomicInteger();
-      member.consensus.gate(
-          (command, proceed) -> {
-            reads.addAndGet(command == null ? 1 : 0);
-            proceed.run();
-          });
+      member.consensus.gate((command, proceed) -> {
+        reads.addAndGet(command == null ? 1 : 0);
+        proceed.run();
+      });
 
       Users.logIn(client, "root", "secret");
       assertThat(reads).hasValue(1);

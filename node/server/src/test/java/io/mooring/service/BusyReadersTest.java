@@ -48,11 +48,10 @@ class BusyReadersTest {
         ThreadLoop loop =
             new ThreadLoop("client", (where, cause) -> expired.completeExceptionally(cause))) {
       for (int i = 0; i < READERS; i++) {
-        member.readers.offer(
-            () -> {
-              busy.countDown();
-              await(release);
-            });
+        member.readers.offer(() -> {
+          busy.countDown();
+          await(release);
+        });
       }
       busy.await();
       RequestOp get =
@@ -77,9 +76,8 @@ class BusyReadersTest {
       KvService kv = member.services.createCore(loop).kv();
       long deadlineNs = loop.nowNs() + TimeUnit.MILLISECONDS.toNanos(50);
       CallContext context = new CallContext(loop, deadlineNs, Credentials.NONE, false);
-      loop.execute(
-          () ->
-              kv.txn(context, read).onComplete(expired::complete, expired::completeExceptionally));
+      loop.execute(() ->
+          kv.txn(context, read).onComplete(expired::complete, expired::completeExceptionally));
       Awaitility.await()
           .until(() -> member.readers.queuedCount() == READS + 1 && loop.nowNs() - deadlineNs > 0);
       assertThat(expired).isNotDone();

@@ -184,11 +184,10 @@ class LargeWatchResponsesTest {
     readAll(clients);
     assertThat(client.of(0))
         .singleElement()
-        .satisfies(
-            response -> {
-              assertThat(response.getCanceled()).isTrue();
-              assertThat(response.getCancelReason()).contains("revision 3", "fragment");
-            });
+        .satisfies(response -> {
+          assertThat(response.getCanceled()).isTrue();
+          assertThat(response.getCancelReason()).contains("revision 3", "fragment");
+        });
     assertThat(client.of(1)).hasSize(1);
     assertDeletesAll(client.of(1), 50);
   }

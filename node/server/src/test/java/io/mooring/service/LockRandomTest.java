@@ -192,14 +192,11 @@ class LockRandomTest {
 
   /** Waits until each unanswered call watches two keys: its own, and the one before. */
   private void awaitCallsQueued() {
-    MemberFixture.await(
-        () -> {
-          long unanswered =
-              contenders.stream()
-                  .filter(one -> one.waiting != null && !one.waiting.isDone())
-                  .count();
-          return member.hubs.stream().mapToInt(WatchHub::watcherCount).sum() == 2 * unanswered;
-        });
+    MemberFixture.await(() -> {
+      long unanswered =
+          contenders.stream().filter(one -> one.waiting != null && !one.waiting.isDone()).count();
+      return member.hubs.stream().mapToInt(WatchHub::watcherCount).sum() == 2 * unanswered;
+    });
   }
 
   @ParameterizedTest
@@ -257,14 +254,13 @@ class LockRandomTest {
     Awaitility.await("a free lock goes to the next call")
         .atMost(Duration.ofSeconds(20))
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              some.stream()
-                  .filter(one -> one.waiting != null && one.waiting.isDone())
-                  .findFirst()
-                  .ifPresent(first::set);
-              return first.get() != null;
-            });
+        .until(() -> {
+          some.stream()
+              .filter(one -> one.waiting != null && one.waiting.isDone())
+              .findFirst()
+              .ifPresent(first::set);
+          return first.get() != null;
+        });
     return Check.present(first.get(), "no holder");
   }
 

@@ -104,15 +104,14 @@ class MaintenanceServiceTest {
 
     void occupy() {
       for (int i = 0; i < MemberFixture.READERS; i++) {
-        member.readers.offer(
-            () -> {
-              begun.countDown();
-              try {
-                end.await();
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              }
-            });
+        member.readers.offer(() -> {
+          begun.countDown();
+          try {
+            end.await();
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
       }
     }
 

@@ -73,68 +73,62 @@ class ReconfigCheckTest {
 
   @Test
   void aVoterIsAddedOnlyIfTheNewQuorumIsStartedAndConnected() {
-    forAllClusters(
-        world -> {
-          EtcdError refusal = world.check(true).checkAdd(world.table(), false);
-          boolean enough =
-              world.startedCount() >= quorum(world.voters() + 1)
-                  || (world.voters() == 1 && world.startedCount() == 1);
-          boolean healthy =
-              world.voters() == 1 || world.connectedCount() >= quorum(world.voters() + 1);
-          assertThat(refusal)
-              .as("%s", world)
-              .isEqualTo(
-                  !enough
-                      ? EtcdError.NOT_ENOUGH_STARTED
-                      : healthy ? null : EtcdError.UNHEALTHY_CLUSTER);
-          assertThat(world.check(true).checkAdd(world.table(), true))
-              .as("learner, %s", world)
-              .isEqualTo(healthy ? null : EtcdError.UNHEALTHY_CLUSTER);
-        });
+    forAllClusters(world -> {
+      EtcdError refusal = world.check(true).checkAdd(world.table(), false);
+      boolean enough =
+          world.startedCount() >= quorum(world.voters() + 1)
+              || (world.voters() == 1 && world.startedCount() == 1);
+      boolean healthy = world.voters() == 1 || world.connectedCount() >= quorum(world.voters() + 1);
+      assertThat(refusal)
+          .as("%s", world)
+          .isEqualTo(
+              !enough
+                  ? EtcdError.NOT_ENOUGH_STARTED
+                  : healthy ? null : EtcdError.UNHEALTHY_CLUSTER);
+      assertThat(world.check(true).checkAdd(world.table(), true))
+          .as("learner, %s", world)
+          .isEqualTo(healthy ? null : EtcdError.UNHEALTHY_CLUSTER);
+    });
   }
 
   @Test
   void aRemovalLeavesAQuorum() {
-    forAllClusters(
-        world -> {
-          for (int target = 1; target <= world.voters(); target++) {
-            EtcdError refusal = world.check(true).checkRemove(world.table(), target);
-            int remaining = world.voters() - 1;
-            int remainingStarted =
-                world.startedCount() - (World.has(world.started(), target) ? 1 : 0);
-            boolean up = target == 1 || World.has(world.connected(), target);
-            EtcdError expected = null;
-            if (remainingStarted < quorum(remaining)) {
-              expected = EtcdError.NOT_ENOUGH_STARTED;
-            } else if (up && world.connectedCount() - 1 < quorum(remaining)) {
-              expected = EtcdError.UNHEALTHY_CLUSTER;
-            }
-            assertThat(refusal).as("%d of %s", target, world).isEqualTo(expected);
-          }
-        });
+    forAllClusters(world -> {
+      for (int target = 1; target <= world.voters(); target++) {
+        EtcdError refusal = world.check(true).checkRemove(world.table(), target);
+        int remaining = world.voters() - 1;
+        int remainingStarted = world.startedCount() - (World.has(world.started(), target) ? 1 : 0);
+        boolean up = target == 1 || World.has(world.connected(), target);
+        EtcdError expected = null;
+        if (remainingStarted < quorum(remaining)) {
+          expected = EtcdError.NOT_ENOUGH_STARTED;
+        } else if (up && world.connectedCount() - 1 < quorum(remaining)) {
+          expected = EtcdError.UNHEALTHY_CLUSTER;
+        }
+        assertThat(refusal).as("%d of %s", target, world).isEqualTo(expected);
+      }
+    });
   }
 
   @Test
   void aLearnerIsPromotedOnlyIntoAQuorumThatHasStarted() {
-    forAllClusters(
-        world ->
-            assertThat(world.check(true).checkPromote(world.table(), LEARNER))
-                .as("%s", world)
-                .isEqualTo(
-                    world.startedCount() + 1 >= quorum(world.voters() + 1)
-                        ? null
-                        : EtcdError.NOT_ENOUGH_STARTED));
+    forAllClusters(world ->
+        assertThat(world.check(true).checkPromote(world.table(), LEARNER))
+            .as("%s", world)
+            .isEqualTo(
+                world.startedCount() + 1 >= quorum(world.voters() + 1)
+                    ? null
+                    : EtcdError.NOT_ENOUGH_STARTED));
   }
 
   @Test
   void withoutTheCheckEveryChangeIsAccepted() {
-    forAllClusters(
-        world -> {
-          ReconfigCheck lenient = world.check(false);
-          assertThat(lenient.checkAdd(world.table(), false)).isNull();
-          assertThat(lenient.checkRemove(world.table(), 1)).isNull();
-          assertThat(lenient.checkPromote(world.table(), LEARNER)).isNull();
-        });
+    forAllClusters(world -> {
+      ReconfigCheck lenient = world.check(false);
+      assertThat(lenient.checkAdd(world.table(), false)).isNull();
+      assertThat(lenient.checkRemove(world.table(), 1)).isNull();
+      assertThat(lenient.checkPromote(world.table(), LEARNER)).isNull();
+    });
   }
 
   @Test

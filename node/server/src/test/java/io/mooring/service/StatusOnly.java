@@ -26,10 +26,9 @@ public final class StatusOnly implements FakeConsensus {
   private final Supplier<View> view;
 
   public StatusOnly() {
-    this(
-        () -> {
-          throw new AssertionError("nothing is read here");
-        });
+    this(() -> {
+      throw new AssertionError("nothing is read here");
+    });
   }
 
   public StatusOnly(Supplier<View> view) {

@@ -65,13 +65,12 @@ class UnreadRepliesTest {
               .build();
       // Call until the windows are full and the budget is used up, and then as often again.
       Awaitility.await()
-          .until(
-              () -> {
-                for (int i = 0; i < 5; i++) {
-                  callWithoutReading(notReading, put);
-                }
-                return status(member, put) == Status.Code.RESOURCE_EXHAUSTED;
-              });
+          .until(() -> {
+            for (int i = 0; i < 5; i++) {
+              callWithoutReading(notReading, put);
+            }
+            return status(member, put) == Status.Code.RESOURCE_EXHAUSTED;
+          });
       for (int i = 0; i < 50; i++) {
         callWithoutReading(notReading, put);
       }

@@ -181,13 +181,12 @@ class WatchServiceTest {
     }
 
     void close() {
-      world.client.execute(
-          () -> {
-            closed = true;
-            queue.forEach(ReplyBuffer::close);
-            queue.clear();
-            onClose.run();
-          });
+      world.client.execute(() -> {
+        closed = true;
+        queue.forEach(ReplyBuffer::close);
+        queue.clear();
+        onClose.run();
+      });
       world.sim.runReady();
     }
 

@@ -156,17 +156,16 @@ public final class AutoBootstrap {
    * memory.
    */
   private void persistKnownCluster(EmptyDirectory directory, KnownCluster knownCluster) {
-    files.execute(
-        () -> {
-          try {
-            directory.storeSeenCluster(knownCluster);
-          } catch (IOException e) {
-            LOG.warn(
-                "data-dir: {}: failed to record the discovered cluster: {}",
-                config.dataDir(),
-                e.getMessage());
-          }
-        });
+    files.execute(() -> {
+      try {
+        directory.storeSeenCluster(knownCluster);
+      } catch (IOException e) {
+        LOG.warn(
+            "data-dir: {}: failed to record the discovered cluster: {}",
+            config.dataDir(),
+            e.getMessage());
+      }
+    });
   }
 
   private Step search(

@@ -264,16 +264,15 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     config
         .cluster()
         .members()
-        .forEach(
-            (name, urls) -> {
-              List<String> texts = PeerUrls.sortedStrings(urls);
-              members.add(
-                  Member.newBuilder()
-                      .setID(MemberIds.member(texts, token))
-                      .setName(name)
-                      .addAllPeerURLs(texts)
-                      .build());
-            });
+        .forEach((name, urls) -> {
+          List<String> texts = PeerUrls.sortedStrings(urls);
+          members.add(
+              Member.newBuilder()
+                  .setID(MemberIds.member(texts, token))
+                  .setName(name)
+                  .addAllPeerURLs(texts)
+                  .build());
+        });
     members.sort(Comparator.comparing(Member::getID, Long::compareUnsigned));
     // In the member table, a member has a name only after it has started once.
     List<Member> initialMembers =

@@ -143,20 +143,19 @@ public final class ClusterInit {
 
   private void awaitServing(long clusterId) {
     describeAll(new TreeMap<>())
-        .onSuccess(
-            responses -> {
-              if (responses.values().stream()
-                  .anyMatch(response -> allMembersStarted(response, clusterId))) {
-                result.complete(clusterId);
-              } else {
-                retry(
-                    String.format(
-                        Locale.ROOT,
-                        "bootstrapped cluster %x; waiting for its members to start",
-                        clusterId),
-                    () -> awaitServing(clusterId));
-              }
-            });
+        .onSuccess(responses -> {
+          if (responses.values().stream()
+              .anyMatch(response -> allMembersStarted(response, clusterId))) {
+            result.complete(clusterId);
+          } else {
+            retry(
+                String.format(
+                    Locale.ROOT,
+                    "bootstrapped cluster %x; waiting for its members to start",
+                    clusterId),
+                () -> awaitServing(clusterId));
+          }
+        });
   }
 
   /**
@@ -180,14 +179,13 @@ public final class ClusterInit {
         calls.add(
             network
                 .describe(url, DescribeCluster.getDefaultInstance(), DESCRIBE_TIMEOUT_NS)
-                .andThen(
-                    response -> {
-                      if (response.succeeded()) {
-                        responses.put(url, response.result());
-                      } else {
-                        failures.put(url, ConnectFailure.reason(response.cause()));
-                      }
-                    }));
+                .andThen(response -> {
+                  if (response.succeeded()) {
+                    responses.put(url, response.result());
+                  } else {
+                    failures.put(url, ConnectFailure.reason(response.cause()));
+                  }
+                }));
       }
     }
     return Future.join(calls).transform(all -> Future.succeededFuture(responses));

@@ -40,17 +40,14 @@ public interface ClusterProbe {
     long timeoutNs = TimeUnit.SECONDS.toNanos(2);
     return peerUrls -> {
       Promise<List<ClusterDescription>> descriptions = caller.promise();
-      caller.execute(
-          () -> {
-            JoiningMemberNetwork network = new JoiningMemberNetwork(caller, tls, timeoutNs);
-            network
-                .describeAll(
-                    peerUrls.stream().map(URI::toString).toList(),
-                    timeoutNs,
-                    ClusterProbe::logFailure)
-                .andThen(done -> network.close())
-                .onComplete(descriptions);
-          });
+      caller.execute(() -> {
+        JoiningMemberNetwork network = new JoiningMemberNetwork(caller, tls, timeoutNs);
+        network
+            .describeAll(
+                peerUrls.stream().map(URI::toString).toList(), timeoutNs, ClusterProbe::logFailure)
+            .andThen(done -> network.close())
+            .onComplete(descriptions);
+      });
       return BlockingFutures.await(descriptions.future(), "querying members").stream()
           .filter(each -> each.getMembersCount() > 0)
           .max(Comparator.comparingLong(ClusterDescription::getAppliedIndex))

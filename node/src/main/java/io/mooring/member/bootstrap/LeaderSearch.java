@@ -71,16 +71,15 @@ public final class LeaderSearch {
     Set<String> urls = new TreeSet<>(initialUrls);
     urls.addAll(knownUrls);
     Promise<Result> result = loop.promise();
-    loop.execute(
-        () -> {
-          JoiningMemberNetwork network = new JoiningMemberNetwork(loop, tls, TIMEOUT_NS);
-          Map<String, String> failures = new TreeMap<>();
-          describe(network, urls, failures)
-              .compose(first -> askOtherMembers(network, first, urls, failures))
-              .map(descriptions -> conclude(descriptions, failures))
-              .andThen(done -> network.close())
-              .onComplete(result);
-        });
+    loop.execute(() -> {
+      JoiningMemberNetwork network = new JoiningMemberNetwork(loop, tls, TIMEOUT_NS);
+      Map<String, String> failures = new TreeMap<>();
+      describe(network, urls, failures)
+          .compose(first -> askOtherMembers(network, first, urls, failures))
+          .map(descriptions -> conclude(descriptions, failures))
+          .andThen(done -> network.close())
+          .onComplete(result);
+    });
     return result.future();
   }
 

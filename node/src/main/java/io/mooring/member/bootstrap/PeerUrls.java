@@ -69,12 +69,11 @@ public final class PeerUrls {
       if (failures.isEmpty() || System.nanoTime() - startNs >= RESOLVE_TIMEOUT_NS) {
         return null;
       }
-      failures.forEach(
-          (url, reason) -> {
-            if (logged.add(url)) {
-              LOG.warn("waiting for the host name of {} to resolve: {}", url, reason);
-            }
-          });
+      failures.forEach((url, reason) -> {
+        if (logged.add(url)) {
+          LOG.warn("waiting for the host name of {} to resolve: {}", url, reason);
+        }
+      });
       LockSupport.parkNanos(RETRY_NS);
     }
   }

@@ -170,12 +170,11 @@ public final class TokenDiscovery {
         }
         member.computeIfAbsent(part.substring(0, equals), name -> new ArrayList<>()).add(url);
       }
-      member.forEach(
-          (name, urls) -> {
-            if (members.put(name, List.copyOf(urls)) != null) {
-              throw new StartupException("discovery: two members have the name \"" + name + "\"");
-            }
-          });
+      member.forEach((name, urls) -> {
+        if (members.put(name, List.copyOf(urls)) != null) {
+          throw new StartupException("discovery: two members have the name \"" + name + "\"");
+        }
+      });
     }
     return members;
   }

@@ -332,11 +332,10 @@ public final class ControlledMember implements AutoCloseable {
     for (Executor loop : loops) {
       Promise<Void> started = Promise.promise();
       startedOnLoops.add(started.future());
-      loop.execute(
-          () -> {
-            started.complete();
-            task.run();
-          });
+      loop.execute(() -> {
+        started.complete();
+        task.run();
+      });
     }
     BlockingFutures.await(Future.all(startedOnLoops), "waiting for the member's threads");
   }

@@ -55,16 +55,15 @@ final class SimulatedConditions implements Hooks {
   }
 
   void advance(Duration time) {
-    clockOffsetNs.updateAndGet(
-        ns -> {
-          if (time.isNegative() || time.compareTo(MAX_CLOCK_OFFSET.minusNanos(ns)) > 0) {
-            throw new IllegalArgumentException(
-                "cannot advance by "
-                    + time
-                    + ": the clock can only move forward, by at most 100 years in total");
-          }
-          return ns + time.toNanos();
-        });
+    clockOffsetNs.updateAndGet(ns -> {
+      if (time.isNegative() || time.compareTo(MAX_CLOCK_OFFSET.minusNanos(ns)) > 0) {
+        throw new IllegalArgumentException(
+            "cannot advance by "
+                + time
+                + ": the clock can only move forward, by at most 100 years in total");
+      }
+      return ns + time.toNanos();
+    });
   }
 
   @Override

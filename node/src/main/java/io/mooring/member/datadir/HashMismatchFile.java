@@ -66,9 +66,8 @@ public final class HashMismatchFile {
     }
     StateFile file = new StateFile().add("index", hashMismatch.index());
     new TreeMap<>(hashMismatch.dissenters())
-        .forEach(
-            (id, verified) ->
-                file.add(MEMBER + Long.toHexString(id), verified ? VERIFIED : "unverified"));
+        .forEach((id, verified) ->
+            file.add(MEMBER + Long.toHexString(id), verified ? VERIFIED : "unverified"));
     syncs.replace(DataFile.DISPUTED.in(root), file.bytes());
   }
 }

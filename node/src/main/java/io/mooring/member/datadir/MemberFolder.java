@@ -77,9 +77,8 @@ public final class MemberFolder {
       return false;
     }
     return FileOps.list(member).stream()
-        .anyMatch(
-            entry ->
-                OWN_ENTRY.matcher(entry.getFileName().toString()).matches() && !isEmpty(entry));
+        .anyMatch(entry ->
+            OWN_ENTRY.matcher(entry.getFileName().toString()).matches() && !isEmpty(entry));
   }
 
   /**

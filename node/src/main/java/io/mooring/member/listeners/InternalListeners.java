@@ -80,26 +80,23 @@ public final class InternalListeners {
         loop.context()
             .owner()
             .createHttpServer(MemberUrl.isSecure(url) ? tls.enableTls(options) : options)
-            .connectionHandler(
-                connection -> {
-                  connection.exceptionHandler(
-                      cause ->
-                          LOG.debug(
-                              "connection at {} failed: {}",
-                              url,
-                              ParseFailure.describeConnectionFailure(cause)));
-                  ResetCodes.install(connection);
-                })
+            .connectionHandler(connection -> {
+              connection.exceptionHandler(cause ->
+                  LOG.debug(
+                      "connection at {} failed: {}",
+                      url,
+                      ParseFailure.describeConnectionFailure(cause)));
+              ResetCodes.install(connection);
+            })
             .requestHandler(handler);
     Promise<HttpServer> bound = loop.promise();
     // A server runs on the context on which listen() is called.
     loop.context().runOnContext(v -> server.listen(ListenAddresses.of(url)).onComplete(bound));
     return bound
         .future()
-        .recover(
-            cause ->
-                Future.failedFuture(
-                    new StartupException(url + ": cannot listen: " + cause.getMessage())));
+        .recover(cause ->
+            Future.failedFuture(
+                new StartupException(url + ": cannot listen: " + cause.getMessage())));
   }
 
   /** Returns the bound ports, in the order of the URLs. */

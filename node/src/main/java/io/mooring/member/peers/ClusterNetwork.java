@@ -380,9 +380,8 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   public String name(long memberId) {
     return network.replicas().stream()
         .filter(replica -> replica.getId() == memberId)
-        .map(
-            replica ->
-                "%s (read replica %s)".formatted(replica.getName(), Long.toHexString(memberId)))
+        .map(replica ->
+            "%s (read replica %s)".formatted(replica.getName(), Long.toHexString(memberId)))
         .findAny()
         .orElseGet(() -> self.names().of(memberId));
   }

@@ -54,12 +54,11 @@ public final class PeerMethods {
               RepairResponse.getDefaultInstance())
           .withGreetingField(
               RepairRequest::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build())
-          .withRejection(
-              welcome ->
-                  RepairResponse.newBuilder()
-                      .setFailureReason(welcome.getText())
-                      .setRemoved(welcome.getRejection() == GreetingResponse.Rejection.REMOVED)
-                      .build());
+          .withRejection(welcome ->
+              RepairResponse.newBuilder()
+                  .setFailureReason(welcome.getText())
+                  .setRemoved(welcome.getRejection() == GreetingResponse.Rejection.REMOVED)
+                  .build());
 
   /** Requires mutual TLS: anyone who could forge the response could choose any user's password. */
   static final PeerMethod<PasswordsRequest, PasswordsResponse> PASSWORDS =

@@ -47,15 +47,14 @@ final class RemoteLeaderClient implements LeaderClient {
       renew.addIds(id);
     }
     return unwrap(forward(loop, leaderId, renew.build(), timeoutNs), ForwardedResponse::getRenewed)
-        .compose(
-            renewed -> {
-              if (renewed.getTtlSecondsCount() != ids.length) {
-                return Future.failedFuture(EtcdError.TIMEOUT.exception());
-              }
-              long[] ttls = new long[ids.length];
-              Arrays.setAll(ttls, renewed::getTtlSeconds);
-              return Future.succeededFuture(ttls);
-            });
+        .compose(renewed -> {
+          if (renewed.getTtlSecondsCount() != ids.length) {
+            return Future.failedFuture(EtcdError.TIMEOUT.exception());
+          }
+          long[] ttls = new long[ids.length];
+          Arrays.setAll(ttls, renewed::getTtlSeconds);
+          return Future.succeededFuture(ttls);
+        });
   }
 
   /**
@@ -134,11 +133,10 @@ final class RemoteLeaderClient implements LeaderClient {
 
   private static <T> Future<T> unwrap(
       Future<ForwardedResponse> sent, Function<ForwardedResponse, T> extractor) {
-    return sent.compose(
-        answer ->
-            answer.hasRejection()
-                ? Future.failedFuture(toWireError(answer.getRejection()).exception())
-                : Future.succeededFuture(extractor.apply(answer)));
+    return sent.compose(answer ->
+        answer.hasRejection()
+            ? Future.failedFuture(toWireError(answer.getRejection()).exception())
+            : Future.succeededFuture(extractor.apply(answer)));
   }
 
   /**

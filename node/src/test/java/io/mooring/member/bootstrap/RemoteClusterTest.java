@@ -27,17 +27,16 @@ class RemoteClusterTest {
   @Test
   void userAndPasswordAreOneOptionOrTwo() throws Exception {
     try (WireFixture member =
-        new WireFixture(
-            (routes, loop) ->
-                answerRanges(routes)
-                    .unary(
-                        "/etcdserverpb.Auth/Authenticate",
-                        AuthenticateRequest.parser(),
-                        (context, request) -> {
-                          logins.add(request.getName() + " " + request.getPassword());
-                          return Future.succeededFuture(
-                              ReplyBuffer.of(AuthenticateResponse.getDefaultInstance()));
-                        }))) {
+        new WireFixture((routes, loop) ->
+            answerRanges(routes)
+                .unary(
+                    "/etcdserverpb.Auth/Authenticate",
+                    AuthenticateRequest.parser(),
+                    (context, request) -> {
+                      logins.add(request.getName() + " " + request.getPassword());
+                      return Future.succeededFuture(
+                          ReplyBuffer.of(AuthenticateResponse.getDefaultInstance()));
+                    }))) {
       String endpoint = "127.0.0.1:" + member.port();
       read(Map.of("endpoints", endpoint, "user", "root:a:b"));
       read(Map.of("endpoints", endpoint, "user", "root", "password", "flag"));

@@ -118,14 +118,13 @@ class SrvDiscoveryTest {
   private NodeConfig discover(String... flags) {
     Settings settings = Settings.resolve(CommandLineParser.parse(flags).flags(), Map.of());
     return new SrvDiscovery(
-            new SrvResolver(
-                builder ->
-                    builder
-                        .nameServerProvider(
-                            new SingletonDnsServerAddressStreamProvider(
-                                (InetSocketAddress) dns.getLocalSocketAddress()))
-                        .searchDomains(List.of("svc.test"))
-                        .ndots(5)))
+            new SrvResolver(builder ->
+                builder
+                    .nameServerProvider(
+                        new SingletonDnsServerAddressStreamProvider(
+                            (InetSocketAddress) dns.getLocalSocketAddress()))
+                    .searchDomains(List.of("svc.test"))
+                    .ndots(5)))
         .resolve(NodeConfig.read(settings, Set.of("lmdb")));
   }
 

@@ -59,11 +59,10 @@ class DeparturesTest {
       api.rpc("kv/compaction", "{'revision':" + before.getLong("revision") + "}");
 
       cluster.start("c");
-      until(
-          () ->
-              new CatalogueClient(cluster.clientPort("c"))
-                      .each("changes", "cause").stream().filter(Objects::nonNull).count()
-                  == 7);
+      until(() ->
+          new CatalogueClient(cluster.clientPort("c"))
+                  .each("changes", "cause").stream().filter(Objects::nonNull).count()
+              == 7);
       for (String name : NAMES) {
         cluster.stop(name);
         cluster.start(name);
@@ -102,22 +101,21 @@ class DeparturesTest {
       CatalogueClient first = new CatalogueClient(cluster.clientPort("c"));
       until(() -> first.each(DEPARTED, "cause").size() == 1);
       Path file = directory.resolve("c/member/departures");
-      until(
-          () -> {
-            // The gap that follows a restart closes in the background.
-            cluster.stop("c");
-            boolean isComplete = !read(file).contains("\"completeRevision\":0");
-            if (isComplete) {
-              // A download would restore the earlier time that the others have recorded.
-              write(file, read(file).replaceFirst("\"unixMs\":\\d+", "\"unixMs\":4102444800000"));
-              api.register("pay", "missed", "east", 0);
-              api.delete("/microservices/pay/missed");
-            }
-            cluster.start("c");
-            CatalogueClient restarted = new CatalogueClient(cluster.clientPort("c"));
-            until(() -> restarted.get(DEPARTED).getJsonArray("unresponsive").isEmpty());
-            return isComplete;
-          });
+      until(() -> {
+        // The gap that follows a restart closes in the background.
+        cluster.stop("c");
+        boolean isComplete = !read(file).contains("\"completeRevision\":0");
+        if (isComplete) {
+          // A download would restore the earlier time that the others have recorded.
+          write(file, read(file).replaceFirst("\"unixMs\":\\d+", "\"unixMs\":4102444800000"));
+          api.register("pay", "missed", "east", 0);
+          api.delete("/microservices/pay/missed");
+        }
+        cluster.start("c");
+        CatalogueClient restarted = new CatalogueClient(cluster.clientPort("c"));
+        until(() -> restarted.get(DEPARTED).getJsonArray("unresponsive").isEmpty());
+        return isComplete;
+      });
 
       CatalogueClient restarted = new CatalogueClient(cluster.clientPort("c"));
       until(() -> restarted.each(DEPARTED, "cause").size() == 2);

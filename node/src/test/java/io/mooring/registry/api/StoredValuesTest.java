@@ -65,14 +65,13 @@ class StoredValuesTest {
     await()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(10))
-        .untilAsserted(
-            () ->
-                assertThat(keysOf(namespace))
-                    .map(key -> key.key().toString().substring(rootLength) + " " + key.value())
-                    .map(line -> line.replace('"', '\''))
-                    .map(line -> line.replaceAll("'(since|lease|time)':[^,}]+", "'$1':*"))
-                    .filteredOn(line -> !line.startsWith("/mooring/clients/"))
-                    .containsExactly(lines));
+        .untilAsserted(() ->
+            assertThat(keysOf(namespace))
+                .map(key -> key.key().toString().substring(rootLength) + " " + key.value())
+                .map(line -> line.replace('"', '\''))
+                .map(line -> line.replaceAll("'(since|lease|time)':[^,}]+", "'$1':*"))
+                .filteredOn(line -> !line.startsWith("/mooring/clients/"))
+                .containsExactly(lines));
   }
 
   @Test

@@ -306,11 +306,10 @@ public final class Admission implements Proposals {
   private Future<View> linearizableView(Loop loop, long deadlineNs, int retries) {
     return consensus
         .linearizable(loop, deadlineNs)
-        .recover(
-            cause ->
-                retries > 0 && EtcdException.is(cause, EtcdError.LEADER_CHANGED)
-                    ? linearizableView(loop, deadlineNs, retries - 1)
-                    : Future.failedFuture(cause));
+        .recover(cause ->
+            retries > 0 && EtcdException.is(cause, EtcdError.LEADER_CHANGED)
+                ? linearizableView(loop, deadlineNs, retries - 1)
+                : Future.failedFuture(cause));
   }
 
   /**
@@ -466,11 +465,10 @@ public final class Admission implements Proposals {
       if (limit != null) {
         return consensus
             .propose(loop, command, deadlineNs, write, limit)
-            .recover(
-                cause ->
-                    cause instanceof StaleViewException
-                        ? checkLinearizableView()
-                        : Future.failedFuture(cause));
+            .recover(cause ->
+                cause instanceof StaleViewException
+                    ? checkLinearizableView()
+                    : Future.failedFuture(cause));
       }
       if (write == null) {
         return consensus.propose(loop, command, deadlineNs);

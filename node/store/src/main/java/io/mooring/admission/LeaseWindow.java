@@ -69,11 +69,10 @@ final class LeaseWindow {
     slide();
     return slot.entered
         .future()
-        .compose(
-            entered ->
-                loop.nowNs() - arrivedNs > MAX_WAIT_NS
-                    ? Future.<T>failedFuture(BackPressure.Reason.LARGE_LEASE.exception())
-                    : write.get())
+        .compose(entered ->
+            loop.nowNs() - arrivedNs > MAX_WAIT_NS
+                ? Future.<T>failedFuture(BackPressure.Reason.LARGE_LEASE.exception())
+                : write.get())
         // Leave in a new task, so that a long queue of rejections does not hog the loop.
         .andThen(done -> loop.execute(() -> leave(slot)));
   }

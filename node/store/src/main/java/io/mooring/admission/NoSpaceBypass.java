@@ -97,11 +97,10 @@ public final class NoSpaceBypass {
     Future<Outcome> outcome = attempt(loop, command, deadlineNs, write, claim);
     for (int i = 1; i < MAX_ATTEMPTS; i++) {
       outcome =
-          outcome.compose(
-              applied ->
-                  applied.rejection() == EtcdError.NO_SPACE
-                      ? attempt(loop, command, deadlineNs, write, claim)
-                      : Future.succeededFuture(applied));
+          outcome.compose(applied ->
+              applied.rejection() == EtcdError.NO_SPACE
+                  ? attempt(loop, command, deadlineNs, write, claim)
+                  : Future.succeededFuture(applied));
     }
     return outcome;
   }

@@ -162,19 +162,15 @@ public final class QuotaAdmission {
     }
     boolean upToDate = charges.stream().allMatch(charge -> charge.account.isUpToDate());
     return (upToDate ? Future.<Void>succeededFuture() : quotas.catchUp(loop))
-        .compose(
-            ready ->
-                readers.submit(
-                    loop,
-                    () -> measure(command, charges, table, view),
-                    EtcdError.TOO_MANY_REQUESTS))
-        .compose(
-            updatesInstance ->
-                decide(
-                    loop,
-                    charges,
-                    claim == Claim.NONE && updatesInstance ? Claim.RECOVERY : claim,
-                    proceed));
+        .compose(ready ->
+            readers.submit(
+                loop, () -> measure(command, charges, table, view), EtcdError.TOO_MANY_REQUESTS))
+        .compose(updatesInstance ->
+            decide(
+                loop,
+                charges,
+                claim == Claim.NONE && updatesInstance ? Claim.RECOVERY : claim,
+                proceed));
   }
 
   /**
@@ -331,16 +327,15 @@ public final class QuotaAdmission {
       }
     }
     List<Charge> growth = new ArrayList<>();
-    sizes.forEach(
-        (key, newBytes) -> {
-          QuotaAccount account = table.accountOf(key.toByteArray());
-          if (account != null) {
-            long oldBytes = sizeOf(key, snapshot);
-            Charge charge = chargeOf(account, growth);
-            charge.bytes += newBytes - oldBytes;
-            charge.keys += Long.signum(newBytes) - Long.signum(oldBytes);
-          }
-        });
+    sizes.forEach((key, newBytes) -> {
+      QuotaAccount account = table.accountOf(key.toByteArray());
+      if (account != null) {
+        long oldBytes = sizeOf(key, snapshot);
+        Charge charge = chargeOf(account, growth);
+        charge.bytes += newBytes - oldBytes;
+        charge.keys += Long.signum(newBytes) - Long.signum(oldBytes);
+      }
+    });
     return growth;
   }
 

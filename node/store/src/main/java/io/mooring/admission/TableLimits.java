@@ -220,9 +220,8 @@ public final class TableLimits {
     AuthTable auth = view.auth();
     return isExhaustedFor(user, view.leases(), freeStoreFraction(view) - reserve, reserve)
         && auth.userNames().stream()
-            .anyMatch(
-                other ->
-                    !other.equals(user) && !Authorizer.isRoot(auth, Caller.neverOutdated(other)));
+            .anyMatch(other ->
+                !other.equals(user) && !Authorizer.isRoot(auth, Caller.neverOutdated(other)));
   }
 
   /** Returns the free fraction of the fullest heap-resident store, or 1 if there is none. */

@@ -236,17 +236,15 @@ public final class ApplyDriver implements Applier {
 
   /** Called when the engine has physically removed everything below a revision. Any thread. */
   public void onReclaimed(long revision) {
-    loop.execute(
-        () ->
-            runGuardedStep(
-                () -> {
-                  // Run maintenance first, because it updates the engine's size. While that size
-                  // marks the store as full, there are no writes, so nothing else would update it.
-                  if (engine.maintain()) {
-                    scheduleMaintenance();
-                  }
-                  releaseCompactionWaiters(revision);
-                }));
+    loop.execute(() ->
+        runGuardedStep(() -> {
+          // Run maintenance first, because it updates the engine's size. While that size
+          // marks the store as full, there are no writes, so nothing else would update it.
+          if (engine.maintain()) {
+            scheduleMaintenance();
+          }
+          releaseCompactionWaiters(revision);
+        }));
   }
 
   /**
@@ -300,22 +298,21 @@ public final class ApplyDriver implements Applier {
    */
   public Future<View> replaceEngine(Loop caller, MvccEngine next) {
     Reply<View> reply = Reply.on(caller);
-    runOnRealEngine(
-        () -> {
-          Check.that(batch == null, "the engine was replaced during a batch (R24)");
-          Machine restored = Machine.restore(next);
-          Check.that(
-              restored.appliedIndex() > machine.appliedIndex(),
-              "the installed snapshot is not newer (R24)",
-              restored.appliedIndex());
-          machine = restored;
-          engine = next;
-          publish(null);
-          releaseCompactionWaiters(engine.reclaimedRevision());
-          scheduleMaintenance();
-          replies.succeed(reply, view);
-          replies.flush();
-        });
+    runOnRealEngine(() -> {
+      Check.that(batch == null, "the engine was replaced during a batch (R24)");
+      Machine restored = Machine.restore(next);
+      Check.that(
+          restored.appliedIndex() > machine.appliedIndex(),
+          "the installed snapshot is not newer (R24)",
+          restored.appliedIndex());
+      machine = restored;
+      engine = next;
+      publish(null);
+      releaseCompactionWaiters(engine.reclaimedRevision());
+      scheduleMaintenance();
+      replies.succeed(reply, view);
+      replies.flush();
+    });
     return reply.promise().future();
   }
 
@@ -330,20 +327,19 @@ public final class ApplyDriver implements Applier {
    */
   public Future<View> copyEngine(Loop caller, UnaryOperator<MvccEngine> copier) {
     Reply<View> reply = Reply.on(caller);
-    runOnRealEngine(
-        () -> {
-          Check.that(batch == null, "the engine was copied during a batch (R24)");
-          engine = copier.apply(engine);
-          Check.that(
-              engine.state().appliedIndex() == machine.appliedIndex()
-                  && engine.state().revision() == machine.revision(),
-              "a copy of the engine and the machine differ (M11)");
-          publish(null);
-          releaseCompactionWaiters(engine.reclaimedRevision());
-          scheduleMaintenance();
-          replies.succeed(reply, view);
-          replies.flush();
-        });
+    runOnRealEngine(() -> {
+      Check.that(batch == null, "the engine was copied during a batch (R24)");
+      engine = copier.apply(engine);
+      Check.that(
+          engine.state().appliedIndex() == machine.appliedIndex()
+              && engine.state().revision() == machine.revision(),
+          "a copy of the engine and the machine differ (M11)");
+      publish(null);
+      releaseCompactionWaiters(engine.reclaimedRevision());
+      scheduleMaintenance();
+      replies.succeed(reply, view);
+      replies.flush();
+    });
     return reply.promise().future();
   }
 
@@ -356,15 +352,14 @@ public final class ApplyDriver implements Applier {
    */
   public Future<Long> stop(Loop caller) {
     Reply<Long> reply = Reply.on(caller);
-    runOnRealEngine(
-        () -> {
-          stopped = true;
-          compactionWaiters.failAll(EtcdError.STOPPED);
-          replies.flush();
-          engine.close();
-          replies.succeed(reply, engine.durableIndex());
-          replies.flush();
-        });
+    runOnRealEngine(() -> {
+      stopped = true;
+      compactionWaiters.failAll(EtcdError.STOPPED);
+      replies.flush();
+      engine.close();
+      replies.succeed(reply, engine.durableIndex());
+      replies.flush();
+    });
     return reply.promise().future();
   }
 
@@ -385,15 +380,14 @@ public final class ApplyDriver implements Applier {
   }
 
   private void receive(List<CommittedBatch> batches) {
-    runGuardedStep(
-        () -> {
-          prefetcher.startPrefetch(batches, engine, anySinkWantsPrevKv());
-          for (CommittedBatch committed : batches) {
-            applyAll(committed);
-          }
-          prefetcher.cancelPendingReads();
-          commit();
-        });
+    runGuardedStep(() -> {
+      prefetcher.startPrefetch(batches, engine, anySinkWantsPrevKv());
+      for (CommittedBatch committed : batches) {
+        applyAll(committed);
+      }
+      prefetcher.cancelPendingReads();
+      commit();
+    });
   }
 
   private void applyAll(CommittedBatch committed) {

@@ -185,24 +185,23 @@ public final class AutoCompaction {
     if (retention == 0) {
       return;
     }
-    loop.execute(
-        () -> {
-          List<Long> restored = file == null ? List.of() : file.restoredRevisions(intervalNs());
-          restored.forEach(this::addSample);
-          if (historyAge != null) {
-            historyAge.restore(restored, intervalNs());
-          }
-          // Don't sample on restart, or frequent restarts would make the history seem older than it
-          // is.
-          if (samples.isEmpty()) {
-            sample();
-          }
-          lastCheckedNs = clock.nowNs();
-          seenRevision = consensus.view().revision();
-          lastCompactionNs = lastCheckedNs - Math.max(0, samples.size() - 1) * intervalNs();
-          minIntervalNs = retention;
-          loop.timer(intervalNs(), this::tick);
-        });
+    loop.execute(() -> {
+      List<Long> restored = file == null ? List.of() : file.restoredRevisions(intervalNs());
+      restored.forEach(this::addSample);
+      if (historyAge != null) {
+        historyAge.restore(restored, intervalNs());
+      }
+      // Don't sample on restart, or frequent restarts would make the history seem older than it
+      // is.
+      if (samples.isEmpty()) {
+        sample();
+      }
+      lastCheckedNs = clock.nowNs();
+      seenRevision = consensus.view().revision();
+      lastCompactionNs = lastCheckedNs - Math.max(0, samples.size() - 1) * intervalNs();
+      minIntervalNs = retention;
+      loop.timer(intervalNs(), this::tick);
+    });
   }
 
   /** Stops the schedule. Any thread. */
@@ -227,11 +226,10 @@ public final class AutoCompaction {
    */
   public Future<Void> runDueCheck(Loop caller) {
     Promise<Void> done = caller.promise();
-    loop.execute(
-        () -> {
-          checkIfDue();
-          lastCheck.onComplete(ended -> done.complete());
-        });
+    loop.execute(() -> {
+      checkIfDue();
+      lastCheck.onComplete(ended -> done.complete());
+    });
     return done.future();
   }
 
@@ -300,24 +298,22 @@ public final class AutoCompaction {
       return Future.succeededFuture();
     }
     return propose(revision, TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS)
-        .onSuccess(
-            outcome -> {
-              if (outcome.rejection() == null || outcome.rejection() == EtcdError.COMPACTED) {
-                lastCompactedRevision = revision;
-                lastCompactionNs = nowNs;
-                if (outcome.rejection() == null) {
-                  LOG.info("automatically compacted to revision {}", revision);
-                }
-              } else {
-                LOG.warn("automatic compaction rejected: {}", outcome.rejection().text());
-              }
-            })
-        .onFailure(
-            cause ->
-                LOG.warn(
-                    "automatic compaction to revision {} failed: {}",
-                    revision,
-                    describeFailure(cause)));
+        .onSuccess(outcome -> {
+          if (outcome.rejection() == null || outcome.rejection() == EtcdError.COMPACTED) {
+            lastCompactedRevision = revision;
+            lastCompactionNs = nowNs;
+            if (outcome.rejection() == null) {
+              LOG.info("automatically compacted to revision {}", revision);
+            }
+          } else {
+            LOG.warn("automatic compaction rejected: {}", outcome.rejection().text());
+          }
+        })
+        .onFailure(cause ->
+            LOG.warn(
+                "automatic compaction to revision {} failed: {}",
+                revision,
+                describeFailure(cause)));
   }
 
   /**

@@ -98,17 +98,16 @@ public final class ClusterReporter extends Periodic {
    * replayed the earlier changes. Any thread.
    */
   public void startReportingMembers() {
-    loop.execute(
-        () -> {
-          MemberTable current = consensus.view().members();
-          reportedMembers = current;
-          LOG.info(
-              "this is {} {}; {}: {}",
-              ReplicaIds.isReplica(memberId) ? "read replica" : "member",
-              names.of(memberId),
-              describeVoterCount(current),
-              formatMembers(current.list()));
-        });
+    loop.execute(() -> {
+      MemberTable current = consensus.view().members();
+      reportedMembers = current;
+      LOG.info(
+          "this is {} {}; {}: {}",
+          ReplicaIds.isReplica(memberId) ? "read replica" : "member",
+          names.of(memberId),
+          describeVoterCount(current),
+          formatMembers(current.list()));
+    });
   }
 
   @Override

@@ -77,9 +77,8 @@ public final class CompactionSampleFile {
         lastSave
             .compose(
                 done -> threads.submit(loop, () -> write(content), EtcdError.TOO_MANY_REQUESTS))
-            .onFailure(
-                cause ->
-                    LOG.debug("failed to save {}; will retry with the next sample", file, cause))
+            .onFailure(cause ->
+                LOG.debug("failed to save {}; will retry with the next sample", file, cause))
             .otherwiseEmpty();
     return lastSave;
   }

@@ -69,9 +69,8 @@ public final class DiskSpaceReclaimer extends Periodic {
     blockingPool
         .submit(loop, () -> release(engine), EtcdError.TOO_MANY_REQUESTS)
         // Engines report their own faults. The engine may also just be closed or out of space.
-        .onFailure(
-            cause ->
-                LOG.debug("the storage engine failed to release space: {}", cause.getMessage()))
+        .onFailure(cause ->
+            LOG.debug("the storage engine failed to release space: {}", cause.getMessage()))
         .onComplete(done -> releasing = false);
   }
 

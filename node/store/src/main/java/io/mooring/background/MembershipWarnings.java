@@ -112,9 +112,8 @@ public final class MembershipWarnings extends Periodic {
     learnerSinceNs.keySet().retainAll(learners);
     List<Long> overdueLearners =
         learners.stream()
-            .filter(
-                id ->
-                    nowNs - learnerSinceNs.computeIfAbsent(id, first -> nowNs) >= LEARNER_GRACE_NS)
+            .filter(id ->
+                nowNs - learnerSinceNs.computeIfAbsent(id, first -> nowNs) >= LEARNER_GRACE_NS)
             .toList();
     if (overdueLearners.isEmpty()) {
       unpromotedLearner.clear();

@@ -39,11 +39,10 @@ final class DatabaseHash implements EtcdDatabase.Sink, AutoCloseable {
     List<BooleanSupplier> versions = new ArrayList<>();
     if (compacted > 0) {
       versions.add(history.compactedVersions(crc::collect)::next);
-      versions.add(
-          () -> {
-            crc.appendCollected();
-            return true;
-          });
+      versions.add(() -> {
+        crc.appendCollected();
+        return true;
+      });
     }
     versions.add(history.new ChangeScan(compacted, view.revision(), crc::appendChange)::next);
     this.listing =

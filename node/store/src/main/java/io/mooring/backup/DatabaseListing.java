@@ -31,25 +31,22 @@ final class DatabaseListing {
     this.sink = sink;
     TreeCursor<Lease> leases = view.leases().cursor(false);
     TreeCursor<Lease> negativeLeases = view.leases().cursor(true);
-    steps.add(
-        () -> {
-          smallBuckets.listBeforeKeys(sink);
-          sink.beginBucket("key".getBytes(StandardCharsets.US_ASCII));
-          return true;
-        });
+    steps.add(() -> {
+      smallBuckets.listBeforeKeys(sink);
+      sink.beginBucket("key".getBytes(StandardCharsets.US_ASCII));
+      return true;
+    });
     steps.addAll(versions);
-    steps.add(
-        () -> {
-          sink.beginBucket("lease".getBytes(StandardCharsets.US_ASCII));
-          return true;
-        });
+    steps.add(() -> {
+      sink.beginBucket("lease".getBytes(StandardCharsets.US_ASCII));
+      return true;
+    });
     steps.add(() -> listLeases(leases));
     steps.add(() -> listLeases(negativeLeases)); // the file orders IDs as unsigned numbers
-    steps.add(
-        () -> {
-          smallBuckets.listAfterLeases(sink);
-          return true;
-        });
+    steps.add(() -> {
+      smallBuckets.listAfterLeases(sink);
+      return true;
+    });
   }
 
   /** Lists a slice, and returns whether it was the last. */

@@ -85,13 +85,12 @@ public final class OutgoingBackup implements AutoCloseable {
         .submit(loop, stream::next, EtcdError.TOO_MANY_REQUESTS)
         .map(this::onBatchRead)
         .recover(cause -> Future.failedFuture(translateFailure(cause)))
-        .onComplete(
-            done -> {
-              reading = false;
-              if (closed) {
-                closeStream();
-              }
-            });
+        .onComplete(done -> {
+          reading = false;
+          if (closed) {
+            closeStream();
+          }
+        });
   }
 
   /** Translates a compaction error into the reason why the backup's history is gone. */

@@ -169,13 +169,11 @@ public final class StoreScans {
             history::extendPin,
             () -> history.verifyStep(verifier) ? verifier : null,
             verifier::close)
-        .compose(
-            verified ->
-                run(loop, isCallEnded, history::extendPin, () -> stream.prepare() ? stream : null))
-        .map(
-            ready ->
-                new OutgoingBackup(
-                    loop, readers, ready, () -> meter.backupNs.record(loop.nowNs() - beganNs)))
+        .compose(verified ->
+            run(loop, isCallEnded, history::extendPin, () -> stream.prepare() ? stream : null))
+        .map(ready ->
+            new OutgoingBackup(
+                loop, readers, ready, () -> meter.backupNs.record(loop.nowNs() - beganNs)))
         .onFailure(cause -> close(loop, readers, stream::close));
   }
 
@@ -196,11 +194,10 @@ public final class StoreScans {
         .submit(loop, () -> defragment(view.engine()), EtcdError.TOO_MANY_REQUESTS)
         .compose(bytesBefore -> rewrite.run(loop, bytesBefore))
         .recover(cause -> Future.failedFuture(toClientError(cause)))
-        .andThen(
-            done -> {
-              running.decrementAndGet();
-              meter.recordDefragmentationEnd(loop.nowNs() - beganNs, done.succeeded());
-            });
+        .andThen(done -> {
+          running.decrementAndGet();
+          meter.recordDefragmentationEnd(loop.nowNs() - beganNs, done.succeeded());
+        });
   }
 
   /** Defragments the engine in place, and returns the previous size of its files. */
@@ -295,13 +292,12 @@ public final class StoreScans {
     readers
         .submit(loop, slice, EtcdError.TOO_MANY_REQUESTS)
         .onFailure(promise::fail)
-        .onSuccess(
-            result -> {
-              if (result == null) {
-                submitSlice(loop, isCallEnded, extendPin, slice, promise);
-              } else {
-                promise.complete(result);
-              }
-            });
+        .onSuccess(result -> {
+          if (result == null) {
+            submitSlice(loop, isCallEnded, extendPin, slice, promise);
+          } else {
+            promise.complete(result);
+          }
+        });
   }
 }

@@ -119,10 +119,8 @@ public final class ComparisonDecision {
     remainingDissenters.keySet().retainAll(cluster.voters);
     remainingDissenters
         .entrySet()
-        .removeIf(
-            it ->
-                cluster.markedCorrupt.contains(it.getKey())
-                    && (!it.getValue() || cluster.alarmRaised));
+        .removeIf(it ->
+            cluster.markedCorrupt.contains(it.getKey()) && (!it.getValue() || cluster.alarmRaised));
     return new HashMismatch(hashMismatch.index(), remainingDissenters);
   }
 

@@ -84,17 +84,16 @@ public final class RepairSearch {
     }
     rpcs.fetchMemberIds(timeoutNs())
         .compose(this::askAll)
-        .onComplete(
-            asked -> {
-              if (request.getNeed() == Need.OPERATOR) {
-                outcome.tryComplete();
-              } else if (!outcome.future().isComplete()) {
-                if (progressLogThrottle.tryAcquire(loop.nowNs())) {
-                  LOG.info("repair: {}", progress);
-                }
-                loop.timer(intervalNs, this::runRound);
-              }
-            });
+        .onComplete(asked -> {
+          if (request.getNeed() == Need.OPERATOR) {
+            outcome.tryComplete();
+          } else if (!outcome.future().isComplete()) {
+            if (progressLogThrottle.tryAcquire(loop.nowNs())) {
+              LOG.info("repair: {}", progress);
+            }
+            loop.timer(intervalNs, this::runRound);
+          }
+        });
   }
 
   private Future<?> askAll(List<Long> members) {

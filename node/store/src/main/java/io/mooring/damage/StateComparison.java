@@ -243,15 +243,14 @@ public final class StateComparison extends Periodic {
       }
     }
     Future.join(responses)
-        .onComplete(
-            all -> {
-              roundInProgress = false;
-              hashes.values().removeIf(response -> !response.getKnown());
-              // A Raft snapshot may have replaced the state during the round.
-              if (localCheckpoint.equals(findCheckpoint(localCheckpoint.index()))) {
-                conclude(localCheckpoint, hashes);
-              }
-            });
+        .onComplete(all -> {
+          roundInProgress = false;
+          hashes.values().removeIf(response -> !response.getKnown());
+          // A Raft snapshot may have replaced the state during the round.
+          if (localCheckpoint.equals(findCheckpoint(localCheckpoint.index()))) {
+            conclude(localCheckpoint, hashes);
+          }
+        });
   }
 
   /** A read replica is never evidence against the voters, so it neither dissents nor alarms. */
@@ -275,14 +274,13 @@ public final class StateComparison extends Periodic {
       concludeAsReplica(localCheckpoint, hashes);
       return;
     }
-    hashes.forEach(
-        (id, response) -> {
-          if (response.getHash() == localCheckpoint.hash()) {
-            dissenters.remove(id);
-          } else {
-            recordDissent(id, localCheckpoint);
-          }
-        });
+    hashes.forEach((id, response) -> {
+      if (response.getHash() == localCheckpoint.hash()) {
+        dissenters.remove(id);
+      } else {
+        recordDissent(id, localCheckpoint);
+      }
+    });
     if (dissenters.isEmpty()) {
       verification = null;
     }
@@ -386,10 +384,9 @@ public final class StateComparison extends Periodic {
 
   private static String describe(Checkpoint localCheckpoint, Map<Long, CompareResponse> hashes) {
     StringJoiner text = new StringJoiner(", ", "at index " + localCheckpoint.index() + " (", ")");
-    hashes.forEach(
-        (id, response) ->
-            text.add(
-                "member " + Long.toHexString(id) + " has " + Long.toHexString(response.getHash())));
+    hashes.forEach((id, response) ->
+        text.add(
+            "member " + Long.toHexString(id) + " has " + Long.toHexString(response.getHash())));
     return text.toString();
   }
 }

@@ -53,14 +53,13 @@ public final class StoreRepair implements ReplacementStoreReceiver.Installer {
    */
   public Future<RepairRequest> checkLog() {
     Promise<RepairRequest> request = transferLoop.promise();
-    transferLoop.execute(
-        () -> {
-          try {
-            request.complete(readLog());
-          } catch (RuntimeException e) {
-            request.fail(e);
-          }
-        });
+    transferLoop.execute(() -> {
+      try {
+        request.complete(readLog());
+      } catch (RuntimeException e) {
+        request.fail(e);
+      }
+    });
     return request.future();
   }
 

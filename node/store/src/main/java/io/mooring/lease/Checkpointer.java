@@ -119,12 +119,11 @@ final class Checkpointer {
     inFlight = true;
     long proposalTerm = term;
     submit(batch, knownIndex)
-        .onComplete(
-            done -> {
-              if (proposalTerm == term) {
-                inFlight = false;
-              }
-            });
+        .onComplete(done -> {
+          if (proposalTerm == term) {
+            inFlight = false;
+          }
+        });
   }
 
   /**
@@ -137,16 +136,15 @@ final class Checkpointer {
     Check.that(term != 0, "only the leader may clear checkpoints (P21)", term);
     long proposalTerm = term;
     return submit(ids.stream().map(id -> checkpoint(id, 0)).toList(), knownIndex)
-        .compose(
-            outcome -> {
-              if (outcome.rejection() != null) {
-                return Future.failedFuture(outcome.rejection().exception());
-              }
-              if (proposalTerm == term) {
-                ids.forEach(this::onCleared);
-              }
-              return Future.succeededFuture();
-            });
+        .compose(outcome -> {
+          if (outcome.rejection() != null) {
+            return Future.failedFuture(outcome.rejection().exception());
+          }
+          if (proposalTerm == term) {
+            ids.forEach(this::onCleared);
+          }
+          return Future.succeededFuture();
+        });
   }
 
   private void onCleared(long leaseId) {

@@ -153,35 +153,32 @@ public final class LeaseExpiry implements LeaseSink {
    * after {@link #start}.
    */
   public void onClientPortsOpened() {
-    loop.execute(
-        () -> {
-          if (!stopped) {
-            tick();
-          }
-        });
+    loop.execute(() -> {
+      if (!stopped) {
+        tick();
+      }
+    });
   }
 
   /** Starts the periodic tick. */
   public void start() {
-    loop.execute(
-        () -> {
-          if (!stopped) {
-            pauses.start(this::tick);
-            tick();
-          }
-        });
+    loop.execute(() -> {
+      if (!stopped) {
+        pauses.start(this::tick);
+        tick();
+      }
+    });
   }
 
   /** Stops the periodic tick, and fails all waiting requests. */
   public void stop() {
-    loop.execute(
-        () -> {
-          stopped = true;
-          pauses.stop();
-          demote(EtcdError.STOPPED);
-          renewals.stop();
-          replies.flush();
-        });
+    loop.execute(() -> {
+      stopped = true;
+      pauses.stop();
+      demote(EtcdError.STOPPED);
+      renewals.stop();
+      replies.flush();
+    });
   }
 
   /** Returns the renewal and expiry counters. */
@@ -285,15 +282,14 @@ public final class LeaseExpiry implements LeaseSink {
    */
   public Future<Long> awaitRevocation(Loop caller, long leaseId, long term) {
     Reply<Long> reply = Reply.on(caller);
-    loop.execute(
-        () -> {
-          if (consensus.view().leases().contains(leaseId)) {
-            revocationWaiters.add(leaseId, term, loop.nowNs() + timing.requestTimeoutNs(), reply);
-          } else {
-            replies.succeed(reply, 0L);
-          }
-          replies.flush();
-        });
+    loop.execute(() -> {
+      if (consensus.view().leases().contains(leaseId)) {
+        revocationWaiters.add(leaseId, term, loop.nowNs() + timing.requestTimeoutNs(), reply);
+      } else {
+        replies.succeed(reply, 0L);
+      }
+      replies.flush();
+    });
     return reply.promise().future();
   }
 

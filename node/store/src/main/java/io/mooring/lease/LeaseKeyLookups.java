@@ -79,15 +79,14 @@ final class LeaseKeyLookups<L> {
     }
     inFlight = true;
     keys.lookUp(batch.stream().mapToLong(idOf).toArray())
-        .onComplete(
-            done -> {
-              inFlight = false;
-              if (done.succeeded()) {
-                deliver(queue, batch, done.result());
-              } else {
-                LOG.warn("failed to read the keys of expiring leases: {}", done.cause().toString());
-              }
-            });
+        .onComplete(done -> {
+          inFlight = false;
+          if (done.succeeded()) {
+            deliver(queue, batch, done.result());
+          } else {
+            LOG.warn("failed to read the keys of expiring leases: {}", done.cause().toString());
+          }
+        });
   }
 
   private void deliver(Set<L> queue, List<L> batch, List<Summary> summaries) {

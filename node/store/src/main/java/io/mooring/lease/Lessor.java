@@ -574,18 +574,17 @@ final class Lessor {
     Command command = Command.newBuilder().setExpireLeases(expire).build();
     proposals
         .propose(loop, command, loop.nowNs() + timing.requestTimeoutNs())
-        .onComplete(
-            done -> {
-              if (proposalTerm != term) {
-                return;
-              }
-              revocationsInFlight--;
-              boolean applied = done.succeeded() && done.result().rejection() == null;
-              onExpiryCompleted(ids, applied);
-              if (applied) {
-                processDue();
-              }
-            });
+        .onComplete(done -> {
+          if (proposalTerm != term) {
+            return;
+          }
+          revocationsInFlight--;
+          boolean applied = done.succeeded() && done.result().rejection() == null;
+          onExpiryCompleted(ids, applied);
+          if (applied) {
+            processDue();
+          }
+        });
   }
 
   private void onExpiryCompleted(List<Long> ids, boolean applied) {

@@ -334,22 +334,21 @@ public final class Renewals {
     batch.forEach(request -> lessor.pin(request.ids));
     lessor
         .clearCheckpoints(toClear)
-        .onComplete(
-            done -> {
-              if (term == lessor.term()) {
-                batch.forEach(request -> lessor.unpin(request.ids));
-              }
-              if (done.failed()) {
-                extendAndFail(batch, term, done.cause());
-              } else if (term != lessor.term()) {
-                requeue(batch);
-              } else {
-                detectPauseOrJump.run();
-                batch.forEach(request -> serve(request, lessor.findOrAddSlots(request.ids)));
-              }
-              replies.flush();
-              confirmIfRequestsWaiting();
-            });
+        .onComplete(done -> {
+          if (term == lessor.term()) {
+            batch.forEach(request -> lessor.unpin(request.ids));
+          }
+          if (done.failed()) {
+            extendAndFail(batch, term, done.cause());
+          } else if (term != lessor.term()) {
+            requeue(batch);
+          } else {
+            detectPauseOrJump.run();
+            batch.forEach(request -> serve(request, lessor.findOrAddSlots(request.ids)));
+          }
+          replies.flush();
+          confirmIfRequestsWaiting();
+        });
   }
 
   /**

@@ -122,11 +122,10 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
    * @return a {@link JoinDecision.StartAsMember} or {@link IdAlreadyUsed}
    */
   public Future<Step> start() {
-    loop.execute(
-        () -> {
-          startedNs = loop.nowNs();
-          queryAll();
-        });
+    loop.execute(() -> {
+      startedNs = loop.nowNs();
+      queryAll();
+    });
     return result.future();
   }
 
@@ -249,12 +248,11 @@ public final class ClusterSearch implements JoiningMemberNetwork.PeerRequestHand
     long timeoutNs = DESCRIBE_TIMEOUTS * electionTimeoutNs;
     Future.join(
             urls.stream()
-                .map(
-                    url ->
-                        calls
-                            .describe(url, request, timeoutNs)
-                            .map(it -> responses.put(url, it))
-                            .andThen(done -> recordTlsFault(url, done, tlsFaults)))
+                .map(url ->
+                    calls
+                        .describe(url, request, timeoutNs)
+                        .map(it -> responses.put(url, it))
+                        .andThen(done -> recordTlsFault(url, done, tlsFaults)))
                 .toList())
         .onComplete(all -> decide(responses, tlsFaults, roundInits));
   }

@@ -45,11 +45,10 @@ public final class CopyDecision {
 
     private List<String> addresses() {
       return PeerAddresses.parseReachable(peerUrls).stream()
-          .map(
-              url ->
-                  MemberUrl.socketPath(url) != null
-                      ? url.toString()
-                      : MemberUrl.host(url).toLowerCase(Locale.ROOT) + ":" + MemberUrl.port(url))
+          .map(url ->
+              MemberUrl.socketPath(url) != null
+                  ? url.toString()
+                  : MemberUrl.host(url).toLowerCase(Locale.ROOT) + ":" + MemberUrl.port(url))
           .toList();
     }
   }

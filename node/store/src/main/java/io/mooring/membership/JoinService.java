@@ -119,11 +119,10 @@ public final class JoinService {
     return serve(
             facts -> LeaderDecision.join(settings, facts, request, hasPeerCertificate, null),
             deadlineNs)
-        .compose(
-            step ->
-                step instanceof Probe probe
-                    ? probeAndJoin(probe, request, hasPeerCertificate, deadlineNs)
-                    : Future.succeededFuture(step))
+        .compose(step ->
+            step instanceof Probe probe
+                ? probeAndJoin(probe, request, hasPeerCertificate, deadlineNs)
+                : Future.succeededFuture(step))
         .map(JoinService::toResponse);
   }
 
@@ -143,19 +142,16 @@ public final class JoinService {
     Map<String, ClusterDescription> probed = new TreeMap<>();
     List<Future<ClusterDescription>> calls =
         probe.peerUrls().stream()
-            .map(
-                url ->
-                    prober
-                        .describe(url, joiningMemberId, probeTimeoutNs)
-                        .map(it -> probed.put(url, it)))
+            .map(url ->
+                prober
+                    .describe(url, joiningMemberId, probeTimeoutNs)
+                    .map(it -> probed.put(url, it)))
             .toList();
     return Future.join(calls)
-        .transform(
-            all ->
-                serve(
-                    facts ->
-                        LeaderDecision.join(settings, facts, request, hasPeerCertificate, probed),
-                    deadlineNs));
+        .transform(all ->
+            serve(
+                facts -> LeaderDecision.join(settings, facts, request, hasPeerCertificate, probed),
+                deadlineNs));
   }
 
   /**
@@ -179,16 +175,15 @@ public final class JoinService {
   private Future<Step> decide(Function<Facts, Step> decision, long deadlineNs) {
     return consensus
         .linearizable(loop, deadlineNs)
-        .compose(
-            view -> {
-              if (consensus.status().leaderId() != memberId) {
-                return rejection("the leader has changed");
-              }
-              Step step = decision.apply(gatherFacts(view));
-              return step instanceof Change change
-                  ? proposeChange(change, decision, deadlineNs)
-                  : Future.succeededFuture(step);
-            });
+        .compose(view -> {
+          if (consensus.status().leaderId() != memberId) {
+            return rejection("the leader has changed");
+          }
+          Step step = decision.apply(gatherFacts(view));
+          return step instanceof Change change
+              ? proposeChange(change, decision, deadlineNs)
+              : Future.succeededFuture(step);
+        });
   }
 
   private Future<Step> proposeChange(
@@ -196,11 +191,10 @@ public final class JoinService {
     LOG.info("{}", change.description());
     Future<Outcome> proposed = consensus.propose(loop, change.command(), deadlineNs);
     proposalListener.accept(change.command(), proposed);
-    return proposed.compose(
-        outcome ->
-            outcome.rejection() == null
-                ? decide(decision, deadlineNs)
-                : rejection(outcome.rejection().text()));
+    return proposed.compose(outcome ->
+        outcome.rejection() == null
+            ? decide(decision, deadlineNs)
+            : rejection(outcome.rejection().text()));
   }
 
   private Facts gatherFacts(View view) {

@@ -71,17 +71,16 @@ public final class LearnerPromotion {
    * @return a future that completes when this member is a voter, and fails if its consensus stops
    */
   public Future<Void> start() {
-    loop.execute(
-        () -> {
-          LOG.info(
-              "this member is a learner; it will request promotion once it has caught up with the"
-                  + " leader");
-          keepingUpSinceNs = loop.nowNs();
-          // The learner may be far behind, so the time before its first successful read counts as
-          // lag.
-          caughtUpNs = keepingUpSinceNs - MAX_LAG_TIMEOUTS * electionTimeoutNs;
-          read();
-        });
+    loop.execute(() -> {
+      LOG.info(
+          "this member is a learner; it will request promotion once it has caught up with the"
+              + " leader");
+      keepingUpSinceNs = loop.nowNs();
+      // The learner may be far behind, so the time before its first successful read counts as
+      // lag.
+      caughtUpNs = keepingUpSinceNs - MAX_LAG_TIMEOUTS * electionTimeoutNs;
+      read();
+    });
     return promoted.future();
   }
 

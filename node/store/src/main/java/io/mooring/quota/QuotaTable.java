@@ -210,10 +210,9 @@ public final class QuotaTable {
   /** Returns all quotas, and the namespaces that use at least half of their fair share. */
   public List<QuotaAccount> reported() {
     return accounts().stream()
-        .filter(
-            account ->
-                quotas.containsKey(account.scope())
-                    || account.fraction(QuotaAccount.Resource.SHARE) >= 0.5)
+        .filter(account ->
+            quotas.containsKey(account.scope())
+                || account.fraction(QuotaAccount.Resource.SHARE) >= 0.5)
         .toList();
   }
 }

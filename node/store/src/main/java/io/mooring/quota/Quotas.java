@@ -81,11 +81,10 @@ public final class Quotas {
       return Future.succeededFuture();
     }
     Promise<Void> done = caller.promise();
-    current.loop.execute(
-        () -> {
-          current.waiting.add(done);
-          current.check();
-        });
+    current.loop.execute(() -> {
+      current.waiting.add(done);
+      current.check();
+    });
     return done.future();
   }
 
@@ -260,20 +259,19 @@ public final class Quotas {
       wasTracking = tracking; // one more step releases the meter's pin
       readers
           .submit(loop, () -> update(engine), EtcdError.TOO_MANY_REQUESTS)
-          .onComplete(
-              done -> {
-                checking = false;
-                wasTracking |= done.failed() || !table().isEmpty();
-                if (done.failed()) {
-                  readers.reportFailure(engine, done.cause());
-                } else {
-                  scanning = !done.result();
-                }
-                callers.forEach(Promise::complete);
-                if ((scanning && done.succeeded()) || !waiting.isEmpty()) {
-                  loop.execute(this::check);
-                }
-              });
+          .onComplete(done -> {
+            checking = false;
+            wasTracking |= done.failed() || !table().isEmpty();
+            if (done.failed()) {
+              readers.reportFailure(engine, done.cause());
+            } else {
+              scanning = !done.result();
+            }
+            callers.forEach(Promise::complete);
+            if ((scanning && done.succeeded()) || !waiting.isEmpty()) {
+              loop.execute(this::check);
+            }
+          });
     }
 
     private boolean mustLoad(MvccEngine engine) {

@@ -222,13 +222,12 @@ final class UsageMeter {
     }
     boolean shared = table.hasShares() && hasSeveralNamespaces();
     long freeBytes = limitBytes - (countsHistory ? storeBytes : liveBytes);
-    tallies.forEach(
-        (account, tally) -> {
-          long spaceBytes = freeBytes + tally.bytes + tally.historyBytes;
-          long shareBytes = shared ? Math.max(1, spaceBytes - spaceBytes / HEADROOM_DIVISOR) : 0;
-          account.publish(
-              new Measured(tally.bytes, tally.keys, tally.historyBytes, shareBytes, tally.covers));
-        });
+    tallies.forEach((account, tally) -> {
+      long spaceBytes = freeBytes + tally.bytes + tally.historyBytes;
+      long shareBytes = shared ? Math.max(1, spaceBytes - spaceBytes / HEADROOM_DIVISOR) : 0;
+      account.publish(
+          new Measured(tally.bytes, tally.keys, tally.historyBytes, shareBytes, tally.covers));
+    });
     if (table.hasShares()) {
       tallies.entrySet().removeIf(each -> closeIfEmpty(each.getKey(), each.getValue()));
     }

@@ -73,17 +73,16 @@ final class LeadershipTransfers {
   }
 
   private void completeIf(Predicate<Waiting> filter, @Nullable WireError error) {
-    waiting.removeIf(
-        each -> {
-          if (!filter.test(each)) {
-            return false;
-          }
-          if (error == null) {
-            replies.succeed(each.reply, null);
-          } else {
-            replies.fail(each.reply, error.exception());
-          }
-          return true;
-        });
+    waiting.removeIf(each -> {
+      if (!filter.test(each)) {
+        return false;
+      }
+      if (error == null) {
+        replies.succeed(each.reply, null);
+      } else {
+        replies.fail(each.reply, error.exception());
+      }
+      return true;
+    });
   }
 }

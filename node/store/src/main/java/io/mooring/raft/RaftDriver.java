@@ -220,11 +220,10 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    */
   private Future<View> readWhenServing(Loop caller) {
     return read(caller, NO_DEADLINE_NS, EtcdError.TIMEOUT)
-        .recover(
-            cause ->
-                EtcdException.is(cause, EtcdError.LEADER_CHANGED)
-                    ? readWhenServing(caller)
-                    : Future.failedFuture(cause));
+        .recover(cause ->
+            EtcdException.is(cause, EtcdError.LEADER_CHANGED)
+                ? readWhenServing(caller)
+                : Future.failedFuture(cause));
   }
 
   // Client requests. Any thread.
@@ -465,22 +464,20 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * thread.
    */
   public void campaignInTerm(long term) {
-    report(
-        core -> {
-          if (core.softState().term() == term && core.softState().leaderId() == 0) {
-            core.campaign();
-          }
-        });
+    report(core -> {
+      if (core.softState().term() == term && core.softState().leaderId() == 0) {
+        core.campaign();
+      }
+    });
   }
 
   private void report(Consumer<Raft> event) {
-    runOnRaftLoop(
-        () -> {
-          if (raft != null) {
-            event.accept(raft);
-            advance();
-          }
-        });
+    runOnRaftLoop(() -> {
+      if (raft != null) {
+        event.accept(raft);
+        advance();
+      }
+    });
   }
 
   /**
@@ -506,12 +503,11 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       replies.flush();
       return;
     }
-    guarded(
-        () -> {
-          proposals.add(arrived);
-          proposals.releasePermits(proposalInbox); // counts the new writes before the core runs
-          advance();
-        });
+    guarded(() -> {
+      proposals.add(arrived);
+      proposals.releasePermits(proposalInbox); // counts the new writes before the core runs
+      advance();
+    });
   }
 
   private void onReads(List<ReadQueue.Read> arrived) {
@@ -520,44 +516,41 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       replies.flush();
       return;
     }
-    guarded(
-        () -> {
-          reads.add(arrived);
-          advance();
-        });
+    guarded(() -> {
+      reads.add(arrived);
+      advance();
+    });
   }
 
   private void onMessages(List<ReceivedMessages> arrived) {
     for (ReceivedMessages each : arrived) {
       messageMemory.release(each.bytes);
     }
-    guarded(
-        () -> {
-          Raft core = raft;
-          if (core == null) {
-            return; // still replaying; the other members will resend
+    guarded(() -> {
+      Raft core = raft;
+      if (core == null) {
+        return; // still replaying; the other members will resend
+      }
+      for (ReceivedMessages each : arrived) {
+        for (Message message : each.messages) {
+          if (MembershipSync.canStore(message)) {
+            core.step(message);
+          } else {
+            LOG.warn(
+                "rejected a request from member {} to change several members at once",
+                Long.toHexString(message.from()));
           }
-          for (ReceivedMessages each : arrived) {
-            for (Message message : each.messages) {
-              if (MembershipSync.canStore(message)) {
-                core.step(message);
-              } else {
-                LOG.warn(
-                    "rejected a request from member {} to change several members at once",
-                    Long.toHexString(message.from()));
-              }
-            }
-          }
-          advance();
-        });
+        }
+      }
+      advance();
+    });
   }
 
   private void onPersisted(Persisted persisted) {
-    guarded(
-        () -> {
-          core().reportPersisted(persisted);
-          advance();
-        });
+    guarded(() -> {
+      core().reportPersisted(persisted);
+      advance();
+    });
   }
 
   private void onNewView() {
@@ -686,15 +679,14 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         read.committedIndex(),
         read.maxBytes(),
         entriesRead ->
-            guarded(
-                () -> {
-                  if (entriesRead == null) {
-                    core.reportLogRead(read, EntryId.ZERO, List.of());
-                  } else {
-                    core.reportLogRead(read, entriesRead.previous(), entriesRead.entries());
-                  }
-                  advance();
-                }));
+            guarded(() -> {
+              if (entriesRead == null) {
+                core.reportLogRead(read, EntryId.ZERO, List.of());
+              } else {
+                core.reportLogRead(read, entriesRead.previous(), entriesRead.entries());
+              }
+              advance();
+            }));
   }
 
   /**
@@ -771,14 +763,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         singleMember ? 0 : config.core().limits().retainedBytes(),
         logRetentionLimitBytes(),
         previous ->
-            guarded(
-                () -> {
-                  // During a snapshot installation, the log may have been restarted since the
-                  // truncation.
-                  if (config.maxRetainedLogBytes() > 0 && !core().isInstalling()) {
-                    core().reportLogStart(previous);
-                  }
-                }));
+            guarded(() -> {
+              // During a snapshot installation, the log may have been restarted since the
+              // truncation.
+              if (config.maxRetainedLogBytes() > 0 && !core().isInstalling()) {
+                core().reportLogStart(previous);
+              }
+            }));
   }
 
   private void scheduleTimeoutCheck() {
@@ -789,20 +780,19 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   private void checkTimeouts() {
-    guarded(
-        () -> {
-          long nowNs = loop.nowNs();
-          long leaderId = softState.leaderId();
-          // The reason is computed only for a proposed write or while a leader is known. In both
-          // cases, the core exists.
-          proposals.expire(
-              nowNs,
-              leaderId != 0,
-              beganNs -> writeTimeoutReason.reason(beganNs, nowNs, leaderId, core()));
-          reads.expire(nowNs);
-          leadershipTransfers.expire(nowNs);
-          advance();
-        });
+    guarded(() -> {
+      long nowNs = loop.nowNs();
+      long leaderId = softState.leaderId();
+      // The reason is computed only for a proposed write or while a leader is known. In both
+      // cases, the core exists.
+      proposals.expire(
+          nowNs,
+          leaderId != 0,
+          beganNs -> writeTimeoutReason.reason(beganNs, nowNs, leaderId, core()));
+      reads.expire(nowNs);
+      leadershipTransfers.expire(nowNs);
+      advance();
+    });
   }
 
   // Snapshots sent to other members.
@@ -870,12 +860,10 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     log.resetToSnapshot(snapshot.last(), hardState)
         .compose(restarted -> snapshots.install(loop, snapshot))
         .onSuccess(view -> guarded(() -> onSnapshotInstalled(core, snapshot, view)))
-        .onFailure(
-            cause ->
-                guarded(
-                    () -> {
-                      throw new IllegalStateException("installing a snapshot failed (R24)", cause);
-                    }));
+        .onFailure(cause ->
+            guarded(() -> {
+              throw new IllegalStateException("installing a snapshot failed (R24)", cause);
+            }));
   }
 
   private void onSnapshotInstalled(Raft core, SnapshotMetadata snapshot, View view) {
@@ -945,11 +933,10 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    */
   public Future<Void> closeLog(Loop caller) {
     Promise<Void> promise = caller.promise();
-    loop.execute(
-        () -> {
-          stopped = true;
-          log.close(true).onSuccess(promise::tryComplete);
-        });
+    loop.execute(() -> {
+      stopped = true;
+      log.close(true).onSuccess(promise::tryComplete);
+    });
     return promise.future();
   }
 
@@ -988,14 +975,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * then.
    */
   private void runOnRaftLoop(Runnable task, Runnable ifStopped) {
-    loop.execute(
-        () -> {
-          if (stopped) {
-            ifStopped.run();
-          } else {
-            guarded(task);
-          }
-        });
+    loop.execute(() -> {
+      if (stopped) {
+        ifStopped.run();
+      } else {
+        guarded(task);
+      }
+    });
   }
 
   private void guarded(Runnable task) {

@@ -98,9 +98,8 @@ public final class RaftVerticle<P extends RaftVerticle.Components> extends Verti
     return built
         .network()
         .start()
-        .onSuccess(
-            listening ->
-                built.raft().start(raftLoop, built.apply()).<Void>mapEmpty().onComplete(serving))
+        .onSuccess(listening ->
+            built.raft().start(raftLoop, built.apply()).<Void>mapEmpty().onComplete(serving))
         .recover(cause -> stop(built, 0).transform(stopped -> Future.failedFuture(cause)));
   }
 

@@ -251,15 +251,14 @@ final class ReadQueue {
     for (Read read : reads) {
       slow |= read.isExpired(nowNs) && read.timeoutError == EtcdError.TIMEOUT;
     }
-    reads.removeIf(
-        read -> {
-          boolean expired = read.isExpired(nowNs);
-          if (expired) {
-            pendingCount--;
-            replies.fail(read.reply, read.timeoutError.exception());
-          }
-          return expired;
-        });
+    reads.removeIf(read -> {
+      boolean expired = read.isExpired(nowNs);
+      if (expired) {
+        pendingCount--;
+        replies.fail(read.reply, read.timeoutError.exception());
+      }
+      return expired;
+    });
     return slow;
   }
 

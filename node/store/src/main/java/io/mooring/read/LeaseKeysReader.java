@@ -86,10 +86,9 @@ public final class LeaseKeysReader implements LeaseKeys {
       }
     }
     List<Share> shares = new ArrayList<>(ownKeys.size());
-    ownKeys.forEach(
-        (group, keys) ->
-            shares.add(
-                new Share(group, keys, groupKeys.computeIfAbsent(group, g -> count(snapshot, g)))));
+    ownKeys.forEach((group, keys) ->
+        shares.add(
+            new Share(group, keys, groupKeys.computeIfAbsent(group, g -> count(snapshot, g)))));
     return new Summary(kindOf(kinds), List.copyOf(shares));
   }
 

@@ -468,13 +468,12 @@ public final class RangeReader {
               checkDeadline(deadlineNs);
               return readTxn(request, view, client);
             })
-        .recover(
-            cause -> {
-              View newer = newestView.get();
-              return cause == COMPACTED_DURING_READ && newer.revision() > view.revision()
-                  ? read(request, newer, deadlineNs, client)
-                  : Future.failedFuture(cause);
-            });
+        .recover(cause -> {
+          View newer = newestView.get();
+          return cause == COMPACTED_DURING_READ && newer.revision() > view.revision()
+              ? read(request, newer, deadlineNs, client)
+              : Future.failedFuture(cause);
+        });
   }
 
   private ReplyBuffer readTxn(TxnRequest request, View view, ClientIdentity client) {

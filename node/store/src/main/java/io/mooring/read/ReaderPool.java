@@ -48,14 +48,13 @@ public interface ReaderPool {
   default <T> Future<T> submit(Loop loop, Supplier<T> work, WireError queueFullError) {
     Promise<T> promise = loop.promise();
     boolean accepted =
-        offer(
-            () -> {
-              try {
-                promise.complete(work.get());
-              } catch (Throwable e) {
-                promise.fail(e); // including Errors, or the client would wait forever
-              }
-            });
+        offer(() -> {
+          try {
+            promise.complete(work.get());
+          } catch (Throwable e) {
+            promise.fail(e); // including Errors, or the client would wait forever
+          }
+        });
     if (accepted) {
       return promise.future();
     }

@@ -84,11 +84,10 @@ public final class ReaderThreads implements ReaderPool.Reporting, AutoCloseable 
       return false;
     }
     try {
-      threads.execute(
-          () -> {
-            release(bytes);
-            run(task);
-          });
+      threads.execute(() -> {
+        release(bytes);
+        run(task);
+      });
       return true;
     } catch (RejectedExecutionException closed) {
       release(bytes);

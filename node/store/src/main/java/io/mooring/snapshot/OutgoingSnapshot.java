@@ -171,15 +171,13 @@ final class OutgoingSnapshot implements SnapshotSource {
     @Override
     public Future<byte @Nullable []> next() {
       Promise<byte @Nullable []> promise = caller.promise();
-      transferLoop.execute(
-          () ->
-              nextChunk()
-                  .onSuccess(chunk -> deliver(chunk, promise))
-                  .onFailure(
-                      cause -> {
-                        release();
-                        promise.tryFail(cause);
-                      }));
+      transferLoop.execute(() ->
+          nextChunk()
+              .onSuccess(chunk -> deliver(chunk, promise))
+              .onFailure(cause -> {
+                release();
+                promise.tryFail(cause);
+              }));
       return promise.future();
     }
 

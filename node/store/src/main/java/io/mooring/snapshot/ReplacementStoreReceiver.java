@@ -64,12 +64,11 @@ public final class ReplacementStoreReceiver {
   /** Deletes any incomplete store, and rejects further snapshots. May be called on any thread. */
   public Future<Void> stop() {
     Promise<Void> done = transferLoop.promise();
-    transferLoop.execute(
-        () -> {
-          stopped = true;
-          incoming.stop();
-          done.complete();
-        });
+    transferLoop.execute(() -> {
+      stopped = true;
+      incoming.stop();
+      done.complete();
+    });
     return done.future();
   }
 
@@ -83,14 +82,13 @@ public final class ReplacementStoreReceiver {
 
   private Future<Boolean> onReceived(Loop caller, Message.InstallSnapshot snapshot) {
     Promise<Boolean> installed = caller.promise();
-    transferLoop.execute(
-        () -> {
-          try {
-            installed.complete(install(snapshot.metadata()));
-          } catch (IOException | RuntimeException e) {
-            installed.fail(e);
-          }
-        });
+    transferLoop.execute(() -> {
+      try {
+        installed.complete(install(snapshot.metadata()));
+      } catch (IOException | RuntimeException e) {
+        installed.fail(e);
+      }
+    });
     return installed.future();
   }
 

@@ -223,19 +223,17 @@ public final class SnapshotService implements SnapshotTransport {
   @Override
   public Future<Void> load(Loop caller, SnapshotMetadata metadata) {
     Promise<Void> promise = caller.promise();
-    transferLoop.execute(
-        () -> {
-          try {
-            Check.that(
-                loaded == null, "a second snapshot was loaded before the first is live (R24)");
-            meter.setInstalling(true);
-            loaded = validateAndMarkComplete(metadata);
-            promise.tryComplete();
-          } catch (IOException | RuntimeException e) {
-            meter.setInstalling(false);
-            promise.tryFail(e);
-          }
-        });
+    transferLoop.execute(() -> {
+      try {
+        Check.that(loaded == null, "a second snapshot was loaded before the first is live (R24)");
+        meter.setInstalling(true);
+        loaded = validateAndMarkComplete(metadata);
+        promise.tryComplete();
+      } catch (IOException | RuntimeException e) {
+        meter.setInstalling(false);
+        promise.tryFail(e);
+      }
+    });
     return promise.future();
   }
 
@@ -272,28 +270,26 @@ public final class SnapshotService implements SnapshotTransport {
   @Override
   public Future<View> install(Loop caller, SnapshotMetadata metadata) {
     Promise<View> promise = caller.promise();
-    transferLoop.execute(
-        () -> {
-          try {
-            StandbyEngine next = Check.present(loaded, "no snapshot is loaded (R24)");
-            swapping = true;
-            StandbyEngine replaced = next.replace(live);
-            onBecameLive(next);
-            long retainNs = space.isLowOnSpace(next.engine()) ? 0 : RETIRED_ENGINE_RETENTION_NS;
-            apply
-                .replaceEngine(transferLoop, next.engine())
-                .onSuccess(
-                    view -> {
-                      loaded = null;
-                      retire(replaced, retainNs);
-                      live = next.engine();
-                      meter.setInstalling(false);
-                      promise.tryComplete(view);
-                    });
-          } catch (IOException | RuntimeException e) {
-            promise.tryFail(e);
-          }
-        });
+    transferLoop.execute(() -> {
+      try {
+        StandbyEngine next = Check.present(loaded, "no snapshot is loaded (R24)");
+        swapping = true;
+        StandbyEngine replaced = next.replace(live);
+        onBecameLive(next);
+        long retainNs = space.isLowOnSpace(next.engine()) ? 0 : RETIRED_ENGINE_RETENTION_NS;
+        apply
+            .replaceEngine(transferLoop, next.engine())
+            .onSuccess(view -> {
+              loaded = null;
+              retire(replaced, retainNs);
+              live = next.engine();
+              meter.setInstalling(false);
+              promise.tryComplete(view);
+            });
+      } catch (IOException | RuntimeException e) {
+        promise.tryFail(e);
+      }
+    });
     return promise.future();
   }
 

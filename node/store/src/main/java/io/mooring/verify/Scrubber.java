@@ -101,13 +101,12 @@ public final class Scrubber {
     if (verified) {
       lastCompletedUnixMs = unixMs.getAsLong();
     }
-    loop.execute(
-        () -> {
-          onPassCompleted = afterPass;
-          if (pass == null && nextPassCallers.isEmpty()) {
-            schedule(verified ? INTERVAL_NS : 0);
-          }
-        });
+    loop.execute(() -> {
+      onPassCompleted = afterPass;
+      if (pass == null && nextPassCallers.isEmpty()) {
+        schedule(verified ? INTERVAL_NS : 0);
+      }
+    });
   }
 
   /**
@@ -119,29 +118,27 @@ public final class Scrubber {
    */
   public Future<Void> verifyNow(Loop caller) {
     Promise<Void> promise = caller.promise();
-    loop.execute(
-        () -> {
-          if (stopCause != null) {
-            promise.fail(stopCause);
-            return;
-          }
-          nextPassCallers.add(promise);
-          if (currentCallers.isEmpty()) {
-            closePass();
-            schedule(0);
-          }
-        });
+    loop.execute(() -> {
+      if (stopCause != null) {
+        promise.fail(stopCause);
+        return;
+      }
+      nextPassCallers.add(promise);
+      if (currentCallers.isEmpty()) {
+        closePass();
+        schedule(0);
+      }
+    });
     return promise.future();
   }
 
   /** Starts a throttled pass unless a pass is already running. */
   public void verifySoon() {
-    loop.execute(
-        () -> {
-          if (pass == null) {
-            schedule(0);
-          }
-        });
+    loop.execute(() -> {
+      if (pass == null) {
+        schedule(0);
+      }
+    });
   }
 
   /** If a failed read proves corruption in the live engine, reports it to the fatal handler. */

@@ -348,13 +348,12 @@ final class CatchUp {
       return;
     }
     List<Watcher> compacted = new ArrayList<>();
-    group.watchers.visitAll(
-        watcher -> {
-          long position = Math.max(watcher.minRevision(), group.nextRevision);
-          if (!horizon.canResumeFrom(position, watcher.spec().prevKv())) {
-            compacted.add(watcher);
-          }
-        });
+    group.watchers.visitAll(watcher -> {
+      long position = Math.max(watcher.minRevision(), group.nextRevision);
+      if (!horizon.canResumeFrom(position, watcher.spec().prevKv())) {
+        compacted.add(watcher);
+      }
+    });
     for (Watcher watcher : compacted) {
       if (watcher.isIn(group)) { // an earlier response may have closed its stream
         group.remove(watcher);

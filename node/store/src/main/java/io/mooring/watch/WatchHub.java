@@ -363,13 +363,12 @@ public final class WatchHub implements EventSink {
     revision = target;
     recentEvents.reset(target + 1);
     List<Watcher> behind = new ArrayList<>();
-    synced.visitAll(
-        watcher -> {
-          if (watcher.minRevision() <= target
-              && (changed == null || changed.overlaps(watcher.spec().range()))) {
-            behind.add(watcher);
-          }
-        });
+    synced.visitAll(watcher -> {
+      if (watcher.minRevision() <= target
+          && (changed == null || changed.overlaps(watcher.spec().range()))) {
+        behind.add(watcher);
+      }
+    });
     for (Watcher watcher : behind) {
       makeUnsynced(watcher, Math.max(first, watcher.minRevision()));
     }

@@ -51,15 +51,14 @@ class ApplyDriverTest {
     List<String> seen = new ArrayList<>();
     fixture
         .add(put("a", "1"))
-        .onSuccess(
-            outcome -> {
-              View view = fixture.driver.view();
-              seen.add("reply " + outcome.revision() + ", view " + view.revision());
-              seen.add("applied " + fixture.applied.get(0).appliedIndex());
-              try (var snapshot = view.engine().snapshot()) {
-                seen.add("engine " + snapshot.state().revision());
-              }
-            });
+        .onSuccess(outcome -> {
+          View view = fixture.driver.view();
+          seen.add("reply " + outcome.revision() + ", view " + view.revision());
+          seen.add("applied " + fixture.applied.get(0).appliedIndex());
+          try (var snapshot = view.engine().snapshot()) {
+            seen.add("engine " + snapshot.state().revision());
+          }
+        });
     fixture.run();
     assertThat(seen).containsExactly("reply 2, view 2", "applied 1", "engine 2");
   }

@@ -304,11 +304,10 @@ class SpaceCompactionTest {
   @Test
   void aDiskWithoutSpaceForTheCopiesCostsMoreHistory() {
     churn(900, 0);
-    start(
-        (loop, command, deadlineNs) ->
-            command.getCompaction().getRevision() < 700
-                ? Future.failedFuture(MooringError.NO_DISK_SPACE.error("compaction").exception())
-                : member.propose(loop, command, deadlineNs));
+    start((loop, command, deadlineNs) ->
+        command.getCompaction().getRevision() < 700
+            ? Future.failedFuture(MooringError.NO_DISK_SPACE.error("compaction").exception())
+            : member.propose(loop, command, deadlineNs));
     wake();
     pass(SECOND);
     assertThat(world.view().compactRevision()).isBetween(700L, 800L);

@@ -112,10 +112,9 @@ class PermissionFuzzTest {
 
   private static boolean isReadable(Role.Builder role, byte[] key) {
     return role.getKeyPermissionList().stream()
-        .anyMatch(
-            one ->
-                (one.getPermType() == Permission.Type.READ
-                        || one.getPermType() == Permission.Type.READWRITE)
-                    && contains(one.getKey(), one.getRangeEnd(), key));
+        .anyMatch(one ->
+            (one.getPermType() == Permission.Type.READ
+                    || one.getPermType() == Permission.Type.READWRITE)
+                && contains(one.getKey(), one.getRangeEnd(), key));
   }
 }

@@ -182,12 +182,11 @@ class LeaseExpirySimTest {
       long sentNs = world.sim.nowNs();
       leader()
           .propose(world.client, grant(id, ttl), sentNs + SECOND)
-          .onSuccess(
-              outcome -> {
-                all.add(id);
-                grantedIds.add(id);
-                promise(id, sentNs, ttl);
-              });
+          .onSuccess(outcome -> {
+            all.add(id);
+            grantedIds.add(id);
+            promise(id, sentNs, ttl);
+          });
     }
 
     private void promise(long id, long sentNs, long ttl) {
@@ -210,12 +209,11 @@ class LeaseExpirySimTest {
       expiry
           .renewals()
           .renew(world.client, ids)
-          .onSuccess(
-              ttls -> {
-                for (int i = 0; i < ids.length; i++) {
-                  checkRenewal(expiry, ids[i], ttls[i], sentNs, revokedBefore);
-                }
-              });
+          .onSuccess(ttls -> {
+            for (int i = 0; i < ids.length; i++) {
+              checkRenewal(expiry, ids[i], ttls[i], sentNs, revokedBefore);
+            }
+          });
     }
 
     private void checkRenewal(
@@ -242,12 +240,11 @@ class LeaseExpirySimTest {
             Command.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id)).build();
         leader()
             .propose(world.client, revoke, world.sim.nowNs() + SECOND)
-            .onSuccess(
-                outcome -> {
-                  if (outcome.rejection() == null) {
-                    revoked.add(id);
-                  }
-                });
+            .onSuccess(outcome -> {
+              if (outcome.rejection() == null) {
+                revoked.add(id);
+              }
+            });
       }
     }
   }

@@ -65,25 +65,21 @@ class LeaseVerticleTest {
         new LeaseVerticle<>((where, cause) -> fatal.add(cause), loop -> new Tasks(loop, consensus));
     vertx
         .deployVerticle(verticle)
-        .compose(
-            id ->
-                verticle.tasks().leases.renewals().renew(verticle.tasks().loop, new long[] {LEASE}))
-        .compose(
-            ttlSeconds -> {
-              context.verify(() -> assertThat(ttlSeconds).containsExactly(60));
-              return vertx.undeploy(verticle.deploymentID());
-            })
+        .compose(id ->
+            verticle.tasks().leases.renewals().renew(verticle.tasks().loop, new long[] {LEASE}))
+        .compose(ttlSeconds -> {
+          context.verify(() -> assertThat(ttlSeconds).containsExactly(60));
+          return vertx.undeploy(verticle.deploymentID());
+        })
         .onComplete(
-            context.succeeding(
-                undeployed -> {
-                  context.verify(
-                      () -> {
-                        assertThat(events).containsExactly("start", "stop");
-                        assertThat(fatal).isEmpty();
-                      });
-                  consensus.close();
-                  context.completeNow();
-                }));
+            context.succeeding(undeployed -> {
+              context.verify(() -> {
+                assertThat(events).containsExactly("start", "stop");
+                assertThat(fatal).isEmpty();
+              });
+              consensus.close();
+              context.completeNow();
+            }));
   }
 
   @Test
@@ -100,15 +96,13 @@ class LeaseVerticleTest {
             loop -> new Tasks(loop, consensus));
     vertx
         .deployVerticle(verticle)
-        .onSuccess(
-            id ->
-                verticle
-                    .tasks()
-                    .loop
-                    .execute(
-                        () -> {
-                          throw new IllegalStateException("defect");
-                        }))
+        .onSuccess(id ->
+            verticle
+                .tasks()
+                .loop
+                .execute(() -> {
+                  throw new IllegalStateException("defect");
+                }))
         .onFailure(context::failNow);
   }
 }

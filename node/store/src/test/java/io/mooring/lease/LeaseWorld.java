@@ -56,12 +56,11 @@ public final class LeaseWorld {
 
   private static final List<io.mooring.api.etcdserverpb.Member> MEMBERS =
       LongStream.rangeClosed(1, 3)
-          .mapToObj(
-              id ->
-                  io.mooring.api.etcdserverpb.Member.newBuilder()
-                      .setID(id)
-                      .addClientURLs("http://member")
-                      .build())
+          .mapToObj(id ->
+              io.mooring.api.etcdserverpb.Member.newBuilder()
+                  .setID(id)
+                  .addClientURLs("http://member")
+                  .build())
           .toList();
 
   public final SimScheduler sim;
@@ -247,11 +246,10 @@ public final class LeaseWorld {
     LeaseExpiry leases = members.get((int) leader - 1).expiry;
     return leases
         .awaitSettled(client)
-        .compose(
-            led -> {
-              aheadNs += ns;
-              return leases.awaitSettled(client);
-            });
+        .compose(led -> {
+          aheadNs += ns;
+          return leases.awaitSettled(client);
+        });
   }
 
   /** A member: its lease expiry, and its access to consensus. */
@@ -342,11 +340,10 @@ public final class LeaseWorld {
 
     @Override
     public Future<List<byte[]>> unappliedCommands(Loop loop, long followerId, long followerTerm) {
-      return raftLoopTurn.map(
-          turn ->
-              followerTerm == term && leader == id
-                  ? unapplied.stream().map(LeaseWorld::encode).toList()
-                  : null);
+      return raftLoopTurn.map(turn ->
+          followerTerm == term && leader == id
+              ? unapplied.stream().map(LeaseWorld::encode).toList()
+              : null);
     }
 
     @Override

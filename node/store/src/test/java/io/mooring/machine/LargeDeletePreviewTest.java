@@ -56,10 +56,9 @@ class LargeDeletePreviewTest {
   static Stream<Arguments> enginesAndSeeds() {
     return ServiceLoader.load(EngineProvider.class).stream()
         .map(ServiceLoader.Provider::get)
-        .flatMap(
-            engine ->
-                LongStream.range(0, Volume.of(1, 3))
-                    .mapToObj(n -> Arguments.of(engine.name(), n, engine)));
+        .flatMap(engine ->
+            LongStream.range(0, Volume.of(1, 3))
+                .mapToObj(n -> Arguments.of(engine.name(), n, engine)));
   }
 
   @ParameterizedTest(name = "{0}, seed {1}")

@@ -58,11 +58,10 @@ class MachineModelTest {
   static Stream<Arguments> enginesAndSeeds() {
     return ServiceLoader.load(EngineProvider.class).stream()
         .map(ServiceLoader.Provider::get)
-        .flatMap(
-            engine ->
-                seeds()
-                    .filter(seed -> engine.name().equals("memory") || seed % 5 == 0)
-                    .mapToObj(seed -> Arguments.of(engine.name(), seed, engine)));
+        .flatMap(engine ->
+            seeds()
+                .filter(seed -> engine.name().equals("memory") || seed % 5 == 0)
+                .mapToObj(seed -> Arguments.of(engine.name(), seed, engine)));
   }
 
   @ParameterizedTest(name = "{0}, seed {1}")

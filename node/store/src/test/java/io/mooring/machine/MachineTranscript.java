@@ -207,12 +207,8 @@ final class MachineTranscript {
         StringBuilder out = new StringBuilder();
         alarm
             .getAlarmsList()
-            .forEach(
-                a ->
-                    out.append(' ')
-                        .append(AlarmTable.typeName(a))
-                        .append('@')
-                        .append(a.getMemberID()));
+            .forEach(a ->
+                out.append(' ').append(AlarmTable.typeName(a)).append('@').append(a.getMemberID()));
         yield out.toString();
       }
       case MemberAddResponse add ->

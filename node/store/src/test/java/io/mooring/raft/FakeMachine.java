@@ -68,13 +68,12 @@ final class FakeMachine implements Applier {
   @Override
   public void apply(CommittedBatch batch) {
     Check.that(batch.entries().size() == batch.replies().size(), "one reply per entry");
-    loop.execute(
-        () -> {
-          waiting.add(batch);
-          if (!stalled) {
-            applyWaiting();
-          }
-        });
+    loop.execute(() -> {
+      waiting.add(batch);
+      if (!stalled) {
+        applyWaiting();
+      }
+    });
   }
 
   void resume() {

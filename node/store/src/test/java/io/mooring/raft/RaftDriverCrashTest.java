@@ -149,31 +149,28 @@ class RaftDriverCrashTest {
   private void put() {
     String value = "v" + next++ + "x".repeat(h.random.nextInt(200));
     Future<Outcome> put = h.put(value);
-    put.onSuccess(
-        outcome -> {
-          acknowledged.put(value, outcome.revision());
-          highestSeen = Math.max(highestSeen, outcome.revision());
-        });
+    put.onSuccess(outcome -> {
+      acknowledged.put(value, outcome.revision());
+      highestSeen = Math.max(highestSeen, outcome.revision());
+    });
   }
 
   private void read() {
     long floor = highestSeen;
     Future<View> read = h.driver.linearizable(h.client, Long.MAX_VALUE);
-    read.onSuccess(
-        view -> {
-          assertThat(view.appliedIndex()).isGreaterThanOrEqualTo(floor);
-          // An entry that a read has returned must not disappear either.
-          highestSeen = Math.max(highestSeen, view.appliedIndex());
-        });
+    read.onSuccess(view -> {
+      assertThat(view.appliedIndex()).isGreaterThanOrEqualTo(floor);
+      // An entry that a read has returned must not disappear either.
+      highestSeen = Math.max(highestSeen, view.appliedIndex());
+    });
   }
 
   private void verify(String when) {
     assertThat((long) h.machine.applied.size()).as(when).isGreaterThanOrEqualTo(highestSeen);
-    acknowledged.forEach(
-        (value, index) ->
-            assertThat(RaftFixture.value(h.machine.applied.get((int) (index - 1))))
-                .as(when + ", index " + index)
-                .isEqualTo(value));
+    acknowledged.forEach((value, index) ->
+        assertThat(RaftFixture.value(h.machine.applied.get((int) (index - 1))))
+            .as(when + ", index " + index)
+            .isEqualTo(value));
     Set<String> once = new HashSet<>();
     for (Entry entry : h.machine.applied) {
       String value = RaftFixture.value(entry);

@@ -111,25 +111,19 @@ class RaftVerticleTest {
   void aDeployedMemberServesAndIsUndeployedInOrder(Vertx vertx, VertxTestContext context) {
     vertx
         .deployVerticle(verticle)
-        .compose(
-            id ->
-                verticle
-                    .serving()
-                    .compose(view -> put("a"))
-                    .compose(outcome -> vertx.undeploy(id))
-                    .compose(stopped -> put("b"))
-                    .transform(
-                        refused -> {
-                          context.verify(
-                              () -> {
-                                assertThat(refused.cause()).hasMessage(EtcdError.STOPPED.text());
-                                assertThat(events).containsExactly("start", "close");
-                              });
-                          return verticle
-                              .components()
-                              .raft()
-                              .closeLog(verticle.components().raftLoop());
-                        }))
+        .compose(id ->
+            verticle
+                .serving()
+                .compose(view -> put("a"))
+                .compose(outcome -> vertx.undeploy(id))
+                .compose(stopped -> put("b"))
+                .transform(refused -> {
+                  context.verify(() -> {
+                    assertThat(refused.cause()).hasMessage(EtcdError.STOPPED.text());
+                    assertThat(events).containsExactly("start", "close");
+                  });
+                  return verticle.components().raft().closeLog(verticle.components().raftLoop());
+                }))
         .onComplete(context.succeedingThenComplete());
   }
 
@@ -138,18 +132,16 @@ class RaftVerticleTest {
     members = Configuration.of(MEMBER, 23, 24);
     vertx
         .deployVerticle(verticle)
-        .compose(
-            id -> {
-              context.verify(() -> assertThat(verticle.serving().isComplete()).isFalse());
-              verticle.abort();
-              return verticle.serving();
-            })
+        .compose(id -> {
+          context.verify(() -> assertThat(verticle.serving().isComplete()).isFalse());
+          verticle.abort();
+          return verticle.serving();
+        })
         .onComplete(
-            context.failing(
-                cause -> {
-                  context.verify(() -> assertThat(cause).hasMessage(EtcdError.STOPPED.text()));
-                  context.completeNow();
-                }));
+            context.failing(cause -> {
+              context.verify(() -> assertThat(cause).hasMessage(EtcdError.STOPPED.text()));
+              context.completeNow();
+            }));
   }
 
   @Test
@@ -160,11 +152,10 @@ class RaftVerticleTest {
         .onFailure(context::failNow)
         .compose(id -> verticle.serving())
         .onComplete(
-            context.failing(
-                cause -> {
-                  context.verify(() -> assertThat(cause).hasMessage(EtcdError.STOPPED.text()));
-                  context.completeNow();
-                }));
+            context.failing(cause -> {
+              context.verify(() -> assertThat(cause).hasMessage(EtcdError.STOPPED.text()));
+              context.completeNow();
+            }));
   }
 
   @Test
@@ -173,15 +164,13 @@ class RaftVerticleTest {
     vertx
         .deployVerticle(verticle)
         .onComplete(
-            context.failing(
-                cause -> {
-                  context.verify(
-                      () -> {
-                        assertThat(cause).hasMessage("cannot listen");
-                        assertThat(events).containsExactly("start", "close");
-                      });
-                  context.completeNow();
-                }));
+            context.failing(cause -> {
+              context.verify(() -> {
+                assertThat(cause).hasMessage("cannot listen");
+                assertThat(events).containsExactly("start", "close");
+              });
+              context.completeNow();
+            }));
   }
 
   private Future<Outcome> put(String value) {

@@ -21,10 +21,9 @@ class ReaderThreadsTest {
       CompletableFuture<Thread> after = new CompletableFuture<>();
       assertThat(readers.offer(() -> before.complete(Thread.currentThread()))).isTrue();
       assertThat(
-              readers.offer(
-                  () -> {
-                    throw new StackOverflowError("planted");
-                  }))
+              readers.offer(() -> {
+                throw new StackOverflowError("planted");
+              }))
           .isTrue();
       assertThat(readers.offer(() -> after.complete(Thread.currentThread()))).isTrue();
       assertThat(after.get(60, TimeUnit.SECONDS)).isSameAs(before.get(60, TimeUnit.SECONDS));
@@ -37,11 +36,10 @@ class ReaderThreadsTest {
     CompletableFuture<Void> started = new CompletableFuture<>();
     CompletableFuture<Void> disk = new CompletableFuture<>();
     try (ReaderThreads readers = new ReaderThreads(1, memory)) {
-      readers.offer(
-          () -> {
-            started.complete(null);
-            disk.join();
-          });
+      readers.offer(() -> {
+        started.complete(null);
+        disk.join();
+      });
       started.join();
       int accepted = 0;
       while (readers.offer(() -> {})) {

@@ -115,13 +115,12 @@ class OutgoingSnapshotTest {
   private static void readAll(Outgoing snapshot, AtomicInteger wholeChunks) {
     snapshot
         .next()
-        .onSuccess(
-            chunk -> {
-              if (chunk != null) {
-                wholeChunks.addAndGet(chunk.length >= ReadAhead.CHUNK_BYTES ? 1 : 0);
-                readAll(snapshot, wholeChunks);
-              }
-            });
+        .onSuccess(chunk -> {
+          if (chunk != null) {
+            wholeChunks.addAndGet(chunk.length >= ReadAhead.CHUNK_BYTES ? 1 : 0);
+            readAll(snapshot, wholeChunks);
+          }
+        });
   }
 
   @Test

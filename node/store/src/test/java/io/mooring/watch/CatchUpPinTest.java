@@ -44,15 +44,14 @@ class CatchUpPinTest {
   void compactionWhileCatchingUpLosesNoEvent() {
     FakeWatchStream stream = new FakeWatchStream(Integer.MAX_VALUE);
     long start = world.compactRevision;
-    world.client.execute(
-        () -> {
-          WatchSession session = world.hub.open(stream);
-          session.create(HubWorld.watch(1, HubWorld.ALL_KEYS, start));
-          // Compact between the creation of the watcher and its first read.
-          world.compactNext = world.revision;
-          world.writeBatch(1, 4);
-          assertThat(world.compactRevision).isGreaterThan(start);
-        });
+    world.client.execute(() -> {
+      WatchSession session = world.hub.open(stream);
+      session.create(HubWorld.watch(1, HubWorld.ALL_KEYS, start));
+      // Compact between the creation of the watcher and its first read.
+      world.compactNext = world.revision;
+      world.writeBatch(1, 4);
+      assertThat(world.compactRevision).isGreaterThan(start);
+    });
     world.sim.advance(SECOND_NS);
     stream.take(Integer.MAX_VALUE);
     List<Long> seen = new ArrayList<>();
@@ -77,12 +76,11 @@ class CatchUpPinTest {
     write(100);
     FakeWatchStream stream = new FakeWatchStream(Integer.MAX_VALUE);
     WatchSpec spec = new WatchSpec(1, HubWorld.ALL_KEYS, 20, false, false, true, false, false);
-    world.client.execute(
-        () -> {
-          world.hub.open(stream).create(spec);
-          world.compactNext = world.revision;
-          world.writeBatch(1, 4);
-        });
+    world.client.execute(() -> {
+      world.hub.open(stream).create(spec);
+      world.compactNext = world.revision;
+      world.writeBatch(1, 4);
+    });
     world.sim.advance(SECOND_NS);
     WatchChecker checker = check(stream, spec);
     assertThat(checker.canceled()).isFalse();
@@ -102,12 +100,8 @@ class CatchUpPinTest {
     world.sim.advance(CatchUpPin.MAX_STALL_NS + SECOND_NS);
     assertThat(queued).hasSize(1);
     // A second watcher makes the hub look at its pin.
-    world.client.execute(
-        () ->
-            world
-                .hub
-                .open(new FakeWatchStream(9))
-                .create(HubWorld.watch(1, HubWorld.ALL_KEYS, 90)));
+    world.client.execute(() ->
+        world.hub.open(new FakeWatchStream(9)).create(HubWorld.watch(1, HubWorld.ALL_KEYS, 90)));
     world.sim.runReady();
     world.compactNext = world.revision;
     write(1);
@@ -168,10 +162,9 @@ class CatchUpPinTest {
     long start = world.compactRevision;
     world.apply.execute(() -> world.writeBatch(1, 4));
     world.sim.runReady();
-    world.client.execute(
-        () -> {
-          world.hub.open(stream).create(HubWorld.watch(1, HubWorld.ALL_KEYS, start));
-        });
+    world.client.execute(() -> {
+      world.hub.open(stream).create(HubWorld.watch(1, HubWorld.ALL_KEYS, start));
+    });
     world.sim.advance(SECOND_NS);
     stream.take(Integer.MAX_VALUE);
     assertThat(errors.get()).isNegative();

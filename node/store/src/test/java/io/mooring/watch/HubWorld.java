@@ -179,12 +179,11 @@ public final class HubWorld {
   /** Returns the history as the events of a watcher of all keys, without previous values. */
   public List<Event> events() {
     return history.stream()
-        .map(
-            change ->
-                Event.newBuilder()
-                    .setType(change.delete ? Event.EventType.DELETE : Event.EventType.PUT)
-                    .setKv(change.kv)
-                    .build())
+        .map(change ->
+            Event.newBuilder()
+                .setType(change.delete ? Event.EventType.DELETE : Event.EventType.PUT)
+                .setKv(change.kv)
+                .build())
         .toList();
   }
 

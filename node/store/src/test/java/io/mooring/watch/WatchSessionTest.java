@@ -48,11 +48,10 @@ class WatchSessionTest {
 
   private void open(WatchLimits limits, int capacity) {
     world = new HubWorld(5, directory, limits);
-    onLoop(
-        () -> {
-          stream = new FakeWatchStream(capacity);
-          session = world.hub.open(stream);
-        });
+    onLoop(() -> {
+      stream = new FakeWatchStream(capacity);
+      session = world.hub.open(stream);
+    });
   }
 
   private void onLoop(Runnable action) {
@@ -90,15 +89,14 @@ class WatchSessionTest {
     write(3);
     assertThat(world.hub.queuedBytes()).isZero();
     long[] before = new long[1];
-    onLoop(
-        () -> {
-          before[0] = world.hub.currentRevision();
-          stream = new FakeWatchStream(Integer.MAX_VALUE);
-          session = world.hub.open(stream);
-          assertThat(world.hub.revision()).isEqualTo(before[0]);
-          session.create(spec(0, 0));
-          session.create(spec(1, before[0]));
-        });
+    onLoop(() -> {
+      before[0] = world.hub.currentRevision();
+      stream = new FakeWatchStream(Integer.MAX_VALUE);
+      session = world.hub.open(stream);
+      assertThat(world.hub.revision()).isEqualTo(before[0]);
+      session.create(spec(0, 0));
+      session.create(spec(1, before[0]));
+    });
     write(1);
     stream.take(Integer.MAX_VALUE);
     assertThat(revisions(0)).isNotEmpty().allMatch(revision -> revision > before[0]);
@@ -122,12 +120,11 @@ class WatchSessionTest {
                 1,
                 true));
 
-    onLoop(
-        () -> {
-          stream.onWrite = () -> stream.take(1);
-          stream.take(Integer.MAX_VALUE);
-          session.onDrained();
-        });
+    onLoop(() -> {
+      stream.onWrite = () -> stream.take(1);
+      stream.take(Integer.MAX_VALUE);
+      session.onDrained();
+    });
     world.sim.runUntil(() -> world.hub.syncedCount() == 1, 100_000);
     assertThat(lagging()).isEmpty();
     onLoop(() -> session.close());
@@ -154,12 +151,11 @@ class WatchSessionTest {
   void eventsThatWaitTogetherArriveInOneResponse() {
     after(() -> session.create(spec(0, 0)));
     long before = world.revision;
-    world.apply.execute(
-        () -> {
-          for (int i = 0; i < 5; i++) {
-            world.writeBatch(4, 4);
-          }
-        });
+    world.apply.execute(() -> {
+      for (int i = 0; i < 5; i++) {
+        world.writeBatch(4, 4);
+      }
+    });
     List<WatchResponse> responses = after(() -> {});
     assertThat(responses).hasSize(1);
     stream.taken().addAll(responses);
@@ -197,14 +193,13 @@ class WatchSessionTest {
   @Test
   void idsStartAtZeroAndSkipThoseInUse() {
     List<WatchResponse> replies =
-        after(
-            () -> {
-              session.create(spec(1, 0));
-              session.create(spec(0, 0));
-              session.create(spec(0, 0));
-              session.cancel(0);
-              session.create(spec(0, 0));
-            });
+        after(() -> {
+          session.create(spec(1, 0));
+          session.create(spec(0, 0));
+          session.create(spec(0, 0));
+          session.cancel(0);
+          session.create(spec(0, 0));
+        });
     assertThat(replies).extracting(WatchResponse::getWatchId).containsExactly(1L, 0L, 2L, 0L, 3L);
     assertThat(replies.get(3).getCanceled()).isTrue();
     assertThat(replies.get(3).getCancelReason()).isEmpty();
@@ -263,12 +258,11 @@ class WatchSessionTest {
     after(() -> session.create(spec(0, 0)));
     assertThat(after(session::requestProgress))
         .singleElement()
-        .satisfies(
-            reply -> {
-              assertThat(reply.getWatchId()).isEqualTo(-1);
-              assertThat(reply.getHeader().getRevision()).isEqualTo(world.revision);
-              assertThat(reply.getEventsCount()).isZero();
-            });
+        .satisfies(reply -> {
+          assertThat(reply.getWatchId()).isEqualTo(-1);
+          assertThat(reply.getHeader().getRevision()).isEqualTo(world.revision);
+          assertThat(reply.getEventsCount()).isZero();
+        });
     after(() -> session.create(spec(0, world.revision + 5)));
     assertThat(after(session::requestProgress)).as("one is ahead").isEmpty();
   }
@@ -281,11 +275,10 @@ class WatchSessionTest {
     world.sim.advance(11 * MINUTE_NS);
     assertThat(after(() -> {}))
         .singleElement()
-        .satisfies(
-            reply -> {
-              assertThat(reply.getWatchId()).isEqualTo(3);
-              assertThat(reply.getHeader().getRevision()).isEqualTo(world.revision);
-            });
+        .satisfies(reply -> {
+          assertThat(reply.getWatchId()).isEqualTo(3);
+          assertThat(reply.getHeader().getRevision()).isEqualTo(world.revision);
+        });
   }
 
   @Test
@@ -378,13 +371,12 @@ class WatchSessionTest {
             .with(WatchLimits::maxLiveFanOut, 1)
             .build(),
         Integer.MAX_VALUE);
-    onLoop(
-        () -> {
-          session.create(spec(0, 0));
-          session.create(spec(0, 0));
-          session.create(spec(0, 0));
-          stream.onWrite = session::close;
-        });
+    onLoop(() -> {
+      session.create(spec(0, 0));
+      session.create(spec(0, 0));
+      session.create(spec(0, 0));
+      stream.onWrite = session::close;
+    });
     write(3);
     assertThat(world.hub.watcherCount()).isZero();
     assertThat(world.hub.syncedCount()).isZero();

@@ -77,10 +77,8 @@ class WatchStormTest {
       stream.take(Integer.MAX_VALUE);
       stream.taken().stream()
           .flatMap(response -> response.getEventsList().stream())
-          .forEach(
-              event ->
-                  delivered[
-                      Integer.parseInt(event.getKv().getKey().toStringUtf8().substring(1))]++);
+          .forEach(event ->
+              delivered[Integer.parseInt(event.getKv().getKey().toStringUtf8().substring(1))]++);
     }
     for (int key = 0; key < KEYS; key++) {
       assertThat(delivered[key]).as("key %d", key).isEqualTo(expected[key] * (WATCHERS / KEYS));
@@ -103,20 +101,17 @@ class WatchStormTest {
     HubWorld world = world();
     KeyRange deleted = KeyRange.ofPrefix(ByteString.copyFromUtf8("a/"));
     world.reader.pause(1_000_000_000);
-    world.client.execute(
-        () -> {
-          WatchSession session = world.hub.open(new FakeWatchStream(Integer.MAX_VALUE));
-          for (String prefix : List.of("", "a/b", "a0", "b")) {
-            create(session, KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix)), 0);
-          }
-          RangeTombstoneEngine preview = new RangeTombstoneEngine(world.engine);
-          preview.begin().commit(1, 1, 2, -1);
-          View after = View.of(preview);
-          assertThat(
-                  world.hub.offer(
-                      new EventBatch(1, after, List.of(), deleted, DeleteCause.UNKNOWN)))
-              .isTrue();
-        });
+    world.client.execute(() -> {
+      WatchSession session = world.hub.open(new FakeWatchStream(Integer.MAX_VALUE));
+      for (String prefix : List.of("", "a/b", "a0", "b")) {
+        create(session, KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix)), 0);
+      }
+      RangeTombstoneEngine preview = new RangeTombstoneEngine(world.engine);
+      preview.begin().commit(1, 1, 2, -1);
+      View after = View.of(preview);
+      assertThat(world.hub.offer(new EventBatch(1, after, List.of(), deleted, DeleteCause.UNKNOWN)))
+          .isTrue();
+    });
     world.sim.runReady();
 
     assertThat(world.hub.revision()).isEqualTo(2);

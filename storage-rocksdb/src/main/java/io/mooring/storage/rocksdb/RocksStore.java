@@ -239,17 +239,16 @@ final class RocksStore implements OrderedStore {
    */
   void compactWhenQuiet(FileCompactor.Usage usage) {
     this.usage = usage;
-    compactorThread.scheduleEverySecond(
-        () -> {
-          try {
-            level0.poll();
-            compactor.poll(usage, System::nanoTime);
-          } catch (RocksDBException e) {
-            reportCompactionFailure(errors.ofWrite("cannot compact", e));
-          } catch (RuntimeException | Error e) {
-            reportCompactionFailure(errors.unexpected(e));
-          }
-        });
+    compactorThread.scheduleEverySecond(() -> {
+      try {
+        level0.poll();
+        compactor.poll(usage, System::nanoTime);
+      } catch (RocksDBException e) {
+        reportCompactionFailure(errors.ofWrite("cannot compact", e));
+      } catch (RuntimeException | Error e) {
+        reportCompactionFailure(errors.unexpected(e));
+      }
+    });
   }
 
   /**
@@ -459,14 +458,13 @@ final class RocksStore implements OrderedStore {
   public void defragment() {
     FileCompactor.Usage currentUsage =
         Objects.requireNonNull(usage, "compactWhenQuiet must be called first");
-    compactorThread.runAndWait(
-        () -> {
-          try {
-            compactor.compactNow(currentUsage);
-          } catch (RocksDBException e) {
-            throw reportCompactionFailure(errors.ofWrite("cannot compact", e));
-          }
-        });
+    compactorThread.runAndWait(() -> {
+      try {
+        compactor.compactNow(currentUsage);
+      } catch (RocksDBException e) {
+        throw reportCompactionFailure(errors.ofWrite("cannot compact", e));
+      }
+    });
     flusher.refreshSizes();
   }
 

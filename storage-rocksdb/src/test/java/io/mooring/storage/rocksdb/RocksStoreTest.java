@@ -99,18 +99,17 @@ class RocksStoreTest {
     put(Space.LATEST, "k", "0");
     for (int i = 0; i < 4; i++) {
       Thread reader =
-          new Thread(
-              () -> {
-                while (!done.get()) {
-                  long expected = committed.get();
-                  try (StoreView view = store.view()) {
-                    long found = Long.parseLong(String.valueOf(get(view, Space.LATEST, "k")));
-                    if (found < expected) {
-                      missed.add("commit " + expected + " in a view with " + found);
-                    }
-                  }
+          new Thread(() -> {
+            while (!done.get()) {
+              long expected = committed.get();
+              try (StoreView view = store.view()) {
+                long found = Long.parseLong(String.valueOf(get(view, Space.LATEST, "k")));
+                if (found < expected) {
+                  missed.add("commit " + expected + " in a view with " + found);
                 }
-              });
+              }
+            }
+          });
       reader.start();
       readers.add(reader);
     }

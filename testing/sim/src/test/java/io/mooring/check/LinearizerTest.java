@@ -108,14 +108,13 @@ class LinearizerTest {
       boolean seen =
           expected == 0
               || history.stream()
-                  .anyMatch(
-                      each ->
-                          (each.outcome() == Outcome.DONE
-                                  && each.value() != null
-                                  && each.revision() == expected)
-                              || (each.observed() != null
-                                  && each.observed().stream()
-                                      .anyMatch(one -> one.modRevision() == expected)));
+                  .anyMatch(each ->
+                      (each.outcome() == Outcome.DONE
+                              && each.value() != null
+                              && each.revision() == expected)
+                          || (each.observed() != null
+                              && each.observed().stream()
+                                  .anyMatch(one -> one.modRevision() == expected)));
       if (!seen) {
         return false;
       }

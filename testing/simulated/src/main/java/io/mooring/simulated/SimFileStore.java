@@ -182,13 +182,12 @@ public final class SimFileStore implements FileStore {
 
   @Override
   public void syncDirectory() throws IOException {
-    runCall(
-        () -> {
-          failSyncIfPlanned();
-          durableNames.clear();
-          durableNames.putAll(names);
-          pendingNames.clear();
-        });
+    runCall(() -> {
+      failSyncIfPlanned();
+      durableNames.clear();
+      durableNames.putAll(names);
+      pendingNames.clear();
+    });
   }
 
   @Override
@@ -197,11 +196,10 @@ public final class SimFileStore implements FileStore {
   }
 
   private void change(NameChange change) throws IOException {
-    runCall(
-        () -> {
-          change.applyTo(names);
-          pendingNames.add(change);
-        });
+    runCall(() -> {
+      change.applyTo(names);
+      pendingNames.add(change);
+    });
   }
 
   private void failSyncIfPlanned() throws IOException {
@@ -347,14 +345,13 @@ public final class SimFileStore implements FileStore {
     @Override
     public void sync() throws IOException {
       checkOpen();
-      runCall(
-          () -> {
-            if (syncs + 1 == failAtSync) {
-              inode.dropPending(random);
-            }
-            failSyncIfPlanned();
-            inode.sync();
-          });
+      runCall(() -> {
+        if (syncs + 1 == failAtSync) {
+          inode.dropPending(random);
+        }
+        failSyncIfPlanned();
+        inode.sync();
+      });
     }
 
     @Override

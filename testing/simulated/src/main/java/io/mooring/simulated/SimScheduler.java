@@ -297,12 +297,11 @@ public final class SimScheduler {
       if (due == null) {
         return;
       }
-      loop.execute(
-          () -> {
-            if (!canceled) {
-              due.run();
-            }
-          });
+      loop.execute(() -> {
+        if (!canceled) {
+          due.run();
+        }
+      });
     }
 
     @Override

@@ -174,10 +174,9 @@ class BuilderIT {
       throws SSLException {
     return Jetcd.builder(cluster.member(0))
         .authority("localhost")
-        .sslContext(
-            tls ->
-                tls.trustManager(files.caFile().toFile())
-                    .keyManager(files.certificateFile().toFile(), files.keyFile().toFile()));
+        .sslContext(tls ->
+            tls.trustManager(files.caFile().toFile())
+                .keyManager(files.certificateFile().toFile(), files.keyFile().toFile()));
   }
 
   /** On a loaded machine the first handshake of a JVM can outlast the client's 10 s. */

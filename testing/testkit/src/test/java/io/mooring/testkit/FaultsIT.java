@@ -104,7 +104,9 @@ class FaultsIT {
       boolean ephemeral = port >= Integer.parseInt(range[0]) && port <= Integer.parseInt(range[1]);
       try (DatagramSocket other = new DatagramSocket(ephemeral ? port : 0, loopback())) {
         member.restart();
-        assertThat(member.dnsAddress().getPort()).isEqualTo(port).isNotEqualTo(other.getLocalPort());
+        assertThat(member.dnsAddress().getPort())
+            .isEqualTo(port)
+            .isNotEqualTo(other.getLocalPort());
       }
     }
   }

@@ -59,11 +59,10 @@ class AcceptanceIT {
       register(greeter, "a");
       await()
           .ignoreExceptionsMatching(AcceptanceIT::leaseHasExpired)
-          .until(
-              () -> {
-                registerWithoutRenewals(greeter, "b"); // again, so it outlasts a slow watcher
-                return watched.contains(Set.of("a", "b"));
-              });
+          .until(() -> {
+            registerWithoutRenewals(greeter, "b"); // again, so it outlasts a slow watcher
+            return watched.contains(Set.of("a", "b"));
+          });
       awaitWatched("a");
 
       // The leader dies. The others elect one, and take registrations.
@@ -173,12 +172,11 @@ class AcceptanceIT {
 
   private static Future<String> get(HttpClient http, int port, String path) {
     return http.request(HttpMethod.GET, port, "127.0.0.1", path)
-        .compose(
-            request ->
-                request
-                    .send()
-                    .expecting(HttpResponseExpectation.SC_OK)
-                    .compose(HttpClientResponse::body))
+        .compose(request ->
+            request
+                .send()
+                .expecting(HttpResponseExpectation.SC_OK)
+                .compose(HttpClientResponse::body))
         .map(Buffer::toString);
   }
 }

@@ -191,16 +191,14 @@ public final class ServerProcess implements AutoCloseable {
     Awaitility.await()
         .atMost(START_LIMIT)
         .pollInterval(Duration.ofMillis(20))
-        .until(
-            () -> {
-              boolean ended = !isAlive(); // first: the text may be the last thing that it prints
-              boolean printed = List.of(texts).stream().anyMatch(output()::contains);
-              if (ended && !printed) {
-                throw new IllegalStateException(
-                    "ended with " + process.exitValue() + ": " + output());
-              }
-              return printed;
-            });
+        .until(() -> {
+          boolean ended = !isAlive(); // first: the text may be the last thing that it prints
+          boolean printed = List.of(texts).stream().anyMatch(output()::contains);
+          if (ended && !printed) {
+            throw new IllegalStateException("ended with " + process.exitValue() + ": " + output());
+          }
+          return printed;
+        });
   }
 
   /** Kills the process with SIGKILL. */

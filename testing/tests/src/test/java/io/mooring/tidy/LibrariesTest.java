@@ -62,13 +62,12 @@ class LibrariesTest {
         jar.stream()
             .map(entry -> entry.getName())
             .filter(name -> name.endsWith(".class") && !name.matches("META-INF/.*|.*-info.class"))
-            .forEach(
-                name -> {
-                  String other = found.putIfAbsent(name, library);
-                  if (other != null && !other.equals(library)) {
-                    twice.add(name + " is in " + other + " and " + library);
-                  }
-                });
+            .forEach(name -> {
+              String other = found.putIfAbsent(name, library);
+              if (other != null && !other.equals(library)) {
+                twice.add(name + " is in " + other + " and " + library);
+              }
+            });
       }
     }
     assertThat(found).hasSizeGreaterThan(10_000);

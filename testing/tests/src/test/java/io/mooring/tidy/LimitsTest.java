@@ -168,19 +168,18 @@ class LimitsTest {
 
   @Test
   void flagsHaveTheseDefaults() {
-    rows.forEach(
-        (name, row) -> {
-          if (!row.flag().isEmpty()) {
-            Flag flag = FlagCatalogue.instance().find(row.flag().replace("`", ""));
-            assertThat(flag).as(name).isNotNull();
-            long value = Long.parseLong(flag.defaultValue());
-            String size = row.value().split(", 1/", 2)[0];
-            // A limit that is only a part of the heap has no default size.
-            assertThat(size.startsWith("1/") ? "0" : size)
-                .as(name)
-                .isIn(shown("", value), shown("_BYTES", value));
-          }
-        });
+    rows.forEach((name, row) -> {
+      if (!row.flag().isEmpty()) {
+        Flag flag = FlagCatalogue.instance().find(row.flag().replace("`", ""));
+        assertThat(flag).as(name).isNotNull();
+        long value = Long.parseLong(flag.defaultValue());
+        String size = row.value().split(", 1/", 2)[0];
+        // A limit that is only a part of the heap has no default size.
+        assertThat(size.startsWith("1/") ? "0" : size)
+            .as(name)
+            .isIn(shown("", value), shown("_BYTES", value));
+      }
+    });
   }
 
   @Test
@@ -192,14 +191,13 @@ class LimitsTest {
             .map(Sources::read)
             .collect(Collectors.joining());
     List<String> missing = new ArrayList<>();
-    rows.forEach(
-        (name, row) -> {
-          for (String text : quoted(row.effect() + row.metric())) {
-            if (!code.contains('"' + text) && !isComposed(code, text)) {
-              missing.add(name + ": " + text);
-            }
-          }
-        });
+    rows.forEach((name, row) -> {
+      for (String text : quoted(row.effect() + row.metric())) {
+        if (!code.contains('"' + text) && !isComposed(code, text)) {
+          missing.add(name + ": " + text);
+        }
+      }
+    });
     assertThat(missing).isEmpty();
   }
 

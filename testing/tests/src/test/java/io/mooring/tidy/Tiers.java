@@ -62,18 +62,17 @@ final class Tiers {
   /** Returns all tests that Maven finds; an inherited one for each subclass. */
   static List<Case> all() {
     List<Case> cases = new ArrayList<>();
-    COLLECTED.forEach(
-        (file, classes) -> {
-          for (Path collected : classes) {
-            String ofSubclass = ofClass(Sources.read(collected));
-            for (Case declared : declaredIn(Sources.read(file))) {
-              cases.add(
-                  new Case(
-                      collected.getFileName() + " " + declared.name,
-                      ofSubclass + declared.annotations));
-            }
-          }
-        });
+    COLLECTED.forEach((file, classes) -> {
+      for (Path collected : classes) {
+        String ofSubclass = ofClass(Sources.read(collected));
+        for (Case declared : declaredIn(Sources.read(file))) {
+          cases.add(
+              new Case(
+                  collected.getFileName() + " " + declared.name,
+                  ofSubclass + declared.annotations));
+        }
+      }
+    });
     return cases;
   }
 
@@ -82,10 +81,8 @@ final class Tiers {
     String ofClass = ofClass(source);
     return annotated(source, "  ").stream()
         .filter(member -> TEST.matcher(member.annotations).find())
-        .map(
-            test ->
-                new Case(
-                    String.join(" ", found(METHOD, test.firstLine)), ofClass + test.annotations))
+        .map(test ->
+            new Case(String.join(" ", found(METHOD, test.firstLine)), ofClass + test.annotations))
         .toList();
   }
 

@@ -81,16 +81,15 @@ final class MooringNameResolver extends NameResolver {
     var _ =
         discovery
             .ready()
-            .whenComplete(
-                (list, failure) -> {
-                  if (failure != null) {
-                    Throwable cause =
-                        failure instanceof CompletionException
-                            ? requireNonNullElse(failure.getCause(), failure)
-                            : failure;
-                    context.execute(() -> onInitialListFailed(cause));
-                  }
-                });
+            .whenComplete((list, failure) -> {
+              if (failure != null) {
+                Throwable cause =
+                    failure instanceof CompletionException
+                        ? requireNonNullElse(failure.getCause(), failure)
+                        : failure;
+                context.execute(() -> onInitialListFailed(cause));
+              }
+            });
   }
 
   @Override
@@ -123,18 +122,16 @@ final class MooringNameResolver extends NameResolver {
     }
     resolving = true;
     List<ServiceInstance> list = requireNonNull(instances);
-    offload.execute(
-        () -> {
-          StatusOr<List<EquivalentAddressGroup>> groups = lookUp(list);
-          context.execute(
-              () -> {
-                resolving = false;
-                report(groups);
-                if (changedWhileResolving) {
-                  resolve();
-                }
-              });
-        });
+    offload.execute(() -> {
+      StatusOr<List<EquivalentAddressGroup>> groups = lookUp(list);
+      context.execute(() -> {
+        resolving = false;
+        report(groups);
+        if (changedWhileResolving) {
+          resolve();
+        }
+      });
+    });
   }
 
   /**

@@ -39,10 +39,9 @@ class RelocatedClientIT {
       CompletableFuture<WatchUpdate> seen = new CompletableFuture<>();
       await(client.watch(Watch.key("/message"), seen::complete).ready());
       Bytes message = Bytes.of(StringValue.of("hello").toByteArray());
-      vertx.runOnContext(
-          nothing -> {
-            var _ = client.executeOnce(Put.of(Bytes.of("/message"), message));
-          });
+      vertx.runOnContext(nothing -> {
+        var _ = client.executeOnce(Put.of(Bytes.of("/message"), message));
+      });
 
       Bytes stored = seen.get(60, TimeUnit.SECONDS).events().get(0).keyValue().value();
       assertThat(StringValue.parseFrom(stored.toArray()).getValue()).isEqualTo("hello");
@@ -57,10 +56,9 @@ class RelocatedClientIT {
       assertThat(jar.stream().filter(entry -> !entry.isDirectory()).map(JarEntry::getName))
           .contains("io/mooring/client/shaded/netty/buffer/ByteBuf.class")
           .filteredOn(name -> !name.startsWith("io/mooring/client/"))
-          .allMatch(
-              name ->
-                  name.matches(
-                      "META-INF/(MANIFEST.MF|services/io.mooring.client.*|.*(LICENSE|NOTICE).*)"));
+          .allMatch(name ->
+              name.matches(
+                  "META-INF/(MANIFEST.MF|services/io.mooring.client.*|.*(LICENSE|NOTICE).*)"));
     }
   }
 

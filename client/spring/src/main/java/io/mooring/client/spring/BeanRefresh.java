@@ -116,15 +116,14 @@ final class BeanRefresh {
             ApplicationEventMulticaster.class);
     context
         .getBeansOfType(type, false, false)
-        .forEach(
-            (name, rebinder) -> {
-              if (rebinder.getClass() == type) {
-                multicaster.removeApplicationListenerBean(name);
-                context.removeApplicationListener(rebinder);
-                context.addApplicationListener(
-                    new Interceptor(rebinder, event -> onPush.accept(rebinder, event)));
-              }
-            });
+        .forEach((name, rebinder) -> {
+          if (rebinder.getClass() == type) {
+            multicaster.removeApplicationListenerBean(name);
+            context.removeApplicationListener(rebinder);
+            context.addApplicationListener(
+                new Interceptor(rebinder, event -> onPush.accept(rebinder, event)));
+          }
+        });
   }
 
   @SuppressWarnings("serial") // Its source, the context, is not serializable either.

@@ -150,10 +150,9 @@ final class ConfigDocuments {
     String withoutByteOrderMark = text.replaceFirst("^\ufeff", "");
     return ESCAPE_OR_NON_ASCII
         .matcher(withoutByteOrderMark)
-        .replaceAll(
-            match ->
-                Matcher.quoteReplacement(
-                    match.group(1) == null ? match.group() : unicodeEscapes(match.group(1))));
+        .replaceAll(match ->
+            Matcher.quoteReplacement(
+                match.group(1) == null ? match.group() : unicodeEscapes(match.group(1))));
   }
 
   private static String unicodeEscapes(String text) {

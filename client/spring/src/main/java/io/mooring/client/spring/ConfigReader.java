@@ -98,17 +98,16 @@ final class ConfigReader implements ConfigImport.Reader {
     }
     List<String> contents = new ArrayList<>();
     read.directories()
-        .forEach(
-            (path, keys) -> {
-              contents.add(path + " " + summary(path, keys));
-              for (String key : layout.misleadingNames(keys)) {
-                log.warn(
-                    ConfigRejection.printable(key)
-                        + " applies to all profiles. To target one profile, name the document"
-                        + " application-PROFILE, or use the application or directory name in place"
-                        + " of \"application\"");
-              }
-            });
+        .forEach((path, keys) -> {
+          contents.add(path + " " + summary(path, keys));
+          for (String key : layout.misleadingNames(keys)) {
+            log.warn(
+                ConfigRejection.printable(key)
+                    + " applies to all profiles. To target one profile, name the document"
+                    + " application-PROFILE, or use the application or directory name in place"
+                    + " of \"application\"");
+          }
+        });
     log.info(
         ConfigRejection.printable(
             "Imported configuration from Mooring at %s, revision %s: %s"

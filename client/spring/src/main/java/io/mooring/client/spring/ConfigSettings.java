@@ -38,12 +38,11 @@ record ConfigSettings(boolean enabled, MooringProperties properties, String name
     Map<String, @Nullable Object> effectiveValues = effective.byName();
     List<String> different = new ArrayList<>();
     byName()
-        .forEach(
-            (property, value) -> {
-              if (!Objects.equals(value, effectiveValues.get(property))) {
-                different.add(property);
-              }
-            });
+        .forEach((property, value) -> {
+          if (!Objects.equals(value, effectiveValues.get(property))) {
+            different.add(property);
+          }
+        });
     if (!different.isEmpty()) {
       throw new ConfigRejection(
           "the config import used a different value for "

@@ -59,22 +59,21 @@ record ConfigSnapshot(
 
     Map<String, List<KeyValue>> directories = new LinkedHashMap<>();
     List<Malformed> malformed = new ArrayList<>();
-    gets.forEach(
-        (path, get) -> {
-          List<KeyValue> usable = new ArrayList<>();
-          for (KeyValue keyValue : layout.select(result.result(get).keyValues())) {
-            String parseError = parseErrorOf(keyValue);
-            KeyValue version =
-                parseError == null ? keyValue : lastGood(store, keyValue.key(), previous);
-            if (parseError != null) {
-              malformed.add(new Malformed(parseError, version));
-            }
-            if (version != null) {
-              usable.add(version);
-            }
-          }
-          directories.put(path, usable);
-        });
+    gets.forEach((path, get) -> {
+      List<KeyValue> usable = new ArrayList<>();
+      for (KeyValue keyValue : layout.select(result.result(get).keyValues())) {
+        String parseError = parseErrorOf(keyValue);
+        KeyValue version =
+            parseError == null ? keyValue : lastGood(store, keyValue.key(), previous);
+        if (parseError != null) {
+          malformed.add(new Malformed(parseError, version));
+        }
+        if (version != null) {
+          usable.add(version);
+        }
+      }
+      directories.put(path, usable);
+    });
     return new ConfigSnapshot(result.revision(), directories, malformed);
   }
 

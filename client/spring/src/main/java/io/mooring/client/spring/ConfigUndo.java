@@ -85,24 +85,22 @@ final class ConfigUndo {
 
   private void saveEntries(Map<Object, Object> map) {
     Map<Object, Object> saved = new LinkedHashMap<>(map);
-    undoActions.add(
-        () -> {
-          if (!saved.equals(map)) {
-            map.keySet().retainAll(saved.keySet());
-            map.putAll(saved);
-          }
-        });
+    undoActions.add(() -> {
+      if (!saved.equals(map)) {
+        map.keySet().retainAll(saved.keySet());
+        map.putAll(saved);
+      }
+    });
   }
 
   private void saveElements(Collection<Object> collection) {
     List<Object> saved = new ArrayList<>(collection);
-    undoActions.add(
-        () -> {
-          if (!saved.equals(new ArrayList<>(collection))) {
-            collection.clear();
-            collection.addAll(saved);
-          }
-        });
+    undoActions.add(() -> {
+      if (!saved.equals(new ArrayList<>(collection))) {
+        collection.clear();
+        collection.addAll(saved);
+      }
+    });
   }
 
   private void saveProperty(Property property, List<ConfigurationPropertyName> names, int index) {
@@ -111,12 +109,11 @@ final class ConfigUndo {
       if (saved != null) {
         save(saved, names, index + 1);
       }
-      undoActions.add(
-          () -> {
-            if (!Objects.equals(saved, property.get())) {
-              property.set(saved);
-            }
-          });
+      undoActions.add(() -> {
+        if (!Objects.equals(saved, property.get())) {
+          property.set(saved);
+        }
+      });
     } catch (RuntimeException e) {
       // A getter may throw while its property is unset. That must not block the change.
       LOG.log(

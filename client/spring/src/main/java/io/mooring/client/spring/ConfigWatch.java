@@ -95,11 +95,10 @@ final class ConfigWatch implements SmartLifecycle {
 
     synchronized void scheduleReload() {
       if (!thread.isShutdown() && reloadScheduled.compareAndSet(false, true)) {
-        thread.execute(
-            () -> {
-              reloadScheduled.set(false);
-              run(RETRY_DELAY_S);
-            });
+        thread.execute(() -> {
+          reloadScheduled.set(false);
+          run(RETRY_DELAY_S);
+        });
       }
     }
 

@@ -68,12 +68,11 @@ final class Ejection implements LoadBalancerLifecycle<Object, Object, ServiceIns
   private static boolean couldNotConnect(@Nullable Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .limit(MAX_CAUSES)
-        .anyMatch(
-            it ->
-                it instanceof ConnectException
-                    || it instanceof NoRouteToHostException
-                    || it instanceof UnknownHostException
-                    || isConnectTimeout(it));
+        .anyMatch(it ->
+            it instanceof ConnectException
+                || it instanceof NoRouteToHostException
+                || it instanceof UnknownHostException
+                || isConnectTimeout(it));
   }
 
   /**

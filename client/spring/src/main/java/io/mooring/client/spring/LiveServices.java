@@ -64,25 +64,23 @@ final class LiveServices implements AutoCloseable {
   private CompletableFuture<SortedSet<String>> knownNames() {
     return names
         .get()
-        .thenApply(
-            known -> {
-              services.values().stream()
-                  .filter(Service::hasInstances)
-                  .forEach(up -> known.add(up.name));
-              return known;
-            });
+        .thenApply(known -> {
+          services.values().stream()
+              .filter(Service::hasInstances)
+              .forEach(up -> known.add(up.name));
+          return known;
+        });
   }
 
   private CompletableFuture<List<ServiceInstance>> instancesIgnoringCase(String name) {
     return knownNames()
-        .thenApply(
-            known ->
-                known.contains(name)
-                    ? name
-                    : known.stream()
-                        .filter(name::equalsIgnoreCase)
-                        .findFirst()
-                        .orElse(name.toLowerCase(Locale.ROOT)))
+        .thenApply(known ->
+            known.contains(name)
+                ? name
+                : known.stream()
+                    .filter(name::equalsIgnoreCase)
+                    .findFirst()
+                    .orElse(name.toLowerCase(Locale.ROOT)))
         .thenCompose(spelling -> service(spelling).instances())
         .exceptionally(failure -> List.of());
   }
@@ -118,11 +116,10 @@ final class LiveServices implements AutoCloseable {
       var _ =
           discovery
               .ready()
-              .exceptionally(
-                  failure -> {
-                    firstAttempt.completeExceptionally(failure);
-                    return List.of();
-                  });
+              .exceptionally(failure -> {
+                firstAttempt.completeExceptionally(failure);
+                return List.of();
+              });
     }
 
     /** If the first attempt failed, this fails immediately until the watch delivers a list. */

@@ -109,12 +109,11 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     entry.instance = own.toInstance();
     var _ =
         store(entry)
-            .exceptionally(
-                failure -> {
-                  String cause = explain(failure, entry.service);
-                  LOG.log(Level.WARNING, "The registration update was not stored: " + cause);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              String cause = explain(failure, entry.service);
+              LOG.log(Level.WARNING, "The registration update was not stored: " + cause);
+              return null;
+            });
   }
 
   @Override

@@ -68,12 +68,11 @@ final class OwnRegistration implements Registration {
     old.metadata.keySet().stream()
         .filter(key -> !next.metadata.containsKey(key))
         .forEach(metadata::remove);
-    next.metadata.forEach(
-        (key, value) -> {
-          if (!value.equals(old.metadata.get(key))) {
-            metadata.put(key, value);
-          }
-        });
+    next.metadata.forEach((key, value) -> {
+      if (!value.equals(old.metadata.get(key))) {
+        metadata.put(key, value);
+      }
+    });
     details = next;
     return !next.equals(old);
   }

@@ -85,12 +85,11 @@ record PropertyChanges(Set<String> names, Set<String> visible) {
   private static Set<String> differences(
       Map<SourceProperty, String> before, Map<SourceProperty, String> after) {
     Set<String> names = new TreeSet<>();
-    before.forEach(
-        (sourceProperty, value) -> {
-          if (!value.equals(after.get(sourceProperty))) {
-            names.add(sourceProperty.property);
-          }
-        });
+    before.forEach((sourceProperty, value) -> {
+      if (!value.equals(after.get(sourceProperty))) {
+        names.add(sourceProperty.property);
+      }
+    });
     after.keySet().stream()
         .filter(sourceProperty -> !before.containsKey(sourceProperty))
         .forEach(sourceProperty -> names.add(sourceProperty.property));

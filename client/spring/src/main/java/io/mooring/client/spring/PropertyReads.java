@@ -121,9 +121,8 @@ final class PropertyReads {
     return names.size() >= MAX_NAMES
         || names.stream()
             .map(name -> ConfigurationPropertyName.adapt(name, '.'))
-            .anyMatch(
-                read ->
-                    properties.stream().anyMatch(it -> read.equals(it) || read.isAncestorOf(it)));
+            .anyMatch(read ->
+                properties.stream().anyMatch(it -> read.equals(it) || read.isAncestorOf(it)));
   }
 
   private Set<String> namesOf(String bean) {

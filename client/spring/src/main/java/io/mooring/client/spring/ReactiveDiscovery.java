@@ -26,10 +26,9 @@ final class ReactiveDiscovery implements ReactiveDiscoveryClient {
     Flux<ServiceInstance> inEureka = eureka == null ? Flux.empty() : eureka.getInstances(serviceId);
     return inEureka
         .collectList()
-        .flatMap(
-            eurekaInstances ->
-                Mono.fromFuture(
-                    EurekaCoexistence.union(services.instances(serviceId), eurekaInstances)))
+        .flatMap(eurekaInstances ->
+            Mono.fromFuture(
+                EurekaCoexistence.union(services.instances(serviceId), eurekaInstances)))
         .flatMapIterable(Ejection::filter);
   }
 

@@ -109,11 +109,10 @@ final class Readiness
     var _ =
         responded
             .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
-            .exceptionally(
-                late -> {
-                  report(checkEpoch, Status.DOWN, "the readiness probe timed out");
-                  return null;
-                });
+            .exceptionally(late -> {
+              report(checkEpoch, Status.DOWN, "the readiness probe timed out");
+              return null;
+            });
     Status result = Status.DOWN;
     String reason;
     try {

@@ -99,15 +99,13 @@ final class ServiceNames implements AutoCloseable {
     }
     return read.get()
         .exceptionally(failure -> List.of())
-        .thenAccept(
-            stored ->
-                editAndNotify(
-                    () -> {
-                      if (number == lastReadNumber) {
-                        unconfirmed.clear();
-                        unconfirmed.addAll(stored);
-                      }
-                    }));
+        .thenAccept(stored ->
+            editAndNotify(() -> {
+              if (number == lastReadNumber) {
+                unconfirmed.clear();
+                unconfirmed.addAll(stored);
+              }
+            }));
   }
 
   /**
@@ -118,16 +116,15 @@ final class ServiceNames implements AutoCloseable {
     Get[] reads = directories.stream().map(it -> it.spanOf(wanted)).toArray(Get[]::new);
     return client
         .execute(Txn.of(reads))
-        .thenApply(
-            done -> {
-              List<String> found = new ArrayList<>();
-              for (int i = 0; i < reads.length; i++) {
-                for (KeyValue stored : done.result(reads[i]).keyValues()) {
-                  directories.get(i).parse(stored.key()).ifPresent(key -> found.add(key.name));
-                }
-              }
-              return found;
-            });
+        .thenApply(done -> {
+          List<String> found = new ArrayList<>();
+          for (int i = 0; i < reads.length; i++) {
+            for (KeyValue stored : done.result(reads[i]).keyValues()) {
+              directories.get(i).parse(stored.key()).ifPresent(key -> found.add(key.name));
+            }
+          }
+          return found;
+        });
   }
 
   /** Runs an edit under the lock, and then notifies the listener if the names changed. */

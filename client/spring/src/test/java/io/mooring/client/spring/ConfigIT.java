@@ -116,12 +116,11 @@ class ConfigIT extends StarterFixture {
         .containsExactly("c", "b");
 
     List<Set<String>> events = new CopyOnWriteArrayList<>();
-    context.addApplicationListener(
-        event -> {
-          if (event instanceof EnvironmentChangeEvent change) {
-            events.add(change.getKeys());
-          }
-        });
+    context.addApplicationListener(event -> {
+      if (event instanceof EnvironmentChangeEvent change) {
+        events.add(change.getKeys());
+      }
+    });
     mooring
         .execute(
             Txn.of(

@@ -154,12 +154,11 @@ class ConfigRejectionIT extends StarterFixture {
   @Test
   void aForeseeableFaultIsNamedAndNeverReachesTheApplication() {
     List<Set<String>> events = new CopyOnWriteArrayList<>();
-    context.addApplicationListener(
-        event -> {
-          if (event instanceof EnvironmentChangeEvent change) {
-            events.add(change.getKeys());
-          }
-        });
+    context.addApplicationListener(event -> {
+      if (event instanceof EnvironmentChangeEvent change) {
+        events.add(change.getKeys());
+      }
+    });
 
     assertRefused(
         "application.yml",

@@ -76,9 +76,8 @@ class ConfigStartIT extends StarterFixture {
     MapPropertySource late = new MapPropertySource("late", Map.of("mooring.namespace", "test"));
     assertFails(
             importing()
-                .initializers(
-                    (ConfigurableApplicationContext context) ->
-                        context.getEnvironment().getPropertySources().addFirst(late)))
+                .initializers((ConfigurableApplicationContext context) ->
+                    context.getEnvironment().getPropertySources().addFirst(late)))
         .hasMessageContaining("a different value for mooring.namespace");
 
     mooring.put("/config/shop/mooring/enabled", "false").join();
@@ -132,13 +131,12 @@ class ConfigStartIT extends StarterFixture {
   /** The client tries until its timeout. On a busy machine no handshake may have ended by then. */
   private void assertCannotConnect(String cause, String url, String... properties) {
     soon()
-        .untilAsserted(
-            () ->
-                assertFails(
-                        importing(properties)
-                            .properties("mooring.endpoints=" + url, "mooring.timeout=2s"))
-                    .hasMessageContaining(cause)
-                    .hasMessageNotContaining("optional:"));
+        .untilAsserted(() ->
+            assertFails(
+                    importing(properties)
+                        .properties("mooring.endpoints=" + url, "mooring.timeout=2s"))
+                .hasMessageContaining(cause)
+                .hasMessageNotContaining("optional:"));
   }
 
   private AbstractThrowableAssert<?, ?> assertFails(SpringApplicationBuilder application) {

@@ -42,16 +42,15 @@ class DiscoveryClientIT extends StarterFixture {
     List<Object> values = new CopyOnWriteArrayList<>();
     ConfigurableApplicationContext context = run(application());
     DiscoveryClient discovery = context.getBean(DiscoveryClient.class);
-    context.addApplicationListener(
-        event -> {
-          if (event instanceof HeartbeatEvent heartbeat) {
-            values.add(heartbeat.getValue());
-            routes.set(
-                discovery.getServices().stream()
-                    .map(name -> name + "=" + discovery.getInstances(name).size())
-                    .toList());
-          }
-        });
+    context.addApplicationListener(event -> {
+      if (event instanceof HeartbeatEvent heartbeat) {
+        values.add(heartbeat.getValue());
+        routes.set(
+            discovery.getServices().stream()
+                .map(name -> name + "=" + discovery.getInstances(name).size())
+                .toList());
+      }
+    });
     assertThat(discovery.getServices()).isEmpty();
     mooring.blocking().put("/services/no-instance", "");
 
@@ -204,14 +203,13 @@ class DiscoveryClientIT extends StarterFixture {
   /** Makes one call fail, and returns the URL of its instance. */
   private static String fail(LoadBalancerClient balancer, IOException failure) {
     AtomicReference<String> called = new AtomicReference<>();
-    assertThatThrownBy(
-            () ->
-                balancer.execute(
-                    "pay",
-                    instance -> {
-                      called.set(instance.getUri().toString());
-                      throw failure;
-                    }))
+    assertThatThrownBy(() ->
+            balancer.execute(
+                "pay",
+                instance -> {
+                  called.set(instance.getUri().toString());
+                  throw failure;
+                }))
         .isSameAs(failure);
     return called.get();
   }

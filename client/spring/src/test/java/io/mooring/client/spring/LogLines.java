@@ -24,13 +24,12 @@ final class LogLines extends AppenderBase<ILoggingEvent>
     logger.setLevel(Level.INFO);
     logger.addAppender(this);
     start();
-    application.addApplicationListener(
-        event -> {
-          if (event instanceof ContextClosedEvent) {
-            logger.detachAppender(this);
-            logger.setLevel(null);
-          }
-        });
+    application.addApplicationListener(event -> {
+      if (event instanceof ContextClosedEvent) {
+        logger.detachAppender(this);
+        logger.setLevel(null);
+      }
+    });
   }
 
   @Override

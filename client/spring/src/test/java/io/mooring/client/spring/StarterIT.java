@@ -50,9 +50,8 @@ class StarterIT extends StarterFixture {
                     "mooring.registration.weight=7",
                     "mooring.registration.endpoints=grpc://shop.example:9090",
                     "mooring.registration.metadata.team=red")
-                .initializers(
-                    (GenericApplicationContext beans) ->
-                        beans.registerBean(ApplicationRunner.class, () -> runner)));
+                .initializers((GenericApplicationContext beans) ->
+                    beans.registerBean(ApplicationRunner.class, () -> runner)));
 
     assertThat(whileStarting).containsExactly(Status.STARTING);
     awaitStatuses(Status.UP);

@@ -125,14 +125,12 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
       }
       return Future.fromCompletionStage(discovery.ready(), vertx.getOrCreateContext())
           .map(first -> new Service<>(address, discovery, builder))
-          .recover(
-              failure -> {
-                forgetIfEmpty(address.service(), discovery);
-                Throwable cause = VertxFutures.cause(failure);
-                return Future.failedFuture(
-                    new VertxException(
-                        "cannot resolve " + address + ": " + cause.getMessage(), cause));
-              });
+          .recover(failure -> {
+            forgetIfEmpty(address.service(), discovery);
+            Throwable cause = VertxFutures.cause(failure);
+            return Future.failedFuture(
+                new VertxException("cannot resolve " + address + ": " + cause.getMessage(), cause));
+          });
     }
 
     @Override

@@ -130,11 +130,10 @@ public final class MooringClusterManager implements ClusterManager {
             leave((left, never) -> promise.fail(failure));
             return;
           }
-          membership.runAfterEvents(
-              () -> {
-                joined = true;
-                executor.execute(promise::succeed);
-              });
+          membership.runAfterEvents(() -> {
+            joined = true;
+            executor.execute(promise::succeed);
+          });
         };
     runOnExecutor(
         () -> node().view().start(),
@@ -241,11 +240,10 @@ public final class MooringClusterManager implements ClusterManager {
   private void setRegistration(
       String address, RegistrationInfo info, boolean present, Completable<Void> promise) {
     if (info.localOnly()) {
-      executor.execute(
-          () -> {
-            node().view().setLocal(address, info, present);
-            promise.succeed();
-          });
+      executor.execute(() -> {
+        node().view().setLocal(address, info, present);
+        promise.succeed();
+      });
     } else {
       store(keys.consumer(address, info), present ? Bytes.EMPTY : null, promise);
     }

@@ -120,11 +120,10 @@ class AddressResolverIT {
     for (int i = 0; i < 2; i++) {
       Buffer answer =
           grpc.request(MooringAddress.of("pay", "grpc"))
-              .compose(
-                  call ->
-                      call.serviceName(ServiceName.create("Echo"))
-                          .methodName("Echo")
-                          .send(Buffer.buffer("hello")))
+              .compose(call ->
+                  call.serviceName(ServiceName.create("Echo"))
+                      .methodName("Echo")
+                      .send(Buffer.buffer("hello")))
               .compose(response -> response.last())
               .await();
       assertThat(answer).hasToString("hello");

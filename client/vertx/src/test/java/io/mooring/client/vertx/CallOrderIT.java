@@ -63,11 +63,10 @@ class CallOrderIT {
       MessageConsumer<Object> consumer = bus.localConsumer(address, message -> {});
       consumer.completion().await();
       Promise<Void> written = Promise.promise();
-      vertx.runOnContext(
-          nothing -> {
-            consumer.unregister();
-            bus.sender(address).write("x").onComplete(written);
-          });
+      vertx.runOnContext(nothing -> {
+        consumer.unregister();
+        bus.sender(address).write("x").onComplete(written);
+      });
       writes.add(written.future());
     }
     soon().until(() -> writes.stream().allMatch(Future::isComplete));
@@ -138,11 +137,10 @@ class CallOrderIT {
       int number = i;
       requests.add(
           data.getLockWithTimeout("turns", 60_000)
-              .andThen(
-                  lock -> {
-                    granted.add(number);
-                    lock.result().release();
-                  }));
+              .andThen(lock -> {
+                granted.add(number);
+                lock.result().release();
+              }));
     }
     cluster.member(0).resume();
 

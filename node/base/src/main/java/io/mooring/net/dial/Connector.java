@@ -80,11 +80,10 @@ public final class Connector {
     int port = MemberUrl.port(url);
     return resolver
         .resolve(vertx.getOrCreateContext(), MemberUrl.host(url))
-        .map(
-            addresses ->
-                addresses.stream()
-                    .map(ip -> SocketAddress.inetSocketAddress(new InetSocketAddress(ip, port)))
-                    .toList());
+        .map(addresses ->
+            addresses.stream()
+                .map(ip -> SocketAddress.inetSocketAddress(new InetSocketAddress(ip, port)))
+                .toList());
   }
 
   /**
@@ -126,24 +125,20 @@ public final class Connector {
     connecting
         .onComplete(done -> vertx.cancelTimer(timer))
         .onFailure(result::tryFail)
-        .onSuccess(
-            connection -> {
-              // Pending requests report the failure too. Without a handler, Vert.x would log its
-              // own error.
-              connection.exceptionHandler(
-                  e ->
-                      LOG.debug(
-                          "connection to {} failed: {}",
-                          url,
-                          ParseFailure.describeConnectionFailure(e)));
-              if (client.verifyHost && !hasCertificateFor(connection.sslSession(), url)) {
-                result.tryFail(
-                    new SSLPeerUnverifiedException("its certificate is not valid for " + host));
-              }
-              if (!result.tryComplete(connection)) {
-                connection.close();
-              }
-            });
+        .onSuccess(connection -> {
+          // Pending requests report the failure too. Without a handler, Vert.x would log its
+          // own error.
+          connection.exceptionHandler(e ->
+              LOG.debug(
+                  "connection to {} failed: {}", url, ParseFailure.describeConnectionFailure(e)));
+          if (client.verifyHost && !hasCertificateFor(connection.sslSession(), url)) {
+            result.tryFail(
+                new SSLPeerUnverifiedException("its certificate is not valid for " + host));
+          }
+          if (!result.tryComplete(connection)) {
+            connection.close();
+          }
+        });
     return result.future();
   }
 

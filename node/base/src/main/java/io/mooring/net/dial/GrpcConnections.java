@@ -81,13 +81,12 @@ public final class GrpcConnections {
   public <I, O> Future<GrpcClientRequest<I, O>> request(URI url, ServiceMethod<O, I> method) {
     Future<Connection> connection = connections.get(url);
     return (connection == null ? connect(url) : connection)
-        .compose(
-            open -> {
-              if (open.calls.incrementAndGet() == maxCalls) {
-                open.forget.run(); // closes when idle, or with this client
-              }
-              return open.grpc.request(method);
-            });
+        .compose(open -> {
+          if (open.calls.incrementAndGet() == maxCalls) {
+            open.forget.run(); // closes when idle, or with this client
+          }
+          return open.grpc.request(method);
+        });
   }
 
   private Future<Connection> connect(URI url) {
@@ -99,17 +98,16 @@ public final class GrpcConnections {
     Runnable forget = () -> connections.remove(url, opened.future());
     Future.succeededFuture(url)
         .compose(connector::connect) // also fails if the TLS files are unreadable
-        .map(
-            http -> {
-              // Unlike a Vert.x close handler, this also runs if the connection is already closed.
-              Check.present(NettyChannel.of(http), "no channel")
-                  .closeFuture()
-                  .addListener(closed -> forget.run());
-              http.setWindowSize(CONNECTION_WINDOW_BYTES);
-              http.goAwayHandler(goAway -> forget.run());
-              GrpcClient grpc = VertxAdapters.grpcClient(vertx, options, http);
-              return new Connection(http, grpc, forget, new AtomicInteger(), new AtomicBoolean());
-            })
+        .map(http -> {
+          // Unlike a Vert.x close handler, this also runs if the connection is already closed.
+          Check.present(NettyChannel.of(http), "no channel")
+              .closeFuture()
+              .addListener(closed -> forget.run());
+          http.setWindowSize(CONNECTION_WINDOW_BYTES);
+          http.goAwayHandler(goAway -> forget.run());
+          GrpcClient grpc = VertxAdapters.grpcClient(vertx, options, http);
+          return new Connection(http, grpc, forget, new AtomicInteger(), new AtomicBoolean());
+        })
         .onFailure(cause -> forget.run())
         .onComplete(opened);
     return opened.future();
@@ -130,11 +128,10 @@ public final class GrpcConnections {
           .ping(Buffer.buffer(new byte[PING_BYTES]))
           .timeout(timeoutNs, TimeUnit.NANOSECONDS)
           .onSuccess(pong -> open.pinging.set(false))
-          .onFailure(
-              noResponse -> {
-                open.forget.run();
-                open.http.close();
-              });
+          .onFailure(noResponse -> {
+            open.forget.run();
+            open.http.close();
+          });
     }
   }
 

@@ -80,15 +80,14 @@ public final class HandshakeLimit {
     pending.put(number, new Handshake(connection, nowNs));
     count.incrementAndGet();
     tls.handshakeFuture()
-        .addListener(
-            (Future<Channel> handshake) -> {
-              if (pending.remove(number) != null) {
-                count.decrementAndGet();
-              }
-              if (!handshake.isSuccess()) {
-                logFailure(connection, handshake.cause());
-              }
-            });
+        .addListener((Future<Channel> handshake) -> {
+          if (pending.remove(number) != null) {
+            count.decrementAndGet();
+          }
+          if (!handshake.isSuccess()) {
+            logFailure(connection, handshake.cause());
+          }
+        });
   }
 
   /** Closes the oldest handshake if it has stalled, and returns whether it did. */

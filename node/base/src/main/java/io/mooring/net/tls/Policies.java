@@ -109,12 +109,11 @@ final class Policies {
   private Set<ASN1ObjectIdentifier> applyMappings(Set<ASN1ObjectIdentifier> valid, boolean mayMap) {
     Set<ASN1ObjectIdentifier> expected = new HashSet<>(valid);
     expected.removeAll(mappings.keySet());
-    mappings.forEach(
-        (from, to) -> {
-          if (mayMap && (valid.contains(from) || valid.contains(ANY_POLICY))) {
-            expected.addAll(to);
-          }
-        });
+    mappings.forEach((from, to) -> {
+      if (mayMap && (valid.contains(from) || valid.contains(ANY_POLICY))) {
+        expected.addAll(to);
+      }
+    });
     return expected;
   }
 

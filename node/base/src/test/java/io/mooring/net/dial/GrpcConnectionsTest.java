@@ -51,15 +51,14 @@ class GrpcConnectionsTest {
 
     await(first.close());
     Awaitility.await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        await(
-                            client
-                                .request(url, METHOD)
-                                .<Object>map(call -> call)
-                                .otherwise(cause -> cause)))
-                    .isInstanceOf(UnknownHostException.class));
+        .untilAsserted(() ->
+            assertThat(
+                    await(
+                        client
+                            .request(url, METHOD)
+                            .<Object>map(call -> call)
+                            .otherwise(cause -> cause)))
+                .isInstanceOf(UnknownHostException.class));
     hosts.set("kv_1", "127.0.0.1");
     assertThat(connection(client)).isNotSameAs(first);
   }

@@ -132,11 +132,10 @@ class TlsSupportTest {
             vertx
                 .createHttpServer(tls.enableTls(new HttpServerOptions()))
                 .connectionHandler(tls::onAccepted)
-                .requestHandler(
-                    request ->
-                        request
-                            .response()
-                            .end("user " + CertificateUser.of(request.connection()) + ";"))
+                .requestHandler(request ->
+                    request
+                        .response()
+                        .end("user " + CertificateUser.of(request.connection()) + ";"))
                 .listen(0, "127.0.0.1"))
         .actualPort();
   }

@@ -198,13 +198,11 @@ final class Leader implements Role {
     long round = reads.beginRound(readIndex(), true);
     List<Long> fastest =
         replicas.isEmpty() ? List.of() : reads.fastestQuorum(raft.quorum(), raft.memberId());
-    progress.forEach(
-        (member, each) -> {
-          if (raft.configuration().isVoter(member)
-              && (fastest.isEmpty() || fastest.contains(member))) {
-            sendHeartbeat(member, each, round);
-          }
-        });
+    progress.forEach((member, each) -> {
+      if (raft.configuration().isVoter(member) && (fastest.isEmpty() || fastest.contains(member))) {
+        sendHeartbeat(member, each, round);
+      }
+    });
   }
 
   private void sendHeartbeat(long member, Progress to, long round) {
@@ -675,12 +673,11 @@ final class Leader implements Role {
   public void endTurn() {
     maybeLeaveJoint();
     confirmReads();
-    progress.forEach(
-        (member, each) -> {
-          if (member != raft.memberId()) {
-            replicate(member, each);
-          }
-        });
+    progress.forEach((member, each) -> {
+      if (member != raft.memberId()) {
+        replicate(member, each);
+      }
+    });
     if (!replicas.isEmpty()) {
       replicas.forEach(this::replicate);
     }

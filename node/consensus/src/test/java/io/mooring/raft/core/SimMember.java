@@ -267,15 +267,14 @@ final class SimMember {
       // Whatever was proposed in an earlier term and is not in the log by now is lost.
       proposed
           .values()
-          .removeIf(
-              command -> {
-                boolean lost = command.term() < entry.term();
-                if (lost) {
-                  cluster.count("lost command");
-                  cluster.checker.neverWritten(command);
-                }
-                return lost;
-              });
+          .removeIf(command -> {
+            boolean lost = command.term() < entry.term();
+            if (lost) {
+              cluster.count("lost command");
+              cluster.checker.neverWritten(command);
+            }
+            return lost;
+          });
     }
     MachineState next = machine.after(entry, configuration);
     cluster.checker.applied(machine, next);

@@ -135,11 +135,10 @@ class ConsulFuzzTest {
         2_000,
         mutator -> {
           String text = new String(mutator.damage(mutator.pick(valid), valid), UTF_8);
-          takenOrInvalid(
-              () -> {
-                Predicate<JsonObject> filter = Filter.parse(text, sample, bytes -> {});
-                assertThat(filter.test(sample.copy())).isEqualTo(filter.test(sample));
-              });
+          takenOrInvalid(() -> {
+            Predicate<JsonObject> filter = Filter.parse(text, sample, bytes -> {});
+            assertThat(filter.test(sample.copy())).isEqualTo(filter.test(sample));
+          });
         });
     assertThat(taken).hasPositiveValue();
   }

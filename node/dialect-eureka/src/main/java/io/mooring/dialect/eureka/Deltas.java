@@ -102,12 +102,11 @@ final class Deltas {
     CatalogReading reading = request.reading();
     List<EncodedApplication> encoded = new ArrayList<>();
     changesByApplication(reading, windowStartMs)
-        .forEach(
-            (app, changes) -> {
-              if (!changes.visibleNewestFirst.isEmpty()) {
-                encoded.add(encode(request, app, changes));
-              }
-            });
+        .forEach((app, changes) -> {
+          if (!changes.visibleNewestFirst.isEmpty()) {
+            encoded.add(encode(request, app, changes));
+          }
+        });
     String hashCode =
         switch (advice) {
           case COMPARE -> StatusCounts.of(reading.count(namespace)).toHashCode();

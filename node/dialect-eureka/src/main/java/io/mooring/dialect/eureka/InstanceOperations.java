@@ -150,11 +150,10 @@ final class InstanceOperations {
   Future<Optional<JsonObject>> document(Requester requester, InstanceName name) {
     return access
         .resolve(requester, name)
-        .compose(
-            storedName ->
-                registry
-                    .read(requester, Consistency.LOCAL)
-                    .map(reading -> document(reading, storedName)));
+        .compose(storedName ->
+            registry
+                .read(requester, Consistency.LOCAL)
+                .map(reading -> document(reading, storedName)));
   }
 
   private static Optional<JsonObject> document(CatalogReading reading, InstanceName name) {
@@ -179,18 +178,16 @@ final class InstanceOperations {
     long nowMs = registry.unixMs();
     return access
         .resolve(requester, nameOf(sent.app(), sent.id()))
-        .compose(
-            name ->
-                access.register(
-                    requester,
-                    name,
-                    List.of(),
-                    storedDraft -> {
-                      InstanceDraft draft =
-                          draftForRegistration(name, storedDraft, sent, sender, nowMs);
-                      return draft.requestOwnLease(
-                          Math.max(draft.ownLeaseTtlSeconds(), minTtlSeconds));
-                    }))
+        .compose(name ->
+            access.register(
+                requester,
+                name,
+                List.of(),
+                storedDraft -> {
+                  InstanceDraft draft =
+                      draftForRegistration(name, storedDraft, sent, sender, nowMs);
+                  return draft.requestOwnLease(Math.max(draft.ownLeaseTtlSeconds(), minTtlSeconds));
+                }))
         .map(Outcome.DONE);
   }
 
@@ -264,32 +261,29 @@ final class InstanceOperations {
    */
   Future<Outcome> heartbeat(Requester requester, InstanceName name, Heartbeat sent) {
     return withStoredName(requester, name, storedName -> renew(requester, storedName, sent))
-        .compose(
-            outcome ->
-                outcome == Outcome.NOT_FOUND
-                    ? access.requireWrite(requester, name).map(outcome)
-                    : Future.succeededFuture(outcome));
+        .compose(outcome ->
+            outcome == Outcome.NOT_FOUND
+                ? access.requireWrite(requester, name).map(outcome)
+                : Future.succeededFuture(outcome));
   }
 
   private Future<Outcome> renew(Requester requester, InstanceName name, Heartbeat sent) {
     return access
         .renew(requester, name, sent::leaseToRenew)
-        .compose(
-            renewed -> {
-              InstanceDetails.Summary stored = InstanceDetails.Summary.of(renewed.orElse(null));
-              if (stored == null) {
-                return Future.succeededFuture(Outcome.NOT_FOUND);
-              }
-              if (sent.sender == Sender.CLIENT && stored.sender() == Sender.PEER) {
-                return update(requester, name, InstanceOperations::takeOverFromPeer);
-              }
-              boolean outdated = sent.sender == Sender.PEER && sent.isOlderThan(stored);
-              if (!outdated && sent.confirms(stored)) {
-                return updateDetails(
-                    requester, name, details -> details.confirmedBy(sent.override));
-              }
-              return Future.succeededFuture(outdated ? Outcome.OUTDATED : Outcome.DONE);
-            });
+        .compose(renewed -> {
+          InstanceDetails.Summary stored = InstanceDetails.Summary.of(renewed.orElse(null));
+          if (stored == null) {
+            return Future.succeededFuture(Outcome.NOT_FOUND);
+          }
+          if (sent.sender == Sender.CLIENT && stored.sender() == Sender.PEER) {
+            return update(requester, name, InstanceOperations::takeOverFromPeer);
+          }
+          boolean outdated = sent.sender == Sender.PEER && sent.isOlderThan(stored);
+          if (!outdated && sent.confirms(stored)) {
+            return updateDetails(requester, name, details -> details.confirmedBy(sent.override));
+          }
+          return Future.succeededFuture(outdated ? Outcome.OUTDATED : Outcome.DONE);
+        });
   }
 
   /**
@@ -356,17 +350,16 @@ final class InstanceOperations {
         .requireWrite(requester, name)
         .compose(allowed -> registry.read(requester, Consistency.LINEARIZABLE))
         .compose(caughtUp -> access.resolve(requester, name))
-        .compose(
-            storedName -> {
-              Instance instance = registry.view().instance(storedName);
-              if (instance == null || !isDrainedThroughOtherApi(instance)) {
-                return change.get();
-              }
-              boolean isEurekaInstance = InstanceDetails.Summary.of(instance) != null;
-              return access
-                  .undrain(requester, storedName)
-                  .compose(result -> isEurekaInstance ? change.get() : outcomeOf(result));
-            });
+        .compose(storedName -> {
+          Instance instance = registry.view().instance(storedName);
+          if (instance == null || !isDrainedThroughOtherApi(instance)) {
+            return change.get();
+          }
+          boolean isEurekaInstance = InstanceDetails.Summary.of(instance) != null;
+          return access
+              .undrain(requester, storedName)
+              .compose(result -> isEurekaInstance ? change.get() : outcomeOf(result));
+        });
   }
 
   private static boolean isDrainedThroughOtherApi(Instance instance) {
@@ -409,13 +402,12 @@ final class InstanceOperations {
     }
     return access
         .resolve(requester, name)
-        .compose(
-            storedName -> {
-              Instance instance = registry.view().instance(storedName);
-              return instance == null
-                  ? Future.succeededFuture(outcome)
-                  : access.renewLease(requester, instance.leaseId()).map(outcome);
-            });
+        .compose(storedName -> {
+          Instance instance = registry.view().instance(storedName);
+          return instance == null
+              ? Future.succeededFuture(outcome)
+              : access.renewLease(requester, instance.leaseId()).map(outcome);
+        });
   }
 
   private Future<Outcome> updateDetails(
@@ -442,14 +434,12 @@ final class InstanceOperations {
       Requester requester, InstanceName name, Function<InstanceName, Future<Outcome>> call) {
     return access
         .resolve(requester, name)
-        .compose(
-            tried ->
-                call.apply(tried)
-                    .compose(
-                        outcome ->
-                            outcome == Outcome.NOT_FOUND
-                                ? retryIfNameChanged(requester, name, tried, call)
-                                : Future.succeededFuture(outcome)));
+        .compose(tried ->
+            call.apply(tried)
+                .compose(outcome ->
+                    outcome == Outcome.NOT_FOUND
+                        ? retryIfNameChanged(requester, name, tried, call)
+                        : Future.succeededFuture(outcome)));
   }
 
   private Future<Outcome> retryIfNameChanged(
@@ -459,10 +449,9 @@ final class InstanceOperations {
       Function<InstanceName, Future<Outcome>> call) {
     return access
         .resolve(requester, name)
-        .compose(
-            resolvedName ->
-                resolvedName.equals(tried)
-                    ? Future.succeededFuture(Outcome.NOT_FOUND)
-                    : call.apply(resolvedName));
+        .compose(resolvedName ->
+            resolvedName.equals(tried)
+                ? Future.succeededFuture(Outcome.NOT_FOUND)
+                : call.apply(resolvedName));
   }
 }

@@ -100,14 +100,13 @@ final class PeerClient implements PeerReplicator.Server {
   /** Fetches the full list or the delta. */
   Future<List<PeerList.Entry>> fetchList(String path, PeerRejectionLog rejections) {
     return request(HttpMethod.GET, path)
-        .compose(
-            request ->
-                fetch(request)
-                    .expecting(HttpResponseExpectation.SC_OK)
-                    .compose(response -> PeerList.read(response, rejections))
-                    .recover(PeerClient::redactParseError)
-                    .timeout(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                    .onFailure(cause -> request.reset()))
+        .compose(request ->
+            fetch(request)
+                .expecting(HttpResponseExpectation.SC_OK)
+                .compose(response -> PeerList.read(response, rejections))
+                .recover(PeerClient::redactParseError)
+                .timeout(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .onFailure(cause -> request.reset()))
         .onFailure(cause -> failures++);
   }
 
@@ -118,13 +117,12 @@ final class PeerClient implements PeerReplicator.Server {
   Future<Optional<JsonObject>> fetchInstance(String app, String id) {
     String path = "apps/" + app + "/" + id;
     return request(HttpMethod.GET, path.replace(" ", "%20"))
-        .compose(
-            request ->
-                fetch(request)
-                    .compose(PeerClient::documentOf)
-                    .recover(PeerClient::redactParseError)
-                    .timeout(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                    .onFailure(cause -> request.reset()));
+        .compose(request ->
+            fetch(request)
+                .compose(PeerClient::documentOf)
+                .recover(PeerClient::redactParseError)
+                .timeout(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .onFailure(cause -> request.reset()));
   }
 
   /**
@@ -157,12 +155,11 @@ final class PeerClient implements PeerReplicator.Server {
   private Future<HttpClientRequest> request(HttpMethod method, String path) {
     Endpoint server = Objects.requireNonNull(Endpoint.parse(address.url), "a URL without a host");
     return loop.resolve(server.host())
-        .compose(
-            addresses ->
-                http.request(
-                    options(addresses, server.port())
-                        .setMethod(method)
-                        .setAbsoluteURI(address.url + path)));
+        .compose(addresses ->
+            http.request(
+                options(addresses, server.port())
+                    .setMethod(method)
+                    .setAbsoluteURI(address.url + path)));
   }
 
   private RequestOptions options(List<InetAddress> addresses, int port) {

@@ -81,11 +81,10 @@ final class PeerList {
         .handler(this::onEvent);
     return ended
         .future()
-        .compose(
-            end ->
-                hasRoot
-                    ? Future.succeededFuture(entries)
-                    : Future.failedFuture("the response is not a list of applications"));
+        .compose(end ->
+            hasRoot
+                ? Future.succeededFuture(entries)
+                : Future.failedFuture("the response is not a list of applications"));
   }
 
   private void onEvent(JsonEvent event) {

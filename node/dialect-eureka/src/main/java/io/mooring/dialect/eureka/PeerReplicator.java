@@ -148,17 +148,16 @@ final class PeerReplicator implements LeaderTask.Job {
     int generationAtSend = generation;
     server
         .post(new JsonArray(batch.stream().map(Item::toJson).toList()))
-        .onComplete(
-            done -> {
-              if (generationAtSend != generation) {
-                return;
-              }
-              if (done.succeeded()) {
-                onBatchSucceeded(batch, done.result());
-              } else {
-                onBatchFailed(batch, done.cause());
-              }
-            });
+        .onComplete(done -> {
+          if (generationAtSend != generation) {
+            return;
+          }
+          if (done.succeeded()) {
+            onBatchSucceeded(batch, done.result());
+          } else {
+            onBatchFailed(batch, done.cause());
+          }
+        });
   }
 
   private void onBatchSucceeded(List<Item> batch, JsonArray results) {

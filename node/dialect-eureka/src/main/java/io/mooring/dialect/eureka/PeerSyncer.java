@@ -78,12 +78,11 @@ final class PeerSyncer implements LeaderTask.Job {
   private void syncUntilDone() {
     if (!stopped) {
       sync()
-          .onComplete(
-              ended -> {
-                if (initialSync.state() != State.DONE) {
-                  loop.timer(retryDelayNs(), this::syncUntilDone);
-                }
-              });
+          .onComplete(ended -> {
+            if (initialSync.state() != State.DONE) {
+              loop.timer(retryDelayNs(), this::syncUntilDone);
+            }
+          });
     }
   }
 
@@ -128,23 +127,21 @@ final class PeerSyncer implements LeaderTask.Job {
   private Future<ServerLists> fetch(PeerClient server) {
     return server
         .fetchList("apps/", rejections)
-        .compose(
-            list ->
-                server
-                    .fetchList("apps/delta", rejections)
-                    .otherwise(List.<Entry>of()) // deltas may be disabled on the server
-                    .map(delta -> new ServerLists(server, list, delta)))
-        .andThen(
-            fetched -> {
-              if (fetched.succeeded() && unreachable.remove(server)) {
-                LOG.info("fetching the registry from Eureka server {} has resumed", server.name());
-              } else if (fetched.failed() && !stopped && unreachable.add(server)) {
-                LOG.warn(
-                    "cannot fetch the registry from Eureka server {}: {}",
-                    server.name(),
-                    fetched.cause().toString());
-              }
-            });
+        .compose(list ->
+            server
+                .fetchList("apps/delta", rejections)
+                .otherwise(List.<Entry>of()) // deltas may be disabled on the server
+                .map(delta -> new ServerLists(server, list, delta)))
+        .andThen(fetched -> {
+          if (fetched.succeeded() && unreachable.remove(server)) {
+            LOG.info("fetching the registry from Eureka server {} has resumed", server.name());
+          } else if (fetched.failed() && !stopped && unreachable.add(server)) {
+            LOG.warn(
+                "cannot fetch the registry from Eureka server {}: {}",
+                server.name(),
+                fetched.cause().toString());
+          }
+        });
   }
 
   private Future<?> write(List<ServerLists> responses) {
@@ -158,14 +155,13 @@ final class PeerSyncer implements LeaderTask.Job {
     }
     return new SyncRound(registry, loop, instances, rejections)
         .run(responses)
-        .andThen(
-            ended -> {
-              if (ended.succeeded()) {
-                onRoundSucceeded();
-              } else {
-                onRoundFailed(ended.cause());
-              }
-            });
+        .andThen(ended -> {
+          if (ended.succeeded()) {
+            onRoundSucceeded();
+          } else {
+            onRoundFailed(ended.cause());
+          }
+        });
   }
 
   private void onRoundSucceeded() {

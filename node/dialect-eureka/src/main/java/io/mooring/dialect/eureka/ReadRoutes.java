@@ -61,14 +61,13 @@ final class ReadRoutes {
   private Future<HttpReply> listAll(Exchange exchange) {
     String address = exchange.callerAddress();
     return readList(exchange, ResponseFormat.ofList(exchange))
-        .compose(
-            request -> {
-              long nowMs = registry.unixMs();
-              Future<HttpReply> list = applications.listAll(loop, request);
-              return isCurrent()
-                  ? list.onSuccess(sent -> coverage.recordListResponse(address, nowMs))
-                  : list;
-            });
+        .compose(request -> {
+          long nowMs = registry.unixMs();
+          Future<HttpReply> list = applications.listAll(loop, request);
+          return isCurrent()
+              ? list.onSuccess(sent -> coverage.recordListResponse(address, nowMs))
+              : list;
+        });
   }
 
   private Future<HttpReply> delta(Exchange exchange) {
@@ -114,11 +113,10 @@ final class ReadRoutes {
    */
   private Future<ListRequest> readList(Exchange exchange, ResponseFormat format) {
     return read(exchange, format, Consistency.LOCAL)
-        .map(
-            request -> {
-              exchange.cancelDeadline();
-              return request;
-            });
+        .map(request -> {
+          exchange.cancelDeadline();
+          return request;
+        });
   }
 
   private Future<HttpReply> application(Exchange exchange) {
@@ -143,13 +141,12 @@ final class ReadRoutes {
    */
   private Future<HttpReply> lookUp(Exchange exchange, Lookup lookup) {
     return lookUp(exchange, lookup, Consistency.LOCAL)
-        .compose(
-            found -> {
-              if (found.isPresent()) {
-                return Future.succeededFuture(found);
-              }
-              return lookUp(exchange, lookup, Consistency.LINEARIZABLE);
-            })
+        .compose(found -> {
+          if (found.isPresent()) {
+            return Future.succeededFuture(found);
+          }
+          return lookUp(exchange, lookup, Consistency.LINEARIZABLE);
+        })
         .map(found -> found.orElse(HttpReply.empty(404)));
   }
 

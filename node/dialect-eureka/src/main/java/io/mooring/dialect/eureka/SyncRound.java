@@ -191,20 +191,18 @@ final class SyncRound {
       return Future.succeededFuture();
     }
     return currentDocument(candidate)
-        .compose(
-            found ->
-                found.isEmpty() || stale.wasRemovedLocally(entry)
-                    ? Future.succeededFuture()
-                    : instances.register(root(), found.get(), Sender.PEER, MIN_TTL_SECONDS));
+        .compose(found ->
+            found.isEmpty() || stale.wasRemovedLocally(entry)
+                ? Future.succeededFuture()
+                : instances.register(root(), found.get(), Sender.PEER, MIN_TTL_SECONDS));
   }
 
   private Future<?> remove(Candidate candidate, InstanceName name) {
     return currentDocument(candidate)
-        .compose(
-            found ->
-                found.isEmpty()
-                    ? instances.cancel(root(), name, Sender.PEER)
-                    : Future.succeededFuture());
+        .compose(found ->
+            found.isEmpty()
+                ? instances.cancel(root(), name, Sender.PEER)
+                : Future.succeededFuture());
   }
 
   /**
@@ -218,11 +216,10 @@ final class SyncRound {
           entry.deleted() ? Optional.empty() : Optional.of(entry.document()));
     }
     Future<Optional<JsonObject>> fetched = candidate.server.fetchInstance(entry.app(), entry.id());
-    return fetched.map(
-        found ->
-            found
-                .filter(document -> !PeerQueue.isSentByMooring(document))
-                .map(EurekaRegistration::parse));
+    return fetched.map(found ->
+        found
+            .filter(document -> !PeerQueue.isSentByMooring(document))
+            .map(EurekaRegistration::parse));
   }
 
   private Requester root() {

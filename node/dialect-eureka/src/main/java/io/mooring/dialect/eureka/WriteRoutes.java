@@ -85,15 +85,14 @@ final class WriteRoutes {
         Heartbeat.parse(new Fields(query, EurekaRegistration.SYNTAX), senderOf(exchange));
     return instances
         .heartbeat(exchange.requester(), name, sent)
-        .compose(
-            outcome -> {
-              if (outcome != Outcome.OUTDATED) {
-                return Future.succeededFuture(withoutBody(outcome));
-              }
-              return instances
-                  .document(exchange.requester(), name)
-                  .map(newer -> outdatedReply(exchange, newer));
-            });
+        .compose(outcome -> {
+          if (outcome != Outcome.OUTDATED) {
+            return Future.succeededFuture(withoutBody(outcome));
+          }
+          return instances
+              .document(exchange.requester(), name)
+              .map(newer -> outdatedReply(exchange, newer));
+        });
   }
 
   private static HttpReply outdatedReply(Exchange exchange, Optional<JsonObject> newer) {

@@ -66,13 +66,12 @@ class EurekaFuzzTest {
         "Eureka's XML",
         1_500,
         mutator ->
-            attempt(
-                () -> {
-                  JsonObject root = XmlReader.read(mutator.damage(xml, others));
-                  if (root.getValue("instance") instanceof JsonObject document) {
-                    check(EurekaRegistration.parse(document));
-                  }
-                }));
+            attempt(() -> {
+              JsonObject root = XmlReader.read(mutator.damage(xml, others));
+              if (root.getValue("instance") instanceof JsonObject document) {
+                check(EurekaRegistration.parse(document));
+              }
+            }));
     assertBothOutcomes();
   }
 
@@ -83,15 +82,14 @@ class EurekaFuzzTest {
         "Eureka's batches",
         1_500,
         mutator ->
-            attempt(
-                () -> {
-                  for (Fields sent : PeerBatch.itemsOf(damaged(mutator, BATCH))) {
-                    EurekaRegistration registration = PeerBatch.Item.parse(sent).registration();
-                    if (registration != null) {
-                      check(registration);
-                    }
-                  }
-                }));
+            attempt(() -> {
+              for (Fields sent : PeerBatch.itemsOf(damaged(mutator, BATCH))) {
+                EurekaRegistration registration = PeerBatch.Item.parse(sent).registration();
+                if (registration != null) {
+                  check(registration);
+                }
+              }
+            }));
     assertBothOutcomes();
   }
 

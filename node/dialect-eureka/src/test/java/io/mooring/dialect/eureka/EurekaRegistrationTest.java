@@ -145,13 +145,12 @@ class EurekaRegistrationTest {
             "10.0.0.7",
             "[::1]",
             "[::1]");
-    hosts.forEach(
-        (hostName, host) -> {
-          EurekaRegistration sent =
-              EurekaRegistration.parse(new JsonObject(PYTHON).put("hostName", hostName));
-          assertThat(sent.fields().getString("hostName")).isEqualTo(hostName);
-          assertThat(sent.endpoints()).last().isEqualTo("http://" + host + ":8080");
-        });
+    hosts.forEach((hostName, host) -> {
+      EurekaRegistration sent =
+          EurekaRegistration.parse(new JsonObject(PYTHON).put("hostName", hostName));
+      assertThat(sent.fields().getString("hostName")).isEqualTo(hostName);
+      assertThat(sent.endpoints()).last().isEqualTo("http://" + host + ":8080");
+    });
   }
 
   @Test

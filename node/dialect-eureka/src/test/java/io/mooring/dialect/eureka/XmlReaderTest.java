@@ -12,13 +12,13 @@ class XmlReaderTest {
       delimiter = '|',
       textBlock =
           """
- <a>%s</a> | <#/>
- <a>%s</a> | <# #=""/>
- <a>%s</a> | <# xmlns:#="#"/>
- <a>%s</a> | &lt;<!---->
- <a>%s</a> | <#>
- <a %s/> | 'a##="" '
- """)
+          <a>%s</a> | <#/>
+          <a>%s</a> | <# #=""/>
+          <a>%s</a> | <# xmlns:#="#"/>
+          <a>%s</a> | &lt;<!---->
+          <a>%s</a> | <#>
+          <a %s/> | 'a##="" '
+          """)
   void theParserAllocatesAboutWhatWasReserved(String form, String part) {
     byte[] xml = form.formatted(Allocation.repeat(part)).getBytes(UTF_8);
     Allocation.assertAtMost(

@@ -112,15 +112,14 @@ public final class CatalogueService {
     View view = consensus.view();
     return access
         .authenticateAndAuthorize(context, view, Access.need(Access.Privilege.USER))
-        .map(
-            caller -> {
-              // A token with an old auth revision can read nothing. Report an error rather than an
-              // empty list.
-              if (Authorizer.check(view.auth(), caller, SOME_KEY) == EtcdError.OLD_AUTH_REVISION) {
-                throw EtcdError.OLD_AUTH_REVISION.exception();
-              }
-              return new AuthorizedCaller(caller, view);
-            });
+        .map(caller -> {
+          // A token with an old auth revision can read nothing. Report an error rather than an
+          // empty list.
+          if (Authorizer.check(view.auth(), caller, SOME_KEY) == EtcdError.OLD_AUTH_REVISION) {
+            throw EtcdError.OLD_AUTH_REVISION.exception();
+          }
+          return new AuthorizedCaller(caller, view);
+        });
   }
 
   /**
@@ -196,11 +195,10 @@ public final class CatalogueService {
     var timer =
         context.loop().timer(LEADER_TIMEOUT_NS, () -> result.tryComplete(Map.copyOf(times)));
     Future.join(queryChains)
-        .onComplete(
-            done -> {
-              timer.cancel();
-              result.tryComplete(times);
-            });
+        .onComplete(done -> {
+          timer.cancel();
+          result.tryComplete(times);
+        });
     return result.future();
   }
 
@@ -211,12 +209,11 @@ public final class CatalogueService {
     long id = ids.next();
     return leases
         .remainingNs(deadlineNs, id)
-        .compose(
-            remainingNs -> {
-              if (remainingNs != Renewals.UNKNOWN) {
-                times.put(id, remainingNs);
-              }
-              return queryEach(ids, deadlineNs, times);
-            });
+        .compose(remainingNs -> {
+          if (remainingNs != Renewals.UNKNOWN) {
+            times.put(id, remainingNs);
+          }
+          return queryEach(ids, deadlineNs, times);
+        });
   }
 }

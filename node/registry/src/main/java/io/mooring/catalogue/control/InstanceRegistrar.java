@@ -272,11 +272,10 @@ public final class InstanceRegistrar {
     if (!hasAppliedAll) {
       return Future.all(renewed, catchUp(requester)).compose(both -> renewed);
     }
-    return renewed.compose(
-        alive ->
-            alive && consensus.status().term() == status.term()
-                ? renewed
-                : catchUp(requester).map(alive));
+    return renewed.compose(alive ->
+        alive && consensus.status().term() == status.term()
+            ? renewed
+            : catchUp(requester).map(alive));
   }
 
   /** Returns a catalog view that includes every write that was acknowledged before the call. */
@@ -310,17 +309,15 @@ public final class InstanceRegistrar {
     Future<Boolean> tried = renewAndCatchUp(requester, triedId);
     return tried
         .compose(any -> catalogue.current(loop))
-        .compose(
-            view -> {
-              Instance current = view.instance(name);
-              if (current == null) {
-                return Future.succeededFuture(Optional.empty());
-              }
-              long leaseId =
-                  isSameVersion(current, cached) ? triedId : leaseOf.applyAsLong(current);
-              return (leaseId == triedId ? tried : renewLease(requester, leaseId))
-                  .map(alive -> alive ? Optional.of(current) : Optional.empty());
-            });
+        .compose(view -> {
+          Instance current = view.instance(name);
+          if (current == null) {
+            return Future.succeededFuture(Optional.empty());
+          }
+          long leaseId = isSameVersion(current, cached) ? triedId : leaseOf.applyAsLong(current);
+          return (leaseId == triedId ? tried : renewLease(requester, leaseId))
+              .map(alive -> alive ? Optional.of(current) : Optional.empty());
+        });
   }
 
   private static boolean isSameVersion(Instance one, @Nullable Instance other) {
@@ -349,11 +346,10 @@ public final class InstanceRegistrar {
       return writeCheck(requester, name, checkId, state, reason);
     }
     return renew(requester, name, leaseIfUnchanged)
-        .compose(
-            renewed ->
-                renewed.isPresent()
-                    ? Future.succeededFuture(true)
-                    : writeCheck(requester, name, checkId, state, reason));
+        .compose(renewed ->
+            renewed.isPresent()
+                ? Future.succeededFuture(true)
+                : writeCheck(requester, name, checkId, state, reason));
   }
 
   private static boolean isLiveWithState(HealthCheck.State state, HealthCheck check) {

@@ -127,13 +127,12 @@ final class OptimisticEdit {
         .commit(requester, write)
         .map(Transactions.Result::succeeded)
         .onSuccess(succeeded -> written = succeeded)
-        .recover(
-            cause ->
-                EtcdException.is(cause, EtcdError.LEASE_NOT_FOUND)
-                        || EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
-                        || Transactions.isStoreFull(cause)
-                    ? Future.succeededFuture(false)
-                    : Future.failedFuture(cause));
+        .recover(cause ->
+            EtcdException.is(cause, EtcdError.LEASE_NOT_FOUND)
+                    || EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
+                    || Transactions.isStoreFull(cause)
+                ? Future.succeededFuture(false)
+                : Future.failedFuture(cause));
   }
 
   /**

@@ -127,11 +127,10 @@ public final class OrphanedOverrideSweeper {
     return swept
         .future()
         .compose(done -> catalogue.current(loop))
-        .onSuccess(
-            view -> {
-              retention.observe(view.revision());
-              nextSweepNs = startNs + TimeUnit.MILLISECONDS.toNanos(intervalMs);
-            })
+        .onSuccess(view -> {
+          retention.observe(view.revision());
+          nextSweepNs = startNs + TimeUnit.MILLISECONDS.toNanos(intervalMs);
+        })
         .<Void>mapEmpty()
         .onFailure(cause -> LOG.debug("failed to delete orphaned overrides; will retry", cause))
         .otherwiseEmpty();
@@ -150,16 +149,13 @@ public final class OrphanedOverrideSweeper {
     registrar
         .transactions()
         .read(memberRequester(), Consistency.LINEARIZABLE, read)
-        .compose(
-            found -> {
-              List<StoredKey> keys = found.all(read);
-              if (found.hasMore(read)) {
-                pages.push(new Page(page.namespace, page.keys.after(keys.getLast())));
-              }
-              return catalogue
-                  .current(loop)
-                  .compose(view -> sweep(view, page.namespace, keys, cutoff));
-            })
+        .compose(found -> {
+          List<StoredKey> keys = found.all(read);
+          if (found.hasMore(read)) {
+            pages.push(new Page(page.namespace, page.keys.after(keys.getLast())));
+          }
+          return catalogue.current(loop).compose(view -> sweep(view, page.namespace, keys, cutoff));
+        })
         .onComplete(done -> loop.execute(() -> sweep(pages, cutoff, swept)), swept::fail);
   }
 

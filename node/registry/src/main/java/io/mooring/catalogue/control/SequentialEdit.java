@@ -48,12 +48,11 @@ final class SequentialEdit {
   private Future<Long> renewOrGrant(long leaseId, long ttlSeconds, Claim claim) {
     return renewal
         .apply(leaseId)
-        .compose(
-            alive ->
-                alive
-                    ? Future.succeededFuture(leaseId)
-                    : transactions
-                        .grant(edit.requester(), ttlSeconds, claim)
-                        .onSuccess(edit::recordGrant));
+        .compose(alive ->
+            alive
+                ? Future.succeededFuture(leaseId)
+                : transactions
+                    .grant(edit.requester(), ttlSeconds, claim)
+                    .onSuccess(edit::recordGrant));
   }
 }

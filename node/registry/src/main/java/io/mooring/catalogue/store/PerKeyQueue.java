@@ -59,13 +59,12 @@ final class PerKeyQueue {
           dequeued.complete();
         };
     return Future.all(ahead)
-        .compose(
-            atHead -> {
-              long startNs = loop.nowNs();
-              return Future.succeededFuture()
-                  .compose(now -> update.get())
-                  .andThen(ended -> pause(loop, loop.nowNs() - startNs, leave));
-            });
+        .compose(atHead -> {
+          long startNs = loop.nowNs();
+          return Future.succeededFuture()
+              .compose(now -> update.get())
+              .andThen(ended -> pause(loop, loop.nowNs() - startNs, leave));
+        });
   }
 
   private void pause(Loop loop, long elapsedNs, Runnable then) {

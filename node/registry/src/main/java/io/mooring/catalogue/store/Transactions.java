@@ -240,13 +240,12 @@ public final class Transactions {
 
     private Future<Updated<T>> attempt(Supplier<Future<Updated<T>>> afterConflict) {
       return read(requester, Consistency.LINEARIZABLE, reads)
-          .compose(
-              found -> {
-                long readRevision = found.revision();
-                return decide
-                    .apply(found)
-                    .compose(decision -> execute(decision, readRevision, afterConflict));
-              });
+          .compose(found -> {
+            long readRevision = found.revision();
+            return decide
+                .apply(found)
+                .compose(decision -> execute(decision, readRevision, afterConflict));
+          });
     }
 
     private Future<Updated<T>> execute(
@@ -256,11 +255,10 @@ public final class Transactions {
         return Future.succeededFuture(new Updated<>(decision.result(), readRevision));
       }
       return commit(requester, write)
-          .compose(
-              outcome ->
-                  outcome.succeeded()
-                      ? Future.succeededFuture(new Updated<>(decision.result(), outcome.revision()))
-                      : afterConflict.get());
+          .compose(outcome ->
+              outcome.succeeded()
+                  ? Future.succeededFuture(new Updated<>(decision.result(), outcome.revision()))
+                  : afterConflict.get());
     }
   }
 }

@@ -88,17 +88,15 @@ public final class CatalogueApi {
     // Authenticate first, so that only authenticated users can cause queries to other members.
     return service
         .authenticateReader(context)
-        .compose(
-            user ->
-                arguments.isTrue("departed")
-                    ? shared.departures().pull(loop)
-                    : Future.succeededFuture(shared.departures().unresponsive()))
-        .compose(
-            unresponsive ->
-                list(
-                    context,
-                    arguments,
-                    lists -> lists.changes(catalogue.departureLog(), unresponsive)));
+        .compose(user ->
+            arguments.isTrue("departed")
+                ? shared.departures().pull(loop)
+                : Future.succeededFuture(shared.departures().unresponsive()))
+        .compose(unresponsive ->
+            list(
+                context,
+                arguments,
+                lists -> lists.changes(catalogue.departureLog(), unresponsive)));
   }
 
   Future<Buffer> problems(CallContext context, Arguments arguments) {
@@ -120,11 +118,10 @@ public final class CatalogueApi {
     // view's leases.
     return catalogue
         .current(loop)
-        .compose(
-            view ->
-                service
-                    .authenticateReader(context)
-                    .map(reader -> new ListBuilder(reader, view, arguments)));
+        .compose(view ->
+            service
+                .authenticateReader(context)
+                .map(reader -> new ListBuilder(reader, view, arguments)));
   }
 
   private Buffer encode(JsonObject list) {
@@ -139,26 +136,22 @@ public final class CatalogueApi {
     boolean withTtl = arguments.isTrue("ttl");
     boolean held = arguments.isTrue("held");
     return listBuilder(context, arguments)
-        .compose(
-            lists ->
-                held
-                    ? shared
-                        .heldLeases()
-                        .apply(context)
-                        .compose(
-                            ids -> instances(context, lists, new LongOpenHashSet(ids), withTtl))
-                    : instances(context, lists, null, withTtl));
+        .compose(lists ->
+            held
+                ? shared
+                    .heldLeases()
+                    .apply(context)
+                    .compose(ids -> instances(context, lists, new LongOpenHashSet(ids), withTtl))
+                : instances(context, lists, null, withTtl));
   }
 
   private Future<Buffer> instances(
       CallContext context, ListBuilder lists, @Nullable LongSet held, boolean withTtl) {
     return onReaderThread(() -> lists.instances(held))
-        .compose(
-            page ->
-                remainingNs(context, page, held != null, withTtl)
-                    .compose(
-                        remainingNsByLease ->
-                            onReaderThread(() -> encode(lists.toJson(page, remainingNsByLease)))));
+        .compose(page ->
+            remainingNs(context, page, held != null, withTtl)
+                .compose(remainingNsByLease ->
+                    onReaderThread(() -> encode(lists.toJson(page, remainingNsByLease)))));
   }
 
   private Future<Map<Long, Long>> remainingNs(
@@ -193,28 +186,25 @@ public final class CatalogueApi {
   Future<Void> watch(CallContext context, Arguments arguments, RoutingContext routing) {
     return service
         .authenticateReader(context)
-        .map(
-            reader ->
-                new ChangeStream(
-                    context, subscriptions, service, reader, arguments, routing.response()))
+        .map(reader ->
+            new ChangeStream(
+                context, subscriptions, service, reader, arguments, routing.response()))
         .compose(stream -> open(context, stream, routing));
   }
 
   private Future<Void> open(CallContext context, ChangeStream stream, RoutingContext routing) {
     return stream
         .continuesHistory()
-        .compose(
-            continues ->
-                catalogue
-                    .current(loop)
-                    .compose(
-                        view -> {
-                          if (!context.isAbandoned()) {
-                            admit(context.clientIdentity(), stream, routing);
-                            stream.start(view, continues);
-                          }
-                          return Future.succeededFuture();
-                        }));
+        .compose(continues ->
+            catalogue
+                .current(loop)
+                .compose(view -> {
+                  if (!context.isAbandoned()) {
+                    admit(context.clientIdentity(), stream, routing);
+                    stream.start(view, continues);
+                  }
+                  return Future.succeededFuture();
+                }));
   }
 
   private void admit(ClientIdentity client, ChangeStream stream, RoutingContext routing) {
@@ -226,14 +216,13 @@ public final class CatalogueApi {
     }
     shared.openStreams().incrementAndGet();
     streams.add(stream);
-    routing.addEndHandler(
-        ended -> {
-          if (streams.remove(stream)) {
-            stream.close();
-            client.release(Resource.CATALOGUE_STREAMS);
-            shared.openStreams().decrementAndGet();
-          }
-        });
+    routing.addEndHandler(ended -> {
+      if (streams.remove(stream)) {
+        stream.close();
+        client.release(Resource.CATALOGUE_STREAMS);
+        shared.openStreams().decrementAndGet();
+      }
+    });
   }
 
   /** Ends all streams, because an open response would delay shutdown by seconds. */

@@ -75,16 +75,14 @@ public final class DepartureSync {
 
   /** Starts filling gaps. Call once, from any thread, after {@link Catalogue#restoreDepartures}. */
   public void start() {
-    loop.execute(
-        () ->
-            catalogue
-                .current(loop)
-                .onComplete(
-                    loaded -> {
-                      fillGap();
-                      restored.complete();
-                      Periodic.of(loop, GAP_CHECK_INTERVAL_NS, this::fillGap).start();
-                    }));
+    loop.execute(() ->
+        catalogue
+            .current(loop)
+            .onComplete(loaded -> {
+              fillGap();
+              restored.complete();
+              Periodic.of(loop, GAP_CHECK_INTERVAL_NS, this::fillGap).start();
+            }));
   }
 
   /** Serves this member's departures to the other members, whose queries arrive on the loop. */
@@ -137,11 +135,10 @@ public final class DepartureSync {
     Runnable finish = () -> missing.tryComplete(unfinished(pulls));
     Loop.Timer timeout = loop.timer(MAX_WAIT_NS, finish);
     Future.join(List.copyOf(pulls.values()))
-        .onComplete(
-            done -> {
-              timeout.cancel();
-              finish.run();
-            });
+        .onComplete(done -> {
+          timeout.cancel();
+          finish.run();
+        });
   }
 
   /** Pulls from all members if there is a gap. One member's departures are enough to close it. */
@@ -157,15 +154,14 @@ public final class DepartureSync {
     Map<Member, Future<Void>> pulls = pullAll(Future.join(earlier).otherwiseEmpty());
     gapRound =
         Future.join(List.copyOf(pulls.values()))
-            .andThen(
-                done -> {
-                  boolean copied =
-                      pulls.isEmpty() || pulls.values().stream().anyMatch(Future::succeeded);
-                  unresponsive = copied ? List.of() : unfinished(pulls);
-                  if (copied) {
-                    catalogue.departureLog().closeGap(gap);
-                  }
-                });
+            .andThen(done -> {
+              boolean copied =
+                  pulls.isEmpty() || pulls.values().stream().anyMatch(Future::succeeded);
+              unresponsive = copied ? List.of() : unfinished(pulls);
+              if (copied) {
+                catalogue.departureLog().closeGap(gap);
+              }
+            });
   }
 
   /** Pulls from each other member once {@code ready} completes. */

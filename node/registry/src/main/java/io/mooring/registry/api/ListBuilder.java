@@ -177,10 +177,8 @@ final class ListBuilder {
       counts.computeIfAbsent(problem.service().namespace().name(), name -> new int[2])[1]++;
     }
     JsonArray namespaces = new JsonArray();
-    counts.forEach(
-        (name, count) ->
-            namespaces.add(
-                JsonObject.of("name", name, "services", count[0], "problems", count[1])));
+    counts.forEach((name, count) ->
+        namespaces.add(JsonObject.of("name", name, "services", count[0], "problems", count[1])));
     return CatalogueJson.header(view, namespace).put("namespaces", namespaces);
   }
 

@@ -75,19 +75,16 @@ public final class OverrideHandlers {
     InstanceName name = nameOf(arguments);
     return service
         .authorizeWriter(context, name.overrideKey())
-        .compose(
-            caller ->
-                registrar
-                    .currentView(Requester.of(context))
-                    .map(view -> requireInstances(view, caller, arguments))
-                    .compose(
-                        instances ->
-                            overrideWriter
-                                .edit(Requester.of(context), name, old -> edit.apply(caller, old))
-                                .compose(written -> describeOverride(caller, name))
-                                .map(
-                                    response ->
-                                        CatalogueJson.withEffect(response, instances).toBuffer())));
+        .compose(caller ->
+            registrar
+                .currentView(Requester.of(context))
+                .map(view -> requireInstances(view, caller, arguments))
+                .compose(instances ->
+                    overrideWriter
+                        .edit(Requester.of(context), name, old -> edit.apply(caller, old))
+                        .compose(written -> describeOverride(caller, name))
+                        .map(
+                            response -> CatalogueJson.withEffect(response, instances).toBuffer())));
   }
 
   /**
@@ -114,11 +111,10 @@ public final class OverrideHandlers {
     InstanceName name = nameOf(arguments);
     return service
         .authorizeWriter(context, name.overrideKey())
-        .compose(
-            caller ->
-                overrideWriter
-                    .undrain(Requester.of(context), name)
-                    .compose(outcome -> undrainResponse(caller, name, outcome)))
+        .compose(caller ->
+            overrideWriter
+                .undrain(Requester.of(context), name)
+                .compose(outcome -> undrainResponse(caller, name, outcome)))
         .map(JsonObject::toBuffer);
   }
 
@@ -132,9 +128,8 @@ public final class OverrideHandlers {
       throw new TransportError(Code.ABORTED, "mooring: " + remainingReason).exception();
     }
     return describeOverride(caller, name)
-        .map(
-            response ->
-                response.put("warning", "The instance remains drained: " + remainingReason + "."));
+        .map(response ->
+            response.put("warning", "The instance remains drained: " + remainingReason + "."));
   }
 
   Future<Buffer> deleteOverride(CallContext context, Arguments arguments) {
@@ -148,13 +143,12 @@ public final class OverrideHandlers {
   private Future<JsonObject> describeOverride(AuthorizedCaller caller, InstanceName name) {
     return catalogue
         .current(loop)
-        .map(
-            view -> {
-              InstanceOverride override = view.overrides().get(name.overrideKey().getBytes(UTF_8));
-              boolean orphaned =
-                  override != null && new CatalogueJson(caller).isOrphaned(view, override);
-              return CatalogueJson.overrideResponse(view, name, orphaned);
-            });
+        .map(view -> {
+          InstanceOverride override = view.overrides().get(name.overrideKey().getBytes(UTF_8));
+          boolean orphaned =
+              override != null && new CatalogueJson(caller).isOrphaned(view, override);
+          return CatalogueJson.overrideResponse(view, name, orphaned);
+        });
   }
 
   private static InstanceName nameOf(Arguments arguments) {

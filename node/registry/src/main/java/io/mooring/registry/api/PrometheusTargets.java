@@ -31,10 +31,9 @@ final class PrometheusTargets {
             .put(META + "status", instance.status().name())
             .put(META + "version", instance.version())
             .put(META + "scheme", instance.webEndpoint().scheme());
-    metadata.forEach(
-        (key, value) ->
-            labels.put(
-                META + "metadata_" + INVALID_LABEL_CHARACTER.matcher(key).replaceAll("_"), value));
+    metadata.forEach((key, value) ->
+        labels.put(
+            META + "metadata_" + INVALID_LABEL_CHARACTER.matcher(key).replaceAll("_"), value));
     Endpoint web = instance.webEndpoint();
     if (web.scheme().equals("https")) {
       labels.put("__scheme__", "https");

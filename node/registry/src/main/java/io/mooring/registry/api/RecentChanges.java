@@ -62,11 +62,9 @@ final class RecentChanges {
     long modRevision = change.instance().modRevision();
     return change.cause() != null
         && logged.getOrDefault(nameOf(change), List.of()).stream()
-            .anyMatch(
-                other ->
-                    other.instance().modRevision() == modRevision
-                        || (modRevision < other.revision()
-                            && other.revision() <= change.revision()));
+            .anyMatch(other ->
+                other.instance().modRevision() == modRevision
+                    || (modRevision < other.revision() && other.revision() <= change.revision()));
   }
 
   private static InstanceName nameOf(Change change) {

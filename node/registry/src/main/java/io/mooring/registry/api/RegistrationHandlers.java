@@ -82,13 +82,12 @@ public final class RegistrationHandlers {
     return registrar
         .requireWrite(requester, name)
         .compose(allowed -> policy.validateProbes(loop.context(), requested.checks()))
-        .compose(
-            admitted ->
-                registrar.register(
-                    requester,
-                    name,
-                    VIA,
-                    existing -> keepProbeResults(existing, parseDraft(arguments))))
+        .compose(admitted ->
+            registrar.register(
+                requester,
+                name,
+                VIA,
+                existing -> keepProbeResults(existing, parseDraft(arguments))))
         .compose(stored -> describe(context, name));
   }
 
@@ -116,11 +115,8 @@ public final class RegistrationHandlers {
         .requireWrite(requester, name)
         .compose(allowed -> policy.validateProbes(loop.context(), requested.checks()))
         .compose(admitted -> isListed(context, name.service(), address))
-        .compose(
-            listed ->
-                listed
-                    ? Future.failedFuture(alreadyExists)
-                    : registrar.edit(requester, name, ifAbsent))
+        .compose(listed ->
+            listed ? Future.failedFuture(alreadyExists) : registrar.edit(requester, name, ifAbsent))
         .compose(stored -> describe(context, name));
   }
 
@@ -128,18 +124,16 @@ public final class RegistrationHandlers {
   private Future<Boolean> isListed(CallContext context, ServiceName name, String address) {
     return registrar
         .currentView(Requester.of(context))
-        .compose(
-            view ->
-                service
-                    .authenticateReader(context)
-                    .map(
-                        reader -> {
-                          Service found = view.service(name);
-                          InstanceFilter atAddress =
-                              InstanceFilter.of(reader)
-                                  .and(instance -> instance.endpoint().address().equals(address));
-                          return found != null && atAddress.count(found).total() > 0;
-                        }));
+        .compose(view ->
+            service
+                .authenticateReader(context)
+                .map(reader -> {
+                  Service found = view.service(name);
+                  InstanceFilter atAddress =
+                      InstanceFilter.of(reader)
+                          .and(instance -> instance.endpoint().address().equals(address));
+                  return found != null && atAddress.count(found).total() > 0;
+                }));
   }
 
   /**
@@ -226,21 +220,19 @@ public final class RegistrationHandlers {
   private Future<Buffer> describe(CallContext context, InstanceName name) {
     return catalogue
         .current(loop)
-        .compose(
-            view ->
-                service
-                    .authenticateReader(context)
-                    .map(
-                        reader -> {
-                          Instance instance = view.instance(name);
-                          JsonObject json =
-                              instance == null
-                                  ? null
-                                  : new CatalogueJson(reader).instance(name.service(), instance);
-                          return CatalogueJson.header(view, name.service().namespace())
-                              .put("instance", json)
-                              .toBuffer();
-                        }));
+        .compose(view ->
+            service
+                .authenticateReader(context)
+                .map(reader -> {
+                  Instance instance = view.instance(name);
+                  JsonObject json =
+                      instance == null
+                          ? null
+                          : new CatalogueJson(reader).instance(name.service(), instance);
+                  return CatalogueJson.header(view, name.service().namespace())
+                      .put("instance", json)
+                      .toBuffer();
+                }));
   }
 
   Future<Buffer> deregister(CallContext context, Arguments arguments) {
@@ -261,16 +253,14 @@ public final class RegistrationHandlers {
     String reason = Objects.requireNonNullElse(arguments.optional("reason"), "");
     return registrar
         .renewCheck(Requester.of(context), name, check, state, reason)
-        .map(
-            found -> {
-              if (!found) {
-                throw HttpErrors.of(
-                        Code.NOT_FOUND,
-                        "instance not found, or it has no TTL check \"" + check + "\"")
-                    .exception();
-              }
-              return JsonObject.of("status", state.text()).toBuffer();
-            });
+        .map(found -> {
+          if (!found) {
+            throw HttpErrors.of(
+                    Code.NOT_FOUND, "instance not found, or it has no TTL check \"" + check + "\"")
+                .exception();
+          }
+          return JsonObject.of("status", state.text()).toBuffer();
+        });
   }
 
   private static InstanceName nameOf(Arguments arguments) {

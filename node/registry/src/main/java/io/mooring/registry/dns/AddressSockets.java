@@ -152,12 +152,11 @@ final class AddressSockets {
           current.size());
     }
     List<ScopedAddress> toBind = current.subList(0, Math.min(current.size(), Limits.DNS_ADDRESSES));
-    sockets.forEach(
-        (address, socket) -> {
-          if (!toBind.contains(address)) {
-            socket.close();
-          }
-        });
+    sockets.forEach((address, socket) -> {
+      if (!toBind.contains(address)) {
+        socket.close();
+      }
+    });
     sockets.values().removeIf(socket -> !socket.isOpen());
     for (ScopedAddress address : toBind) {
       if (!sockets.containsKey(address)) {

@@ -112,14 +112,13 @@ final class EndpointRecords {
     long largest = weights.values().stream().reduce(0L, Math::max);
     double scale = Math.min(1, (double) MAX_SHORT / largest);
     Map<ByteBuffer, Long> records = new LinkedHashMap<>();
-    weights.forEach(
-        (target, weight) -> {
-          ByteBuffer data = ByteBuffer.allocate(SRV_TARGET_OFFSET + target.name().remaining());
-          data.putShort((short) target.priority());
-          data.putShort((short) (weight == 0 ? 0 : Math.max(1, Math.round(weight * scale))));
-          data.putShort((short) target.port()).put(target.name().duplicate());
-          records.put(data.flip(), weight);
-        });
+    weights.forEach((target, weight) -> {
+      ByteBuffer data = ByteBuffer.allocate(SRV_TARGET_OFFSET + target.name().remaining());
+      data.putShort((short) target.priority());
+      data.putShort((short) (weight == 0 ? 0 : Math.max(1, Math.round(weight * scale))));
+      data.putShort((short) target.port()).put(target.name().duplicate());
+      records.put(data.flip(), weight);
+    });
     return records;
   }
 

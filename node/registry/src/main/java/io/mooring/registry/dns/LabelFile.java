@@ -120,10 +120,8 @@ public final class LabelFile implements AutoCloseable {
       return;
     }
     StringBuilder text = new StringBuilder();
-    claims.forEach(
-        (label, claim) ->
-            text.append(
-                label + " " + claim.owner() + (claim.firm() ? " firm\n" : " provisional\n")));
+    claims.forEach((label, claim) ->
+        text.append(label + " " + claim.owner() + (claim.firm() ? " firm\n" : " provisional\n")));
     try {
       replacer.replace(file, text.toString().getBytes(ISO_8859_1));
     } catch (IOException e) {

@@ -88,11 +88,10 @@ final class ServiceIndex {
   Optional<String> labelOf(ServiceName name) {
     CatalogueView view = view();
     return DnsLabels.allOf(name).stream()
-        .filter(
-            label -> {
-              Service found = find(view, label);
-              return found != null && found.fullName().equals(name);
-            })
+        .filter(label -> {
+          Service found = find(view, label);
+          return found != null && found.fullName().equals(name);
+        })
         .map(label -> label.split("\\.", 2)[0])
         .findFirst();
   }

@@ -75,9 +75,8 @@ final class Zone {
     String namespaceLabels = namespace.isDefault() ? "" : "." + namespace.name() + "." + NS_LABEL;
     return index
         .labelOf(service)
-        .map(
-            label ->
-                label + "." + SERVICE_LABEL + namespaceLabels + "." + String.join(".", domain));
+        .map(label ->
+            label + "." + SERVICE_LABEL + namespaceLabels + "." + String.join(".", domain));
   }
 
   boolean contains(Query query) {

@@ -122,10 +122,8 @@ public final class MemberSurvey {
     boolean disconnected =
         others
             .entrySet()
-            .removeIf(
-                other ->
-                    cluster.links.connectedNs(other.getKey())
-                        < nowNs - other.getValue().firstSeenNs);
+            .removeIf(other ->
+                cluster.links.connectedNs(other.getKey()) < nowNs - other.getValue().firstSeenNs);
     if (disconnected) {
       publish();
     }
@@ -154,11 +152,10 @@ public final class MemberSurvey {
         .query(root.context(), memberId, TOPIC, new JsonObject())
         .map(this::parseResponse)
         .otherwise(new Response(Set.of(), "", false))
-        .onSuccess(
-            response -> {
-              other.response = response;
-              publish();
-            });
+        .onSuccess(response -> {
+          other.response = response;
+          publish();
+        });
   }
 
   private Response parseResponse(JsonObject json) {

@@ -95,13 +95,12 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
   Set<String> differencesFrom(Map<String, String> others) {
     Set<String> flags = new TreeSet<>(digests.keySet());
     flags.addAll(others.keySet());
-    flags.removeIf(
-        flag -> {
-          boolean comparable =
-              flag.startsWith(LISTENER_FLAG_PREFIX)
-                  || (digests.containsKey(flag) && others.containsKey(flag));
-          return !comparable || Objects.equals(digests.get(flag), others.get(flag));
-        });
+    flags.removeIf(flag -> {
+      boolean comparable =
+          flag.startsWith(LISTENER_FLAG_PREFIX)
+              || (digests.containsKey(flag) && others.containsKey(flag));
+      return !comparable || Objects.equals(digests.get(flag), others.get(flag));
+    });
     return flags;
   }
 }

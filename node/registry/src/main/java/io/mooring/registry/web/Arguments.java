@@ -89,12 +89,11 @@ public final class Arguments extends Fields {
    * Accepts any arguments. A body field takes precedence over a query parameter with the same name.
    */
   public static Arguments lenient(JsonObject body, Map<String, List<String>> query) {
-    query.forEach(
-        (name, values) -> {
-          if (body.getValue(name) == null) {
-            body.put(name, values.get(0));
-          }
-        });
+    query.forEach((name, values) -> {
+      if (body.getValue(name) == null) {
+        body.put(name, values.get(0));
+      }
+    });
     return new Arguments(body, Map.of(), LENIENT);
   }
 

@@ -255,11 +255,10 @@ public final class HttpMemory {
       }
       releaseAll();
       releases.add(waitingParts.retain(client, body, partBytes));
-      releases.add(
-          () -> {
-            client.release(waiting, queryBytes);
-            client.release(Resource.WAITING_QUERIES);
-          });
+      releases.add(() -> {
+        client.release(waiting, queryBytes);
+        client.release(Resource.WAITING_QUERIES);
+      });
       return checkOpenOrRelease();
     }
 

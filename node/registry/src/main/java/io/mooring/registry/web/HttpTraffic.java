@@ -101,12 +101,11 @@ public final class HttpTraffic {
 
   public Map<Integer, Long> countByStatus(String api) {
     Map<Integer, Long> counts = new HashMap<>();
-    forEachReply(
-        (reply, count) -> {
-          if (reply.kind.api.equals(api)) {
-            counts.merge(reply.status, count, Long::sum);
-          }
-        });
+    forEachReply((reply, count) -> {
+      if (reply.kind.api.equals(api)) {
+        counts.merge(reply.status, count, Long::sum);
+      }
+    });
     return counts;
   }
 

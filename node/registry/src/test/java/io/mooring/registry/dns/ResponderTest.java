@@ -157,12 +157,10 @@ class ResponderTest {
     assertThat(response.getSection(Section.ANSWER)).hasSize(600);
     assertThat(response.getSection(Section.ADDITIONAL))
         .hasSize(399)
-        .allSatisfy(
-            record ->
-                assertThat(record.getName())
-                    .hasToString(
-                        HexFormat.of().formatHex(record.rdataToWireCanonical())
-                            + ".addr.mooring."));
+        .allSatisfy(record ->
+            assertThat(record.getName())
+                .hasToString(
+                    HexFormat.of().formatHex(record.rdataToWireCanonical()) + ".addr.mooring."));
   }
 
   @Test

@@ -117,22 +117,19 @@ public final class JsonGateway {
       request
           .toWebSocket()
           .onSuccess(socket -> WebSocketFragmenter.addTo(request.connection()))
-          .onSuccess(
-              socket ->
-                  new JsonTransport(
-                          calls,
-                          memory,
-                          route,
-                          metadata,
-                          new WebSocketChannel(socket),
-                          client,
-                          clientIdentity)
-                      .start())
-          .onFailure(
-              cause ->
-                  LOG.debug(
-                      "WebSocket handshake failed: {}",
-                      ParseFailure.describeConnectionFailure(cause)));
+          .onSuccess(socket ->
+              new JsonTransport(
+                      calls,
+                      memory,
+                      route,
+                      metadata,
+                      new WebSocketChannel(socket),
+                      client,
+                      clientIdentity)
+                  .start())
+          .onFailure(cause ->
+              LOG.debug(
+                  "WebSocket handshake failed: {}", ParseFailure.describeConnectionFailure(cause)));
     } else if (route.method().kind() != GrpcMethod.Kind.BIDI_STREAM
         && bodyBytes(request) > maxTextBytes) {
       reject(request, JsonTransport.TOO_LARGE_STATUS, JsonSplitter.tooLong(maxTextBytes));
@@ -179,11 +176,10 @@ public final class JsonGateway {
     Cookie cookie = webSocket && sent.token() == null ? request.getCookie(TOKEN) : null;
     return cookie == null
         ? sent
-        : CallMetadata.of(
-            key ->
-                TOKEN.contentEquals(key)
-                    ? cookie.getValue()
-                    : metadata(request, key.toString(), webSocket));
+        : CallMetadata.of(key ->
+            TOKEN.contentEquals(key)
+                ? cookie.getValue()
+                : metadata(request, key.toString(), webSocket));
   }
 
   /**

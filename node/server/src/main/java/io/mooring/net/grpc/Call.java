@@ -420,17 +420,16 @@ public abstract class Call<Q extends Message> implements CallOrigin {
   private static void closeWhenWritten(
       ReplyBuffer reply, Future<Void> written, SlowReaders.@Nullable Reader readMonitor) {
     if (reply.needsClose()) {
-      written.onComplete(
-          done -> {
-            if (done.succeeded()) {
-              reply.close();
-            } else {
-              reply.abandon();
-            }
-            if (readMonitor != null) {
-              readMonitor.stopMonitoring();
-            }
-          });
+      written.onComplete(done -> {
+        if (done.succeeded()) {
+          reply.close();
+        } else {
+          reply.abandon();
+        }
+        if (readMonitor != null) {
+          readMonitor.stopMonitoring();
+        }
+      });
     }
   }
 

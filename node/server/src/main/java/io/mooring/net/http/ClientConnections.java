@@ -285,13 +285,12 @@ public final class ClientConnections {
     channels.add(accepted);
     accepted
         .closeFuture()
-        .addListener(
-            closed -> {
-              channels.remove(accepted);
-              clientIdentity.release(memory, ClientShares.CONNECTION_BYTES);
-              clientIdentity.release(Resource.CONNECTIONS);
-              openCount.decrementAndGet();
-            });
+        .addListener(closed -> {
+          channels.remove(accepted);
+          clientIdentity.release(memory, ClientShares.CONNECTION_BYTES);
+          clientIdentity.release(Resource.CONNECTIONS);
+          openCount.decrementAndGet();
+        });
     accepted.pipeline().addFirst(FIRST_REQUEST, new FirstRequestTimeout());
     return true;
   }
@@ -325,14 +324,12 @@ public final class ClientConnections {
    */
   public void closeLargest(long bytes) {
     Set<Long> ids = shares.largestConnections(bytes);
-    forEach(
-        channel -> {
-          if (ids.contains(ClientIdentities.of(channel).connectionId())
-              && channels.remove(channel)) {
-            recordClose(Reason.MEMORY, channel);
-            close(channel);
-          }
-        });
+    forEach(channel -> {
+      if (ids.contains(ClientIdentities.of(channel).connectionId()) && channels.remove(channel)) {
+        recordClose(Reason.MEMORY, channel);
+        close(channel);
+      }
+    });
   }
 
   /** Visits the open connections, except those too new to be registered with an event loop. */

@@ -52,12 +52,11 @@ public final class ClientServer {
       deployed.add(VerticleLoops.deploy(vertx, verticle));
     }
     return Future.join(deployed)
-        .map(
-            all -> {
-              connections.setListening(true);
-              return new ClientServer(
-                  vertx, connections, verticles, deployed.stream().map(Future::result).toList());
-            })
+        .map(all -> {
+          connections.setListening(true);
+          return new ClientServer(
+              vertx, connections, verticles, deployed.stream().map(Future::result).toList());
+        })
         .recover(cause -> undeploy(vertx, deployed).transform(done -> Future.failedFuture(cause)));
   }
 
@@ -74,12 +73,9 @@ public final class ClientServer {
     vertx.setTimer(GradualShutdown.DEADLINE_MS, id -> connections.closeAll());
     return connections
         .closeListeners()
-        .compose(
-            closed ->
-                Future.join(
-                    verticles.stream()
-                        .map(each -> each.shedConnections(verticles.size()))
-                        .toList()))
+        .compose(closed ->
+            Future.join(
+                verticles.stream().map(each -> each.shedConnections(verticles.size())).toList()))
         .mapEmpty();
   }
 

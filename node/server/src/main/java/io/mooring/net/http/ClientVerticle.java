@@ -122,10 +122,8 @@ final class ClientVerticle extends VerticleBase {
   private void accept(ClientHandlers handlers, ClientListener listener, HttpConnection connection) {
     // Clients can disconnect at any time. Without this handler, Vert.x logs each disconnect as an
     // error.
-    connection.exceptionHandler(
-        cause ->
-            LOG.debug(
-                "client connection failed: {}", ParseFailure.describeConnectionFailure(cause)));
+    connection.exceptionHandler(cause ->
+        LOG.debug("client connection failed: {}", ParseFailure.describeConnectionFailure(cause)));
     if (listener.tls() != null) {
       listener.tls().onAccepted(connection);
     }
@@ -208,12 +206,9 @@ final class ClientVerticle extends VerticleBase {
   /** Runs a {@link GradualShutdown} of this event loop's connections. Any thread. */
   Future<Void> shedConnections(int loopCount) {
     CallDispatcher dispatcher = Check.present(calls, "the verticle has not started");
-    return Future.future(
-        done ->
-            context.runOnContext(
-                _ ->
-                    new GradualShutdown(vertx, dispatcher, http2Connections, loopCount, done)
-                        .run()));
+    return Future.future(done ->
+        context.runOnContext(
+            _ -> new GradualShutdown(vertx, dispatcher, http2Connections, loopCount, done).run()));
   }
 
   /**

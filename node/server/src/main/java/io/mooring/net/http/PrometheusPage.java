@@ -69,20 +69,19 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
             : formats.getPrometheusTextFormatWriter();
     Promise<Page> promise = loop.promise();
     boolean accepted =
-        workers.test(
-            () -> {
-              try {
-                ByteArrayOutputStream out = new ByteArrayOutputStream(64 << 10);
-                writer.write(out, registry.scrape());
-                String text = withGoBounds(out.toString(UTF_8), openMetrics);
-                if (!openMetrics) { // OpenMetrics counters must end in _total.
-                  text = withCounterTypes(text, countersWithoutTotal);
-                }
-                promise.complete(new Page(writer.getContentType(), Buffer.buffer(text)));
-              } catch (IOException | RuntimeException e) {
-                promise.fail(e);
-              }
-            });
+        workers.test(() -> {
+          try {
+            ByteArrayOutputStream out = new ByteArrayOutputStream(64 << 10);
+            writer.write(out, registry.scrape());
+            String text = withGoBounds(out.toString(UTF_8), openMetrics);
+            if (!openMetrics) { // OpenMetrics counters must end in _total.
+              text = withCounterTypes(text, countersWithoutTotal);
+            }
+            promise.complete(new Page(writer.getContentType(), Buffer.buffer(text)));
+          } catch (IOException | RuntimeException e) {
+            promise.fail(e);
+          }
+        });
     return accepted
         ? promise.future()
         : Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());

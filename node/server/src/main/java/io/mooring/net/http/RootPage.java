@@ -46,7 +46,8 @@ final class RootPage {
           /health             whether this member can serve requests
           /livez, /readyz     liveness and readiness probes; ?verbose shows each check
           /metrics            Prometheus metrics
-        %s"""
+        %s\
+        """
             .formatted(product, identity, console ? "  /console/           web console\n" : "");
     html =
         """

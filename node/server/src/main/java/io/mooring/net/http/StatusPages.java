@@ -99,18 +99,17 @@ public final class StatusPages {
   private static void addGetRoute(Router router, String path, Handler<RoutingContext> handler) {
     router
         .route(path)
-        .handler(
-            context -> {
-              HttpServerRequest request = context.request();
-              if (!path.equals(request.path())) {
-                context.next();
-              } else if (!request.method().equals(HttpMethod.GET)) {
-                context.response().putHeader("Allow", "GET");
-                respond(context, 405, TEXT, "Method Not Allowed\n");
-              } else {
-                handler.handle(context);
-              }
-            });
+        .handler(context -> {
+          HttpServerRequest request = context.request();
+          if (!path.equals(request.path())) {
+            context.next();
+          } else if (!request.method().equals(HttpMethod.GET)) {
+            context.response().putHeader("Allow", "GET");
+            respond(context, 405, TEXT, "Method Not Allowed\n");
+          } else {
+            handler.handle(context);
+          }
+        });
   }
 
   /** Serves HTML to browsers, which ask for it, and plain text to tools such as curl. */
@@ -174,19 +173,18 @@ public final class StatusPages {
     boolean serializable = queryValues(context, "serializable").contains("true");
     probes
         .health(excluded, serializable)
-        .onSuccess(
-            reason -> {
-              String body =
-                  new JsonObject()
-                      .put("health", String.valueOf(reason.isEmpty()))
-                      .put("reason", reason)
-                      .encode();
-              if (reason.isEmpty()) {
-                respond(context, 200, TEXT, body);
-              } else {
-                respond(context, 503, TEXT, body + "\n");
-              }
-            });
+        .onSuccess(reason -> {
+          String body =
+              new JsonObject()
+                  .put("health", String.valueOf(reason.isEmpty()))
+                  .put("reason", reason)
+                  .encode();
+          if (reason.isEmpty()) {
+            respond(context, 200, TEXT, body);
+          } else {
+            respond(context, 503, TEXT, body + "\n");
+          }
+        });
   }
 
   private void serveMetrics(RoutingContext context) {

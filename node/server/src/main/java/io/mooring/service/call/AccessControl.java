@@ -78,11 +78,10 @@ public final class AccessControl {
     Future<T> result = check.apply(consensus.view());
     return !mayBeStale || result.succeeded()
         ? result
-        : result.recover(
-            cause ->
-                EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
-                    ? catchUp(context).compose(upToDate -> check.apply(consensus.view()))
-                    : Future.failedFuture(cause));
+        : result.recover(cause ->
+            EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
+                ? catchUp(context).compose(upToDate -> check.apply(consensus.view()))
+                : Future.failedFuture(cause));
   }
 
   /**
@@ -184,11 +183,10 @@ public final class AccessControl {
 
   private Future<Caller> require(View view, Caller caller, Access access) {
     return check(view, caller, access)
-        .compose(
-            rejection ->
-                rejection == null
-                    ? Future.succeededFuture(caller)
-                    : Future.failedFuture(rejection.exception()));
+        .compose(rejection ->
+            rejection == null
+                ? Future.succeededFuture(caller)
+                : Future.failedFuture(rejection.exception()));
   }
 
   private Future<@Nullable WireError> check(View view, Caller caller, Access access) {

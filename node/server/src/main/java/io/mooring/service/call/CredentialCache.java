@@ -103,11 +103,10 @@ public final class CredentialCache {
     return passwords
         .verify(
             loop, deadlineNs, user, password, hash.toStringUtf8(), verifiedPasswordsOf(user, hash))
-        .compose(
-            correct ->
-                correct && !hash.isEmpty()
-                    ? Future.succeededFuture()
-                    : Future.failedFuture(EtcdError.AUTH_FAILED.exception()));
+        .compose(correct ->
+            correct && !hash.isEmpty()
+                ? Future.succeededFuture()
+                : Future.failedFuture(EtcdError.AUTH_FAILED.exception()));
   }
 
   /** Returns whether {@link #verify} would accept a password without hashing it. */
@@ -230,11 +229,10 @@ public final class CredentialCache {
         return Future.succeededFuture(new Caller(user, auth.revision()));
       }
       return verify(loop, deadlineNs, auth, user, text)
-          .compose(
-              correct -> {
-                matchedHash = hash;
-                return check(loop, deadlineNs); // The password may have changed meanwhile.
-              });
+          .compose(correct -> {
+            matchedHash = hash;
+            return check(loop, deadlineNs); // The password may have changed meanwhile.
+          });
     }
   }
 

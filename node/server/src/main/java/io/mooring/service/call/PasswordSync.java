@@ -105,13 +105,12 @@ public final class PasswordSync {
     long revisionAtStart = authRevision;
     return fetchPages(
             memberId, PasswordsRequest.newBuilder().setKnownVersion(fetchedVersion).build())
-        .onComplete(
-            version -> {
-              fetching.remove(memberId);
-              if (version.succeeded() && revisionAtStart == authRevision) {
-                fetchedVersions.put(memberId, version.result());
-              }
-            });
+        .onComplete(version -> {
+          fetching.remove(memberId);
+          if (version.succeeded() && revisionAtStart == authRevision) {
+            fetchedVersions.put(memberId, version.result());
+          }
+        });
   }
 
   /**

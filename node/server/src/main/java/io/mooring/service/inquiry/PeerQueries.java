@@ -87,17 +87,16 @@ public final class PeerQueries {
     }
     return access
         .authenticate(context)
-        .compose(
-            caller ->
-                send(
-                    context,
-                    member,
-                    new JsonObject()
-                        .put("to", member)
-                        .put("topic", topic)
-                        .put("user", caller.user())
-                        .put("authRevision", caller.authRevision())
-                        .put("arguments", arguments)));
+        .compose(caller ->
+            send(
+                context,
+                member,
+                new JsonObject()
+                    .put("to", member)
+                    .put("topic", topic)
+                    .put("user", caller.user())
+                    .put("authRevision", caller.authRevision())
+                    .put("arguments", arguments)));
   }
 
   private Future<JsonObject> send(CallContext context, long member, JsonObject query) {
@@ -132,29 +131,26 @@ public final class PeerQueries {
   public Future<String> respond(Loop loop, String query, long deadlineNs) {
     return Future.succeededFuture(query)
         .map(JsonObject::new)
-        .compose(
-            request -> {
-              long to = request.getLong("to", memberId);
-              if (ReplicaIds.isReplica(to) && !ReplicaIds.isReplica(memberId)) {
-                return send(
-                    new CallContext(loop, deadlineNs, Credentials.NONE, false), to, request);
-              }
-              Caller caller =
-                  new Caller(request.getString("user", ""), request.getLong("authRevision", 0L));
-              return handleLocally(
-                  new CallContext(loop, deadlineNs, Credentials.of(caller), false),
-                  request.getString("topic", ""),
-                  request.getJsonObject("arguments", new JsonObject()));
-            })
+        .compose(request -> {
+          long to = request.getLong("to", memberId);
+          if (ReplicaIds.isReplica(to) && !ReplicaIds.isReplica(memberId)) {
+            return send(new CallContext(loop, deadlineNs, Credentials.NONE, false), to, request);
+          }
+          Caller caller =
+              new Caller(request.getString("user", ""), request.getLong("authRevision", 0L));
+          return handleLocally(
+              new CallContext(loop, deadlineNs, Credentials.of(caller), false),
+              request.getString("topic", ""),
+              request.getJsonObject("arguments", new JsonObject()));
+        })
         .map(answer -> new JsonObject().put("answer", answer))
-        .recover(
-            cause ->
-                cause instanceof EtcdException rejected
-                    ? Future.succeededFuture(
-                        new JsonObject()
-                            .put("code", rejected.error().code().number())
-                            .put("message", rejected.error().text()))
-                    : Future.failedFuture(cause))
+        .recover(cause ->
+            cause instanceof EtcdException rejected
+                ? Future.succeededFuture(
+                    new JsonObject()
+                        .put("code", rejected.error().code().number())
+                        .put("message", rejected.error().text()))
+                : Future.failedFuture(cause))
         .map(JsonObject::encode);
   }
 

@@ -105,20 +105,19 @@ public final class RenewalForwarder {
             Long.MAX_VALUE,
             () -> localExpiry.renewals().renew(loop, ids),
             (leader, leaderId, timeoutNs) -> leader.renew(loop, leaderId, term, ids, timeoutNs))
-        .onComplete(
-            done -> {
-              messagesInFlight--;
-              if (batchTimer != null) {
-                sendRenewals();
-              }
-              for (int i = 0; i < ids.length; i++) {
-                if (done.failed()) {
-                  waiting.get(i).fail(done.cause());
-                } else {
-                  completeRenewal(ids[i], term, done.result()[i], waiting.get(i));
-                }
-              }
-            });
+        .onComplete(done -> {
+          messagesInFlight--;
+          if (batchTimer != null) {
+            sendRenewals();
+          }
+          for (int i = 0; i < ids.length; i++) {
+            if (done.failed()) {
+              waiting.get(i).fail(done.cause());
+            } else {
+              completeRenewal(ids[i], term, done.result()[i], waiting.get(i));
+            }
+          }
+        });
   }
 
   /**

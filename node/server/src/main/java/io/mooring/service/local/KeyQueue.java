@@ -170,18 +170,16 @@ public final class KeyQueue {
       replies.onClose(this::onClosed);
       client
           .open(call, keysUnder(claim.name()))
-          .compose(
-              opened -> {
-                session = opened;
-                return client.leaseOrGrant(opened.context(), claim.leaseId());
-              })
-          .onSuccess(
-              granted -> {
-                leaseId = granted;
-                String suffix = Long.toString(granted, 16);
-                key = claim.name().concat(SLASH).concat(ByteString.copyFromUtf8(suffix));
-                writeKey(0, 0);
-              })
+          .compose(opened -> {
+            session = opened;
+            return client.leaseOrGrant(opened.context(), claim.leaseId());
+          })
+          .onSuccess(granted -> {
+            leaseId = granted;
+            String suffix = Long.toString(granted, 16);
+            key = claim.name().concat(SLASH).concat(ByteString.copyFromUtf8(suffix));
+            writeKey(0, 0);
+          })
           .onFailure(this::fail);
     }
 
@@ -222,14 +220,13 @@ public final class KeyQueue {
               .build();
       client
           .txn(session().context(), request)
-          .onSuccess(
-              response -> {
-                if (response.getSucceeded()) {
-                  onKeyWritten(existingCreateRevision, ownedRevision, response);
-                } else {
-                  retryWrite(response);
-                }
-              })
+          .onSuccess(response -> {
+            if (response.getSucceeded()) {
+              onKeyWritten(existingCreateRevision, ownedRevision, response);
+            } else {
+              retryWrite(response);
+            }
+          })
           .onFailure(this::fail);
     }
 
@@ -284,14 +281,13 @@ public final class KeyQueue {
       client
           .txn(session().context(), request)
           .onSuccess(this::onQueueRead)
-          .onFailure(
-              cause -> {
-                if (LocalClient.isTransient(cause)) {
-                  call.loop().timer(RETRY_NS, this::readQueue);
-                } else {
-                  fail(cause);
-                }
-              });
+          .onFailure(cause -> {
+            if (LocalClient.isTransient(cause)) {
+              call.loop().timer(RETRY_NS, this::readQueue);
+            } else {
+              fail(cause);
+            }
+          });
     }
 
     private void onQueueRead(TxnResponse response) {
@@ -336,14 +332,13 @@ public final class KeyQueue {
 
     private void scheduleReadQueue() {
       call.loop()
-          .execute(
-              () -> {
-                // The other watch may have reported a change in the same event loop iteration.
-                if (!watches.isEmpty()) {
-                  closeWatches();
-                  readQueue();
-                }
-              });
+          .execute(() -> {
+            // The other watch may have reported a change in the same event loop iteration.
+            if (!watches.isEmpty()) {
+              closeWatches();
+              readQueue();
+            }
+          });
     }
 
     private void closeWatches() {
@@ -393,12 +388,11 @@ public final class KeyQueue {
       }
       consensus
           .propose(call.loop(), command.build(), CallContext.NO_DEADLINE)
-          .onFailure(
-              cause -> {
-                if (LocalClient.isTransient(cause)) {
-                  call.loop().timer(RETRY_NS, this::removeKey);
-                }
-              });
+          .onFailure(cause -> {
+            if (LocalClient.isTransient(cause)) {
+              call.loop().timer(RETRY_NS, this::removeKey);
+            }
+          });
     }
 
     /** Returns a transaction that deletes the key, unless another call has written it since. */

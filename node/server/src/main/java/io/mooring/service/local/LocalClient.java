@@ -99,15 +99,14 @@ public final class LocalClient {
     return methods
         .txn
         .call(context, request)
-        .map(
-            reply -> {
-              if (reply.size() > maxReplyBytes) {
-                reply.close();
-                String text = "mooring: the response is larger than " + maxReplyBytes + " bytes";
-                throw new TransportError(Code.RESOURCE_EXHAUSTED, text).exception();
-              }
-              return parse(reply, TxnResponse.parser());
-            });
+        .map(reply -> {
+          if (reply.size() > maxReplyBytes) {
+            reply.close();
+            String text = "mooring: the response is larger than " + maxReplyBytes + " bytes";
+            throw new TransportError(Code.RESOURCE_EXHAUSTED, text).exception();
+          }
+          return parse(reply, TxnResponse.parser());
+        });
   }
 
   public Future<RangeResponse> range(CallContext context, RangeRequest request) {

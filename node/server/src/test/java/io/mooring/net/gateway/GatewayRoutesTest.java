@@ -26,8 +26,7 @@ class GatewayRoutesTest {
             .map(route -> route.method().path())
             .collect(Collectors.toSet());
     assertThat(EtcdApi.METHODS.stream().map(GrpcMethod::path))
-        .allSatisfy(
-            rpc ->
-                assertThat(reachable.contains(rpc)).as(rpc).isNotEqualTo(GRPC_ONLY.contains(rpc)));
+        .allSatisfy(rpc ->
+            assertThat(reachable.contains(rpc)).as(rpc).isNotEqualTo(GRPC_ONLY.contains(rpc)));
   }
 }

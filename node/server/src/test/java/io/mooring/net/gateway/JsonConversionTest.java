@@ -259,13 +259,13 @@ class JsonConversionTest {
       delimiter = '|',
       textBlock =
           """
- /v3/kv/txn | {"success":[%s{}]} | {},
- /v3/kv/txn | {"success":[%s{}]} | {"request_txn":{"compare":[{}]}},
- /v3/kv/put | {%s"a":0} | "#":[{}],
- /v3/kv/put | {"key":"%s"} | AAAA
- /v3/kv/put | {"a":%s} | [
- /v3/watch | {"create_request":{"filters":[%s0]}} | -1,
- """)
+          /v3/kv/txn | {"success":[%s{}]} | {},
+          /v3/kv/txn | {"success":[%s{}]} | {"request_txn":{"compare":[{}]}},
+          /v3/kv/put | {%s"a":0} | "#":[{}],
+          /v3/kv/put | {"key":"%s"} | AAAA
+          /v3/kv/put | {"a":%s} | [
+          /v3/watch | {"create_request":{"filters":[%s0]}} | -1,
+          """)
   void allocationIsInProportionToTheText(String path, String form, String part) {
     byte[] json = form.formatted(Allocation.repeat(part)).getBytes(UTF_8);
     Allocation.assertAtMost(

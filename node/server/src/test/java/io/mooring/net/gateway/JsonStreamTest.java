@@ -66,16 +66,15 @@ class JsonStreamTest {
   @BeforeEach
   void start() throws Exception {
     wire =
-        new WireFixture(
-            (routes, loop) ->
-                routes
-                    .unary("/etcdserverpb.KV/Range", RangeRequest.parser(), this::range)
-                    .bidi("/etcdserverpb.Watch/Watch", WatchRequest.parser(), this::watch)
-                    .waitingUnary("/v3lockpb.Lock/Lock", LockRequest.parser(), this::lock)
-                    .serverStream(
-                        "/etcdserverpb.Maintenance/Snapshot",
-                        SnapshotRequest.parser(),
-                        (context, request, replies) -> sendBlobs(replies)));
+        new WireFixture((routes, loop) ->
+            routes
+                .unary("/etcdserverpb.KV/Range", RangeRequest.parser(), this::range)
+                .bidi("/etcdserverpb.Watch/Watch", WatchRequest.parser(), this::watch)
+                .waitingUnary("/v3lockpb.Lock/Lock", LockRequest.parser(), this::lock)
+                .serverStream(
+                    "/etcdserverpb.Maintenance/Snapshot",
+                    SnapshotRequest.parser(),
+                    (context, request, replies) -> sendBlobs(replies)));
   }
 
   @AfterEach

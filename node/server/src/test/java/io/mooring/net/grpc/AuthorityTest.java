@@ -59,13 +59,12 @@ class AuthorityTest {
     Buffer frame = Buffer.buffer().appendByte((byte) 0).appendInt(put.length).appendBytes(put);
     return client
         .request(new RequestOptions().setMethod(HttpMethod.POST).setURI("/etcdserverpb.KV/Put"))
-        .compose(
-            request ->
-                request
-                    .authority(HostAndPort.create(authority, -1))
-                    .putHeader("content-type", "application/grpc")
-                    .putHeader("te", "trailers")
-                    .send(frame))
+        .compose(request ->
+            request
+                .authority(HostAndPort.create(authority, -1))
+                .putHeader("content-type", "application/grpc")
+                .putHeader("te", "trailers")
+                .send(frame))
         .compose(AuthorityTest::ending)
         .toCompletionStage()
         .toCompletableFuture()

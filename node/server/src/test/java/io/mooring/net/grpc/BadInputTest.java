@@ -44,11 +44,10 @@ class BadInputTest {
   @BeforeAll
   static void start() throws Exception {
     wire =
-        new WireFixture(
-            (routes, loop) ->
-                routes
-                    .unary(PUT, PutRequest.parser(), (context, request) -> put())
-                    .bidi(WATCH, WatchRequest.parser(), (context, replies) -> request -> {}));
+        new WireFixture((routes, loop) ->
+            routes
+                .unary(PUT, PutRequest.parser(), (context, request) -> put())
+                .bidi(WATCH, WatchRequest.parser(), (context, replies) -> request -> {}));
     client =
         wire.vertx()
             .createHttpClient(
@@ -98,23 +97,19 @@ class BadInputTest {
     headers.forEach(request::putHeader);
     return request
         .send(Buffer.buffer(body))
-        .compose(
-            response ->
-                response
-                    .end()
-                    .map(
-                        end -> {
-                          String inHeaders = response.getHeader("grpc-status");
-                          return inHeaders != null
-                              ? new Ending(
-                                  response.statusCode(),
-                                  inHeaders,
-                                  response.getHeader("grpc-message"))
-                              : new Ending(
-                                  response.statusCode(),
-                                  String.valueOf(response.getTrailer("grpc-status")),
-                                  response.getTrailer("grpc-message"));
-                        }));
+        .compose(response ->
+            response
+                .end()
+                .map(end -> {
+                  String inHeaders = response.getHeader("grpc-status");
+                  return inHeaders != null
+                      ? new Ending(
+                          response.statusCode(), inHeaders, response.getHeader("grpc-message"))
+                      : new Ending(
+                          response.statusCode(),
+                          String.valueOf(response.getTrailer("grpc-status")),
+                          response.getTrailer("grpc-message"));
+                }));
   }
 
   private static byte[] frame(int flag, byte[] message) {

@@ -69,12 +69,11 @@ class GrpcHandlerTest {
   @BeforeEach
   void start() throws Exception {
     wire =
-        new WireFixture(
-            (routes, loop) ->
-                routes
-                    .unary(PUT, PutRequest.parser(), this::put)
-                    .bidi(WATCH, WatchRequest.parser(), this::watch)
-                    .serverStream(RANGE_STREAM, RangeRequest.parser(), this::rangeStream));
+        new WireFixture((routes, loop) ->
+            routes
+                .unary(PUT, PutRequest.parser(), this::put)
+                .bidi(WATCH, WatchRequest.parser(), this::watch)
+                .serverStream(RANGE_STREAM, RangeRequest.parser(), this::rangeStream));
   }
 
   @AfterEach

@@ -36,27 +36,25 @@ class LeaderGateTest {
   @BeforeEach
   void start() throws Exception {
     wire =
-        new WireFixture(
-            (routes, loop) ->
-                routes
-                    .unary(
-                        PUT,
-                        PutRequest.parser(),
-                        (context, put) -> {
-                          served.incrementAndGet();
-                          return Future.succeededFuture(
-                              ReplyBuffer.of(PutResponse.getDefaultInstance()));
-                        })
-                    .bidi(
-                        WATCH,
-                        WatchRequest.parser(),
-                        (context, replies) -> {
-                          served.incrementAndGet();
-                          return request ->
-                              replies.send(
-                                  ReplyBuffer.of(
-                                      WatchResponse.newBuilder().setCreated(true).build()));
-                        }));
+        new WireFixture((routes, loop) ->
+            routes
+                .unary(
+                    PUT,
+                    PutRequest.parser(),
+                    (context, put) -> {
+                      served.incrementAndGet();
+                      return Future.succeededFuture(
+                          ReplyBuffer.of(PutResponse.getDefaultInstance()));
+                    })
+                .bidi(
+                    WATCH,
+                    WatchRequest.parser(),
+                    (context, replies) -> {
+                      served.incrementAndGet();
+                      return request ->
+                          replies.send(
+                              ReplyBuffer.of(WatchResponse.newBuilder().setCreated(true).build()));
+                    }));
     wire.beginElection();
   }
 

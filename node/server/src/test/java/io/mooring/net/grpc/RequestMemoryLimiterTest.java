@@ -41,29 +41,27 @@ class RequestMemoryLimiterTest {
   @BeforeEach
   void start() throws Exception {
     wire =
-        new WireFixture(
-            (routes, loop) ->
-                routes
-                    .unary(
-                        TXN,
-                        TxnRequest.parser(),
-                        (context, txn) ->
-                            Future.succeededFuture(
-                                ReplyBuffer.of(TxnResponse.getDefaultInstance())))
-                    .unary(
-                        PUT,
-                        PutRequest.parser(),
-                        (context, put) -> {
-                          Promise<ReplyBuffer> reply = loop.promise();
-                          heldPut.complete(reply);
-                          return reply.future();
-                        })
-                    .bidi(
-                        "/etcdserverpb.Watch/Watch",
-                        WatchRequest.parser(),
-                        (context, replies) ->
-                            request ->
-                                replies.send(ReplyBuffer.of(WatchResponse.getDefaultInstance()))));
+        new WireFixture((routes, loop) ->
+            routes
+                .unary(
+                    TXN,
+                    TxnRequest.parser(),
+                    (context, txn) ->
+                        Future.succeededFuture(ReplyBuffer.of(TxnResponse.getDefaultInstance())))
+                .unary(
+                    PUT,
+                    PutRequest.parser(),
+                    (context, put) -> {
+                      Promise<ReplyBuffer> reply = loop.promise();
+                      heldPut.complete(reply);
+                      return reply.future();
+                    })
+                .bidi(
+                    "/etcdserverpb.Watch/Watch",
+                    WatchRequest.parser(),
+                    (context, replies) ->
+                        request ->
+                            replies.send(ReplyBuffer.of(WatchResponse.getDefaultInstance()))));
   }
 
   @AfterEach

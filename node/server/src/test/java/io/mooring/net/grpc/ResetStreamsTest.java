@@ -28,16 +28,15 @@ class ResetStreamsTest {
   void everyErrorCodeEndsTheCall() throws Exception {
     try (CapturedLog errors = CapturedLog.errors();
         WireFixture wire =
-            new WireFixture(
-                (routes, loop) ->
-                    routes.bidi(
-                        WATCH,
-                        WatchRequest.parser(),
-                        (context, replies) -> {
-                          begun.incrementAndGet();
-                          replies.onClose(ended::incrementAndGet);
-                          return request -> {};
-                        }));
+            new WireFixture((routes, loop) ->
+                routes.bidi(
+                    WATCH,
+                    WatchRequest.parser(),
+                    (context, replies) -> {
+                      begun.incrementAndGet();
+                      replies.onClose(ended::incrementAndGet);
+                      return request -> {};
+                    }));
         Socket socket = new Socket("127.0.0.1", wire.port())) {
       OutputStream out = socket.getOutputStream();
       out.write(Http2Bytes.PREFACE);

@@ -95,14 +95,13 @@ class AbusiveClientsTest {
     String reason;
     try (RawHttp2 connection = new RawHttp2(wire.port())) {
       CompletableFuture<String> end =
-          CompletableFuture.supplyAsync(
-              () -> {
-                try {
-                  return connection.readUntilClosed();
-                } catch (IOException e) {
-                  return e.toString();
-                }
-              });
+          CompletableFuture.supplyAsync(() -> {
+            try {
+              return connection.readUntilClosed();
+            } catch (IOException e) {
+              return e.toString();
+            }
+          });
       try {
         while (!end.isDone()) {
           attack.addTo(connection);
@@ -131,24 +130,22 @@ class AbusiveClientsTest {
   @Test
   @Covers("O17")
   void openingAndCancelingCalls() throws Exception {
-    attack(
-        connection -> {
-          for (int i = 0; i < TOGETHER; i++) {
-            connection.cancel(connection.open("KV/Put"));
-          }
-        });
+    attack(connection -> {
+      for (int i = 0; i < TOGETHER; i++) {
+        connection.cancel(connection.open("KV/Put"));
+      }
+    });
     assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.CANCELS, 1L));
   }
 
   @Test
   @Covers("O17")
   void cancelingCallsThatWereNeverOpened() throws Exception {
-    attack(
-        connection -> {
-          for (int i = 0; i < TOGETHER; i++) {
-            connection.cancel(connection.nextStream());
-          }
-        });
+    attack(connection -> {
+      for (int i = 0; i < TOGETHER; i++) {
+        connection.cancel(connection.nextStream());
+      }
+    });
     assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.CANCELS, 1L));
   }
 
@@ -156,30 +153,28 @@ class AbusiveClientsTest {
   @Test
   @Covers("O15")
   void cancelingCallsThatWereAlreadyRejected() throws Exception {
-    attack(
-        connection -> {
-          for (int i = 0; i < TOGETHER; i++) {
-            int stream = connection.open("KV/Put");
-            connection.message(stream, Http2Bytes.END_STREAM, REJECTED_PUT);
-            connection.cancel(stream);
-          }
-          if (!wire.endedConnections().isEmpty()) {
-            connection.close(); // as a client does after GOAWAY
-          }
-        });
+    attack(connection -> {
+      for (int i = 0; i < TOGETHER; i++) {
+        int stream = connection.open("KV/Put");
+        connection.message(stream, Http2Bytes.END_STREAM, REJECTED_PUT);
+        connection.cancel(stream);
+      }
+      if (!wire.endedConnections().isEmpty()) {
+        connection.close(); // as a client does after GOAWAY
+      }
+    });
     assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.BACKLOG, 1L));
   }
 
   @Test
   @Covers("O18")
   void framesThatMakeTheServerResetCalls() throws Exception {
-    attack(
-        connection -> {
-          for (int i = 0; i < TOGETHER; i++) {
-            int stream = connection.open("KV/Put");
-            connection.frame(Http2Bytes.WINDOW_UPDATE, 0, stream, RawHttp2.int32(0));
-          }
-        });
+    attack(connection -> {
+      for (int i = 0; i < TOGETHER; i++) {
+        int stream = connection.open("KV/Put");
+        connection.frame(Http2Bytes.WINDOW_UPDATE, 0, stream, RawHttp2.int32(0));
+      }
+    });
     assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.MALFORMED, 1L));
   }
 
@@ -187,44 +182,41 @@ class AbusiveClientsTest {
   @Covers("O19")
   void headersWithoutAnEnd() throws Exception {
     AtomicBoolean begun = new AtomicBoolean();
-    attack(
-        connection -> {
-          if (begun.compareAndSet(false, true)) {
-            connection.frame(Http2Bytes.HEADERS, 0, 1, RawHttp2.headers("KV/Put"));
-          }
-          // A header field whose value is longer than all frames together.
-          connection.frame(Http2Bytes.CONTINUATION, 0, 1, new byte[FRAME_BYTES]);
-        });
+    attack(connection -> {
+      if (begun.compareAndSet(false, true)) {
+        connection.frame(Http2Bytes.HEADERS, 0, 1, RawHttp2.headers("KV/Put"));
+      }
+      // A header field whose value is longer than all frames together.
+      connection.frame(Http2Bytes.CONTINUATION, 0, 1, new byte[FRAME_BYTES]);
+    });
     begun.set(false);
-    attack(
-        connection -> {
-          if (begun.compareAndSet(false, true)) {
-            connection.frame(Http2Bytes.HEADERS, 0, 1, RawHttp2.headers("KV/Put"));
-          }
-          connection.frame(Http2Bytes.CONTINUATION, 0, 1, new byte[0]);
-        });
+    attack(connection -> {
+      if (begun.compareAndSet(false, true)) {
+        connection.frame(Http2Bytes.HEADERS, 0, 1, RawHttp2.headers("KV/Put"));
+      }
+      connection.frame(Http2Bytes.CONTINUATION, 0, 1, new byte[0]);
+    });
   }
 
   @Test
   @Covers("O20")
   void hugeHeaders() throws Exception {
-    attack(
-        connection -> {
-          int stream = connection.nextStream();
-          connection.frame(Http2Bytes.HEADERS, 0, stream, RawHttp2.headers("KV/Put"));
-          byte[] field = new byte[FRAME_BYTES];
-          field[1] = 1;
-          field[2] = 'x';
-          field[3] = 0x7f; // a length of 127 and more, continued in the next bytes
-          field[4] = (byte) 0x80;
-          field[5] = (byte) 0x80;
-          field[6] = 4;
-          connection.frame(Http2Bytes.CONTINUATION, 0, stream, field);
-          connection.frame(Http2Bytes.CONTINUATION, 0, stream, new byte[FRAME_BYTES]);
-          connection.frame(Http2Bytes.CONTINUATION, 0, stream, new byte[FRAME_BYTES]);
-          connection.frame(
-              Http2Bytes.CONTINUATION, Http2Bytes.END_HEADERS, stream, new byte[FRAME_BYTES]);
-        });
+    attack(connection -> {
+      int stream = connection.nextStream();
+      connection.frame(Http2Bytes.HEADERS, 0, stream, RawHttp2.headers("KV/Put"));
+      byte[] field = new byte[FRAME_BYTES];
+      field[1] = 1;
+      field[2] = 'x';
+      field[3] = 0x7f; // a length of 127 and more, continued in the next bytes
+      field[4] = (byte) 0x80;
+      field[5] = (byte) 0x80;
+      field[6] = 4;
+      connection.frame(Http2Bytes.CONTINUATION, 0, stream, field);
+      connection.frame(Http2Bytes.CONTINUATION, 0, stream, new byte[FRAME_BYTES]);
+      connection.frame(Http2Bytes.CONTINUATION, 0, stream, new byte[FRAME_BYTES]);
+      connection.frame(
+          Http2Bytes.CONTINUATION, Http2Bytes.END_HEADERS, stream, new byte[FRAME_BYTES]);
+    });
   }
 
   @Test
@@ -241,21 +233,17 @@ class AbusiveClientsTest {
       bomb.write(0x80 | 62);
     }
     AtomicBoolean begun = new AtomicBoolean();
-    attack(
-        connection -> {
-          if (begun.compareAndSet(false, true)) {
-            connection.frame(
-                Http2Bytes.HEADERS,
-                Http2Bytes.END_HEADERS,
-                connection.nextStream(),
-                first.toByteArray());
-          }
-          connection.frame(
-              Http2Bytes.HEADERS,
-              Http2Bytes.END_HEADERS,
-              connection.nextStream(),
-              bomb.toByteArray());
-        });
+    attack(connection -> {
+      if (begun.compareAndSet(false, true)) {
+        connection.frame(
+            Http2Bytes.HEADERS,
+            Http2Bytes.END_HEADERS,
+            connection.nextStream(),
+            first.toByteArray());
+      }
+      connection.frame(
+          Http2Bytes.HEADERS, Http2Bytes.END_HEADERS, connection.nextStream(), bomb.toByteArray());
+    });
     assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.MALFORMED, 1L));
   }
 
@@ -265,17 +253,16 @@ class AbusiveClientsTest {
     int unknown = 0x42;
     for (int type : new int[] {Http2Bytes.SETTINGS, Http2Bytes.PRIORITY, unknown}) {
       AtomicBoolean begun = new AtomicBoolean();
-      attack(
-          connection -> {
-            if (begun.compareAndSet(false, true)) {
-              connection.open("KV/Put");
-            }
-            for (int i = 0; i < TOGETHER; i++) {
-              int stream = type == Http2Bytes.SETTINGS ? 0 : 1;
-              int length = type == Http2Bytes.PRIORITY ? 5 : 0;
-              connection.frame(type, 0, stream, new byte[length]);
-            }
-          });
+      attack(connection -> {
+        if (begun.compareAndSet(false, true)) {
+          connection.open("KV/Put");
+        }
+        for (int i = 0; i < TOGETHER; i++) {
+          int stream = type == Http2Bytes.SETTINGS ? 0 : 1;
+          int length = type == Http2Bytes.PRIORITY ? 5 : 0;
+          connection.frame(type, 0, stream, new byte[length]);
+        }
+      });
     }
     attack(connection -> connection.frame(Http2Bytes.PING, 0, 0, new byte[8]));
     assertThat(wire.endedConnections())

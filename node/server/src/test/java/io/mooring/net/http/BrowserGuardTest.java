@@ -40,11 +40,10 @@ class BrowserGuardTest {
                         router
                             .route()
                             .handler(new BrowserGuard(origins, hosts))
-                            .handler(
-                                context ->
-                                    context.end(
-                                        Objects.toString(context.request().getHeader("Cookie"), "")
-                                            + "passed"))));
+                            .handler(context ->
+                                context.end(
+                                    Objects.toString(context.request().getHeader("Cookie"), "")
+                                        + "passed"))));
     port =
         server.listen(0, "127.0.0.1").toCompletionStage().toCompletableFuture().join().actualPort();
   }

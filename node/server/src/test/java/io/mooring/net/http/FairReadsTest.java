@@ -26,12 +26,9 @@ class FairReadsTest {
   @Test
   void aFloodOfCallsIsAnsweredInTurnsOfOneRead() throws Exception {
     try (WireFixture wire =
-            new WireFixture(
-                (routes, loop) ->
-                    routes.unary(
-                        "/etcdserverpb.KV/Put",
-                        PutRequest.parser(),
-                        (context, put) -> count(loop)));
+            new WireFixture((routes, loop) ->
+                routes.unary(
+                    "/etcdserverpb.KV/Put", PutRequest.parser(), (context, put) -> count(loop)));
         RawHttp2 client = new RawHttp2(wire.port())) {
       call(client, 1); // the limit holds from the end of the preface
       call(client, CALLS);

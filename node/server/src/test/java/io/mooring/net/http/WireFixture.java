@@ -139,12 +139,11 @@ public final class WireFixture implements AutoCloseable {
   /** Returns how many connections the server has ended for each reason, without zeros. */
   public Map<ClientConnections.Reason, Long> endedConnections() {
     Map<ClientConnections.Reason, Long> ended = new EnumMap<>(ClientConnections.Reason.class);
-    connections.forEachReason(
-        (reason, count) -> {
-          if (count > 0) {
-            ended.put(reason, count);
-          }
-        });
+    connections.forEachReason((reason, count) -> {
+      if (count > 0) {
+        ended.put(reason, count);
+      }
+    });
     return ended;
   }
 

@@ -86,12 +86,11 @@ class StreamRelayTest {
       await(
           client
               .request(HttpMethod.POST, "/endless")
-              .compose(
-                  request ->
-                      request
-                          .exceptionHandler(closed -> {})
-                          .setChunked(true)
-                          .write(tooLittleForAnUpdate)));
+              .compose(request ->
+                  request
+                      .exceptionHandler(closed -> {})
+                      .setChunked(true)
+                      .write(tooLittleForAnUpdate)));
     }
     assertThat(await(post("/echo", "text/plain", new byte[100]))).hasSize(100);
   }
@@ -158,12 +157,11 @@ class StreamRelayTest {
   private Future<byte[]> post(String path, String type, byte[] body) {
     return client
         .request(HttpMethod.POST, path)
-        .compose(
-            request -> {
-              Future<Buffer> reply = request.response().compose(HttpClientResponse::body);
-              request.putHeader("content-type", type).end(Buffer.buffer(body));
-              return reply.map(Buffer::getBytes);
-            });
+        .compose(request -> {
+          Future<Buffer> reply = request.response().compose(HttpClientResponse::body);
+          request.putHeader("content-type", type).end(Buffer.buffer(body));
+          return reply.map(Buffer::getBytes);
+        });
   }
 
   private static <T> T await(Future<T> future) throws Exception {

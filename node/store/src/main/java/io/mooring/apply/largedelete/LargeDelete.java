@@ -164,16 +164,15 @@ final class LargeDelete {
   private void runRound(Runnable work) {
     config
         .loop()
-        .execute(
-            () -> {
-              try {
-                work.run();
-              } catch (Throwable e) {
-                fatal.fatal("apply", e);
-                return;
-              }
-              applyThread.execute(this::nextRound);
-            });
+        .execute(() -> {
+          try {
+            work.run();
+          } catch (Throwable e) {
+            fatal.fatal("apply", e);
+            return;
+          }
+          applyThread.execute(this::nextRound);
+        });
   }
 
   /**

@@ -172,12 +172,11 @@ class BoltFileTest {
 
   private static Map<String, Map<String, String>> text(Map<String, Map<byte[], byte[]>> content) {
     Map<String, Map<String, String>> text = new LinkedHashMap<>();
-    content.forEach(
-        (name, entries) -> {
-          Map<String, String> all = new LinkedHashMap<>();
-          entries.forEach((k, v) -> all.put(hex(ByteBuffer.wrap(k)), hex(ByteBuffer.wrap(v))));
-          text.put(name, all);
-        });
+    content.forEach((name, entries) -> {
+      Map<String, String> all = new LinkedHashMap<>();
+      entries.forEach((k, v) -> all.put(hex(ByteBuffer.wrap(k)), hex(ByteBuffer.wrap(v))));
+      text.put(name, all);
+    });
     return text;
   }
 

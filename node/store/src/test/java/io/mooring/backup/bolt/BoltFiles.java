@@ -13,11 +13,10 @@ public final class BoltFiles {
   /** Returns the file of a database. Names and keys must be sorted. */
   public static byte[] of(Map<String, Map<byte[], byte[]>> content) {
     BoltSizer sizer = new BoltSizer();
-    content.forEach(
-        (name, entries) -> {
-          sizer.beginBucket(name.length());
-          entries.forEach((key, value) -> sizer.addEntry(key.length, value.length));
-        });
+    content.forEach((name, entries) -> {
+      sizer.beginBucket(name.length());
+      entries.forEach((key, value) -> sizer.addEntry(key.length, value.length));
+    });
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     BoltWriter writer =
         new BoltWriter(
@@ -27,12 +26,11 @@ public final class BoltFiles {
               pages.get(copy);
               file.writeBytes(copy);
             });
-    content.forEach(
-        (name, entries) -> {
-          writer.beginBucket(name.getBytes(StandardCharsets.UTF_8));
-          entries.forEach(
-              (key, value) -> writer.addEntry(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
-        });
+    content.forEach((name, entries) -> {
+      writer.beginBucket(name.getBytes(StandardCharsets.UTF_8));
+      entries.forEach(
+          (key, value) -> writer.addEntry(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
+    });
     writer.finish();
     return file.toByteArray();
   }

@@ -95,13 +95,12 @@ class AccessTest {
 
   private static List<String> shown(List<KeyRange> ranges) {
     return ranges.stream()
-        .map(
-            range -> {
-              String from = new String(range.from(), StandardCharsets.UTF_8);
-              byte[] to = range.to();
-              String end = to == null ? "" : new String(to, StandardCharsets.UTF_8);
-              return range.point() ? from : from + ".." + end;
-            })
+        .map(range -> {
+          String from = new String(range.from(), StandardCharsets.UTF_8);
+          byte[] to = range.to();
+          String end = to == null ? "" : new String(to, StandardCharsets.UTF_8);
+          return range.point() ? from : from + ".." + end;
+        })
         .toList();
   }
 

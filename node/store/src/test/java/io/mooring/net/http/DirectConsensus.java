@@ -88,14 +88,13 @@ public final class DirectConsensus implements FakeConsensus, AutoCloseable {
   /** Delays all further commands and linearizable reads until the returned action runs. */
   public Runnable hold() {
     CountDownLatch released = new CountDownLatch(1);
-    applier.execute(
-        () -> {
-          try {
-            released.await();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    applier.execute(() -> {
+      try {
+        released.await();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
     return released::countDown;
   }
 

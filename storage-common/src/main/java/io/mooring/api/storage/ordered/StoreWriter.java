@@ -163,13 +163,12 @@ final class StoreWriter {
   }
 
   private void run() {
-    run(
-        () -> {
-          long waitNs = 0;
-          while (!backlog.isFinished()) {
-            waitNs = runOnce(waitNs);
-          }
-        });
+    run(() -> {
+      long waitNs = 0;
+      while (!backlog.isFinished()) {
+        waitNs = runOnce(waitNs);
+      }
+    });
   }
 
   private void run(Runnable work) {

@@ -220,11 +220,10 @@ class OrderedEngineFaultsTest {
   @Covers("M11")
   void smallTablesAreNeverNewerThanTheirSnapshot() {
     row((byte) 1);
-    store.beforeView.set(
-        () -> {
-          row((byte) 2);
-          engine.sync();
-        });
+    store.beforeView.set(() -> {
+      row((byte) 2);
+      engine.sync();
+    });
     try (Snapshot snapshot = engine.snapshot()) {
       assertThat(snapshot.tableGet(Table.META, new byte[] {1}))
           .isEqualTo(new byte[] {(byte) snapshot.state().appliedIndex()});

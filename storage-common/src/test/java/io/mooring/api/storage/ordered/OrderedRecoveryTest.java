@@ -174,13 +174,12 @@ class OrderedRecoveryTest {
         codec.decode(history.value(), slot);
         wanted.put(Buffers.toArray(slot.key), new Newest(slot.main, slot.sub));
       }
-      wanted.forEach(
-          (key, newest) -> {
-            Row waiting = recovery.heap().overlay().get(key);
-            Newest found =
-                waiting == null ? merged(view, codec, key) : new Newest(waiting.main, waiting.sub);
-            assertThat(found).as("key %s", Arrays.toString(key)).isEqualTo(newest);
-          });
+      wanted.forEach((key, newest) -> {
+        Row waiting = recovery.heap().overlay().get(key);
+        Newest found =
+            waiting == null ? merged(view, codec, key) : new Newest(waiting.main, waiting.sub);
+        assertThat(found).as("key %s", Arrays.toString(key)).isEqualTo(newest);
+      });
     }
     int waits = (int) recovery.heap().overlay().size();
     pending += waits;

@@ -34,24 +34,22 @@ class ReadCostTest {
 
   @Test
   void anOldVersionOfAHotKey() {
-    assertFewCalls(
-        (snapshot, revision) ->
-            assertThat(snapshot.get(TckStore.bytes("hot"), revision, true).modRevision())
-                .isEqualTo(revision));
+    assertFewCalls((snapshot, revision) ->
+        assertThat(snapshot.get(TckStore.bytes("hot"), revision, true).modRevision())
+            .isEqualTo(revision));
   }
 
   @Test
   void tenChangesOfMany() {
-    assertFewCalls(
-        (snapshot, revision) -> {
-          int count = 0;
-          try (ChangeCursor changes = snapshot.changes(revision, revision + 9)) {
-            while (changes.next()) {
-              count++;
-            }
-          }
-          assertThat(count).isEqualTo(10);
-        });
+    assertFewCalls((snapshot, revision) -> {
+      int count = 0;
+      try (ChangeCursor changes = snapshot.changes(revision, revision + 9)) {
+        while (changes.next()) {
+          count++;
+        }
+      }
+      assertThat(count).isEqualTo(10);
+    });
   }
 
   @Test
@@ -96,15 +94,14 @@ class ReadCostTest {
 
   @Test
   void thePreviousValueOfAChangeTakesOneLookup() {
-    assertFewCalls(
-        (snapshot, revision) -> {
-          try (ChangeCursor changes = snapshot.changes(revision + 1, revision + 1)) {
-            assertThat(changes.next()).isTrue();
-            gets = 0;
-            assertThat(changes.previousPayload(snapshot)).isEqualTo(TckStore.bytes("v"));
-            assertThat(gets).isOne();
-          }
-        });
+    assertFewCalls((snapshot, revision) -> {
+      try (ChangeCursor changes = snapshot.changes(revision + 1, revision + 1)) {
+        assertThat(changes.next()).isTrue();
+        gets = 0;
+        assertThat(changes.previousPayload(snapshot)).isEqualTo(TckStore.bytes("v"));
+        assertThat(gets).isOne();
+      }
+    });
   }
 
   /** Moves all changes from the heap to the store. */

@@ -84,16 +84,14 @@ final class ClientTransport {
     openCalls++;
     PendingCall<R> pending = new PendingCall<>(done);
     loop.timer(TIMEOUT_NS, () -> pending.complete(new CallResult<>(Outcome.UNKNOWN, null)));
-    deliver(
-        () -> {
-          Incarnation incarnation = to.incarnation();
-          if (incarnation == null || !incarnation.serving) {
-            pending.complete(
-                new CallResult<>(Outcome.FAILED, null)); // the member is down or not ready
-            return;
-          }
-          incarnation.clientLoop.execute(() -> serve(incarnation, handler, pending));
-        });
+    deliver(() -> {
+      Incarnation incarnation = to.incarnation();
+      if (incarnation == null || !incarnation.serving) {
+        pending.complete(new CallResult<>(Outcome.FAILED, null)); // the member is down or not ready
+        return;
+      }
+      incarnation.clientLoop.execute(() -> serve(incarnation, handler, pending));
+    });
   }
 
   private <R> void serve(
@@ -106,19 +104,18 @@ final class ClientTransport {
     handler
         .apply(incarnation, context)
         .onComplete(
-            world.failRunOnException(
-                result -> {
-                  if (incarnation.flaw != Flaw.NONE) {
-                    // Corrupt data can be served until it is detected.
-                    deliver(() -> pending.complete(new CallResult<>(Outcome.UNKNOWN, null)));
-                    return;
-                  }
-                  CallResult<R> response =
-                      result.succeeded()
-                          ? new CallResult<>(Outcome.DONE, result.result())
-                          : new CallResult<>(outcome(result.cause()), null);
-                  deliver(() -> pending.complete(response));
-                }));
+            world.failRunOnException(result -> {
+              if (incarnation.flaw != Flaw.NONE) {
+                // Corrupt data can be served until it is detected.
+                deliver(() -> pending.complete(new CallResult<>(Outcome.UNKNOWN, null)));
+                return;
+              }
+              CallResult<R> response =
+                  result.succeeded()
+                      ? new CallResult<>(Outcome.DONE, result.result())
+                      : new CallResult<>(outcome(result.cause()), null);
+              deliver(() -> pending.complete(response));
+            }));
   }
 
   private void deliver(Runnable task) {

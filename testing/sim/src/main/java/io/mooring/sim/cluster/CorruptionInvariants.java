@@ -59,13 +59,12 @@ final class CorruptionInvariants {
       List<Long> voters = world.reference.members().voters();
       long healthyVoters =
           world.members().stream()
-              .filter(
-                  member ->
-                      voters.contains(member.id)
-                          && !member.hasFlaw()
-                          && member.corruptionMarker == null
-                          && !membersNeedingSnapshot.contains(member.id)
-                          && !member.engines.hasUnconfirmedSnapshot())
+              .filter(member ->
+                  voters.contains(member.id)
+                      && !member.hasFlaw()
+                      && member.corruptionMarker == null
+                      && !membersNeedingSnapshot.contains(member.id)
+                      && !member.engines.hasUnconfirmedSnapshot())
               .count();
       alarmHasCause |= 2 * healthyVoters <= voters.size();
     }

@@ -166,13 +166,12 @@ final class EngineStorage implements EngineDirectories {
   /** Closes all engines and deletes their directories, except for the live directory. */
   void closeAll() {
     Map.copyOf(openEngines)
-        .forEach(
-            (directory, engine) -> {
-              engine.close();
-              if (!directory.equals(live)) {
-                remove(directory);
-              }
-            });
+        .forEach((directory, engine) -> {
+          engine.close();
+          if (!directory.equals(live)) {
+            remove(directory);
+          }
+        });
     openEngines.clear();
   }
 

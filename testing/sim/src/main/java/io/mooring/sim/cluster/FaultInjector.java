@@ -351,14 +351,13 @@ final class FaultInjector {
     boolean grantsVote =
         message instanceof Message.VoteReply reply && reply.granted() && !reply.isPreVote();
     if (grantsVote && world.settings.crashes() && random.nextInt(5) == 0) {
-      loop.execute(
-          () -> {
-            if (!stopped && incarnation.member.incarnation() == incarnation) {
-              world.count("crash after a vote");
-              world.crash(incarnation.member, true);
-              world.start(incarnation.member);
-            }
-          });
+      loop.execute(() -> {
+        if (!stopped && incarnation.member.incarnation() == incarnation) {
+          world.count("crash after a vote");
+          world.crash(incarnation.member, true);
+          world.start(incarnation.member);
+        }
+      });
     }
   }
 

@@ -585,11 +585,10 @@ final class Incarnation {
         store
             .transferLeadership(caller)
             .onSuccess(successor -> successor.ifPresent(id -> world.count("hand-over at a stop")))
-            .transform(
-                ended -> {
-                  store.cancelMaintenance();
-                  return raft.stop(caller, 0);
-                });
+            .transform(ended -> {
+              store.cancelMaintenance();
+              return raft.stop(caller, 0);
+            });
     for (ReplicatedStore.StopStep step : store.closingSteps(caller)) {
       stopped = stopped.compose(done -> step.begin().get());
     }

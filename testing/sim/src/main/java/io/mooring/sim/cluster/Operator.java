@@ -228,12 +228,10 @@ final class Operator {
   private boolean isDurableOnOthers(long index, SimulatedMember removed) {
     return world.members().stream()
         .filter(member -> member != removed && !removalIndexes.containsKey(member.id))
-        .allMatch(
-            member -> {
-              Incarnation incarnation = member.incarnation();
-              return incarnation != null
-                  && incarnation.apply.view().engine().durableIndex() >= index;
-            });
+        .allMatch(member -> {
+          Incarnation incarnation = member.incarnation();
+          return incarnation != null && incarnation.apply.view().engine().durableIndex() >= index;
+        });
   }
 
   /**

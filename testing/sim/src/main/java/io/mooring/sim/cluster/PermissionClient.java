@@ -161,15 +161,13 @@ final class PermissionClient {
     return incarnation
         .kv
         .range(guest, RangeRequest.newBuilder().setKey(key).build())
-        .map(
-            reply -> {
-              reply.close();
-              return true;
-            })
-        .recover(
-            cause ->
-                EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
-                    ? Future.succeededFuture(false)
-                    : Future.failedFuture(cause));
+        .map(reply -> {
+          reply.close();
+          return true;
+        })
+        .recover(cause ->
+            EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
+                ? Future.succeededFuture(false)
+                : Future.failedFuture(cause));
   }
 }

@@ -24,18 +24,17 @@ final class ReadProbe {
 
   void start() {
     World world = leader.world;
-    leader.peerLoop.execute(
-        () -> {
-          long deadlineNs = leader.peerLoop.nowNs() + Settings.SECOND;
-          leader
-              .raft
-              .linearizable(leader.peerLoop, deadlineNs)
-              .onSuccess(world.failRunOnException(this::checkView));
-          leader
-              .raft
-              .unappliedCommands(leader.peerLoop, deadlineNs)
-              .onSuccess(world.failRunOnException(this::checkCommands));
-        });
+    leader.peerLoop.execute(() -> {
+      long deadlineNs = leader.peerLoop.nowNs() + Settings.SECOND;
+      leader
+          .raft
+          .linearizable(leader.peerLoop, deadlineNs)
+          .onSuccess(world.failRunOnException(this::checkView));
+      leader
+          .raft
+          .unappliedCommands(leader.peerLoop, deadlineNs)
+          .onSuccess(world.failRunOnException(this::checkCommands));
+    });
   }
 
   private void checkView(View view) {

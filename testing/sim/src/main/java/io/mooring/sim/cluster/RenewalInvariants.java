@@ -37,11 +37,10 @@ final class RenewalInvariants {
         .renewals()
         .renewForwarded(leader.peerLoop, renewals.ids, renewals.followerId, renewals.term)
         .onSuccess(
-            leader.world.failRunOnException(
-                ttls -> {
-                  checkLeadershipConfirmed(leader, renewals, arrival);
-                  checkTtls(leader, renewals, ttls);
-                }));
+            leader.world.failRunOnException(ttls -> {
+              checkLeadershipConfirmed(leader, renewals, arrival);
+              checkTtls(leader, renewals, ttls);
+            }));
   }
 
   /**

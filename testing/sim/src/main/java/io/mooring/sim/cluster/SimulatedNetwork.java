@@ -192,13 +192,12 @@ final class SimulatedNetwork {
           SimulatedMember member = world.member(to);
           Incarnation remote = member == null ? null : member.incarnation();
           if (remote != null) {
-            remote.peerLoop.execute(
-                () ->
-                    serve
-                        .apply(remote)
-                        .onComplete(
-                            value -> deliver(back, () -> response.tryComplete(value)),
-                            cause -> deliver(back, () -> response.tryFail(cause))));
+            remote.peerLoop.execute(() ->
+                serve
+                    .apply(remote)
+                    .onComplete(
+                        value -> deliver(back, () -> response.tryComplete(value)),
+                        cause -> deliver(back, () -> response.tryFail(cause))));
           }
         });
     return response.future();
@@ -246,15 +245,13 @@ final class SimulatedNetwork {
 
   /** Cancels the Raft snapshots that a former leader is sending, without notifying the sender. */
   void cancelSends(Incarnation incarnation) {
-    incarnation.peerLoop.execute(
-        () ->
-            List.copyOf(transfers).stream()
-                .filter(each -> each.isSentBy(incarnation))
-                .forEach(
-                    each -> {
-                      world.count("canceled transfer");
-                      each.cancel();
-                    }));
+    incarnation.peerLoop.execute(() ->
+        List.copyOf(transfers).stream()
+            .filter(each -> each.isSentBy(incarnation))
+            .forEach(each -> {
+              world.count("canceled transfer");
+              each.cancel();
+            }));
   }
 
   /** Randomly decides whether a receiver's disk is too full for a Raft snapshot. */

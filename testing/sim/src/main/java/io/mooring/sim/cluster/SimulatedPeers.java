@@ -88,14 +88,12 @@ final class SimulatedPeers implements Peers, LeaderClient {
     return incarnation
         .raft
         .receive(caller, snapshot)
-        .onSuccess(
-            installed -> {
-              if (installed) {
-                world.count(
-                    "snapshot installed by a " + (member.isReplica() ? "replica" : "member"));
-                world.injector.onSnapshotInstalled(incarnation, snapshot);
-              }
-            });
+        .onSuccess(installed -> {
+          if (installed) {
+            world.count("snapshot installed by a " + (member.isReplica() ? "replica" : "member"));
+            world.injector.onSnapshotInstalled(incarnation, snapshot);
+          }
+        });
   }
 
   @Override

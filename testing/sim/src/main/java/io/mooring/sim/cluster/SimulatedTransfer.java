@@ -111,15 +111,14 @@ final class SimulatedTransfer {
     snapshot
         .next()
         .onFailure(cause -> finish())
-        .onSuccess(
-            chunk -> {
-              if (chunk == null) {
-                finish(); // the receiver recognizes the last chunk, so this is an error
-              } else {
-                window.add(chunk);
-                sendNextChunk();
-              }
-            });
+        .onSuccess(chunk -> {
+          if (chunk == null) {
+            finish(); // the receiver recognizes the last chunk, so this is an error
+          } else {
+            window.add(chunk);
+            sendNextChunk();
+          }
+        });
   }
 
   private byte[] corrupt(byte[] chunk) {
@@ -135,31 +134,28 @@ final class SimulatedTransfer {
       return;
     }
     sink.loadChunk(chunk)
-        .onFailure(
-            cause -> {
-              source.onRejected();
-              finish();
-            })
-        .onSuccess(
-            last -> {
-              if (ended) {
-                return;
-              }
-              if (last) {
-                destination.member.engines.incomingFlaw = from.diverged ? Flaw.DIVERGED : Flaw.NONE;
-                incoming = null; // from here on, Raft decides
-                sink.install()
-                    .onComplete(
-                        done -> {
-                          boolean installed = done.succeeded() && done.result();
-                          network.world().count(installed ? "installed" : "not installed");
-                          toSender(this::finish);
-                        });
-              } else {
-                loadedChunks++;
-                toSender(this::onAcknowledged);
-              }
-            });
+        .onFailure(cause -> {
+          source.onRejected();
+          finish();
+        })
+        .onSuccess(last -> {
+          if (ended) {
+            return;
+          }
+          if (last) {
+            destination.member.engines.incomingFlaw = from.diverged ? Flaw.DIVERGED : Flaw.NONE;
+            incoming = null; // from here on, Raft decides
+            sink.install()
+                .onComplete(done -> {
+                  boolean installed = done.succeeded() && done.result();
+                  network.world().count(installed ? "installed" : "not installed");
+                  toSender(this::finish);
+                });
+          } else {
+            loadedChunks++;
+            toSender(this::onAcknowledged);
+          }
+        });
   }
 
   private void onAcknowledged() {

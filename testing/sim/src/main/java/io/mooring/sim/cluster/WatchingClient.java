@@ -206,12 +206,11 @@ final class WatchingClient {
     }
 
     void requestProgress() {
-      incarnation.clientLoop.execute(
-          () -> {
-            if (session != null && !closed) {
-              session.requestProgress();
-            }
-          });
+      incarnation.clientLoop.execute(() -> {
+        if (session != null && !closed) {
+          session.requestProgress();
+        }
+      });
     }
 
     void close() {

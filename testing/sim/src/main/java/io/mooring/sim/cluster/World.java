@@ -233,11 +233,10 @@ final class World implements AutoCloseable {
     return supervisor.isScaled()
         && servers.stream()
             .map(SimulatedMember::incarnation)
-            .allMatch(
-                incarnation ->
-                    incarnation != null
-                        && incarnation.serving
-                        && incarnation.apply.view().appliedIndex() == last);
+            .allMatch(incarnation ->
+                incarnation != null
+                    && incarnation.serving
+                    && incarnation.apply.view().appliedIndex() == last);
   }
 
   /** Returns the leader with the highest term, or null if there is none. */

@@ -119,10 +119,8 @@ class ClusterSimTest {
     assertThat(
             LongStream.range(170, 2_000)
                 .filter(ClusterSimTest::compactsUnderSmallestQuota)
-                .mapToObj(
-                    seed ->
-                        SimulationRun.runSeed(
-                            seed, 15 * Settings.SECOND, null, directory, () -> false))
+                .mapToObj(seed ->
+                    SimulationRun.runSeed(seed, 15 * Settings.SECOND, null, directory, () -> false))
                 .anyMatch(result -> result.counts().containsKey("alarm outlasts history")))
         .isTrue();
   }

@@ -197,11 +197,10 @@ public final class CorruptionRun {
     long leastIndex = world.reference.last().index() - StateHash.CHECKPOINT_INTERVAL_ENTRIES;
     return world.members().stream()
         .map(SimulatedMember::incarnation)
-        .allMatch(
-            incarnation ->
-                incarnation == null
-                    || !incarnation.serving
-                    || incarnation.apply.view().appliedIndex() > leastIndex);
+        .allMatch(incarnation ->
+            incarnation == null
+                || !incarnation.serving
+                || incarnation.apply.view().appliedIndex() > leastIndex);
   }
 
   private boolean hasDiverged(SimulatedMember member) {

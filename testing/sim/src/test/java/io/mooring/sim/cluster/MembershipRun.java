@@ -419,9 +419,8 @@ public final class MembershipRun {
         newcomers.stream().anyMatch(it -> it.disk.hasData) && random.nextInt(4) > 0;
     List<SimulatedServer> victims =
         servers.stream()
-            .filter(
-                server ->
-                    ofFounders ? flags.founders().containsKey(server.name) : random.nextBoolean())
+            .filter(server ->
+                ofFounders ? flags.founders().containsKey(server.name) : random.nextBoolean())
             .toList();
     world.countFault(ofFounders ? "all founders lost" : "disks lost");
     if (ofFounders) {
@@ -507,12 +506,11 @@ public final class MembershipRun {
     return voters.size() == servers.size()
         && servers.stream()
             .map(SimulatedServer::process)
-            .allMatch(
-                process ->
-                    process != null
-                        && process.incarnation().serving
-                        && process.incarnation().raft.view().members().voters().equals(voters)
-                        && voters.contains(process.incarnation().member.id));
+            .allMatch(process ->
+                process != null
+                    && process.incarnation().serving
+                    && process.incarnation().raft.view().members().voters().equals(voters)
+                    && voters.contains(process.incarnation().member.id));
   }
 
   private void checkWrites(SimulatedServer server) {

@@ -99,9 +99,8 @@ class RunEndTest {
   private void putWithoutClient(String key) {
     Incarnation leader = requireNonNull(requireNonNull(world.leader()).incarnation());
     Command put = Command.newBuilder().setPut(WorkloadRequests.put(key, "value", false)).build();
-    leader.peerLoop.execute(
-        () -> {
-          var ignored = leader.raft.propose(leader.peerLoop, put, Long.MAX_VALUE);
-        });
+    leader.peerLoop.execute(() -> {
+      var ignored = leader.raft.propose(leader.peerLoop, put, Long.MAX_VALUE);
+    });
   }
 }

@@ -34,12 +34,11 @@ record SharedFlags(State state, int founderCount) {
    */
   List<io.mooring.api.etcdserverpb.Member> fixedFounders() {
     return IntStream.rangeClosed(1, founderCount)
-        .mapToObj(
-            id ->
-                io.mooring.api.etcdserverpb.Member.newBuilder()
-                    .setID(id)
-                    .addPeerURLs(World.peerUrl(id))
-                    .build())
+        .mapToObj(id ->
+            io.mooring.api.etcdserverpb.Member.newBuilder()
+                .setID(id)
+                .addPeerURLs(World.peerUrl(id))
+                .build())
         .toList();
   }
 }

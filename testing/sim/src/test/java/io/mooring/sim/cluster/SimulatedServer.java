@@ -261,12 +261,11 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
     disk.clusterId = place.clusterId();
     disk.joining = joining.learners().contains(member.id);
     // As with a real disk, the membership is recorded before the member connects.
-    network.loop.execute(
-        () -> {
-          if (!isUp() && world.nowNs() >= downUntilNs) {
-            start();
-          }
-        });
+    network.loop.execute(() -> {
+      if (!isUp() && world.nowNs() >= downUntilNs) {
+        start();
+      }
+    });
   }
 
   private static List<Long> ids(StartAsMember place, boolean learners) {
@@ -384,9 +383,8 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
         leader == null ? "" : leader.url,
         2 * ELECTION_TIMEOUT_NS,
         other ->
-            other.asLeader(
-                (joinService, deadlineNs) ->
-                    joinService.promote(incarnation.member.id, deadlineNs)));
+            other.asLeader((joinService, deadlineNs) ->
+                joinService.promote(incarnation.member.id, deadlineNs)));
   }
 
   // Calls made by a joining member.
@@ -441,12 +439,10 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
       return Future.failedFuture("not the leader");
     }
     SimLoop loop = running.incarnation.peerLoop;
-    return Future.future(
-        answer ->
-            loop.execute(
-                () ->
-                    call.serve(running.joinService, loop.nowNs() + 2 * ELECTION_TIMEOUT_NS)
-                        .onComplete(answer)));
+    return Future.future(answer ->
+        loop.execute(() ->
+            call.serve(running.joinService, loop.nowNs() + 2 * ELECTION_TIMEOUT_NS)
+                .onComplete(answer)));
   }
 
   private static boolean leads(Incarnation incarnation) {
@@ -500,12 +496,11 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
 
   private void resetLater() {
     Disk refused = disk;
-    network.loop.execute(
-        () -> {
-          if (disk.equals(refused) && (refused.joining || flags.state() == State.NEW)) {
-            resetToEmptyDisk();
-          }
-        });
+    network.loop.execute(() -> {
+      if (disk.equals(refused) && (refused.joining || flags.state() == State.NEW)) {
+        resetToEmptyDisk();
+      }
+    });
   }
 
   /** A member's peer links. A link is up only if a process is running at its other end. */

@@ -25,11 +25,10 @@ public final class ChildMain {
     ChildProtocol parent = new ChildProtocol(System.in, System.out, line -> {});
     // Exit explicitly, because the members' threads would keep the JVM alive.
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, e) -> {
-              System.err.println(e);
-              System.exit(1);
-            });
+        .setUncaughtExceptionHandler((thread, e) -> {
+          System.err.println(e);
+          System.exit(1);
+        });
     for (Iterator<String> call = parent.receive(); call != null; call = parent.receive()) {
       parent.send(reply(server, call));
     }

@@ -69,9 +69,8 @@ public final class StubRegistrations implements AutoCloseable {
 
   boolean isMemberAddress(String host, int port) {
     return clientUrls.stream()
-        .anyMatch(
-            url ->
-                url.getPort() == port && (host.equals("localhost") || host.equals(url.getHost())));
+        .anyMatch(url ->
+            url.getPort() == port && (host.equals("localhost") || host.equals(url.getHost())));
   }
 
   synchronized void add(Object registration, Supplier<CompletableFuture<Void>> closer) {

@@ -44,11 +44,10 @@ final class WordCodec {
       }
       case Map<?, ?> map -> {
         write(map.size(), words);
-        map.forEach(
-            (key, mapped) -> {
-              write(key, words);
-              write(mapped, words);
-            });
+        map.forEach((key, mapped) -> {
+          write(key, words);
+          write(mapped, words);
+        });
       }
       case Record _ -> {
         for (RecordComponent component : value.getClass().getRecordComponents()) {

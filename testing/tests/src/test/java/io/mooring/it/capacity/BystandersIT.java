@@ -122,21 +122,19 @@ class BystandersIT {
             addresses.stream().map(address -> new Host(address, port, token)).toList();
         try (Host small = new Host("127.0.0.9", port, token)) {
           FutureTask<Offender> offence =
-              new FutureTask<>(
-                  () -> {
-                    offender.offend(offending, consulPort);
-                    return offender;
-                  });
+              new FutureTask<>(() -> {
+                offender.offend(offending, consulPort);
+                return offender;
+              });
           new Thread(offence, "offender").start();
           Stores.await()
               .pollInterval(Duration.ofMillis(50))
-              .until(
-                  () -> {
-                    boolean done = offence.isDone();
-                    register(occasional);
-                    instance.renew();
-                    return done;
-                  });
+              .until(() -> {
+                boolean done = offence.isDone();
+                register(occasional);
+                instance.renew();
+                return done;
+              });
           offence.get();
 
           assertSmallHostIsServed(small);
@@ -226,14 +224,12 @@ class BystandersIT {
     Stores.await().untilAsserted(() -> assertThat(member.output()).containsPattern(line));
     Stores.await()
         .ignoreExceptions() // until the member has seen that the offender's connections are closed
-        .untilAsserted(
-            () -> {
-              MetricsPage page = MetricsPage.of(member.clientPort());
-              assertThat(page.value("mooring_refusals_total{reason=\"" + reason + "\"}"))
-                  .isPositive();
-              assertThat(MetricsPage.get(member.clientPort(), "/metrics"))
-                  .containsPattern("mooring_refused_client.*address=\"" + addressPattern + "\"");
-            });
+        .untilAsserted(() -> {
+          MetricsPage page = MetricsPage.of(member.clientPort());
+          assertThat(page.value("mooring_refusals_total{reason=\"" + reason + "\"}")).isPositive();
+          assertThat(MetricsPage.get(member.clientPort(), "/metrics"))
+              .containsPattern("mooring_refused_client.*address=\"" + addressPattern + "\"");
+        });
   }
 
   /** An application of the Java client, with a lock and a cache of its settings. */

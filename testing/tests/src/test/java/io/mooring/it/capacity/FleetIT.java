@@ -149,9 +149,8 @@ class FleetIT {
     await()
         .pollDelay(TTL.plusSeconds(2))
         .atMost(LIMIT)
-        .until(
-            () ->
-                programs.stream().noneMatch(one -> one.session.state() == Session.State.SUSPENDED));
+        .until(() ->
+            programs.stream().noneMatch(one -> one.session.state() == Session.State.SUSPENDED));
   }
 
   private void assertNothingLost(MooringClient root, String scenario) {
@@ -166,10 +165,8 @@ class FleetIT {
     long version = root.get(TICK).join().orElseThrow().version();
     await("all events of " + scenario)
         .atMost(LIMIT)
-        .until(
-            () ->
-                !watchFaults.isEmpty()
-                    || programs.stream().allMatch(one -> one.version >= version));
+        .until(() ->
+            !watchFaults.isEmpty() || programs.stream().allMatch(one -> one.version >= version));
     assertThat(watchFaults).as(scenario).isEmpty();
     assertThat(running().mapToDouble(member -> member.metric("mooring_login_hashes_total")).sum())
         .as("hashes in %s", scenario)

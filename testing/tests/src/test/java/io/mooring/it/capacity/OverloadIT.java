@@ -199,13 +199,12 @@ class OverloadIT {
       }
       Counter<LeaseKeepAliveResponse> renewed = new Counter<>(LeaseKeepAliveResponse::getTTL);
       List<StreamObserver<LeaseKeepAliveRequest>> streams =
-          Stream.generate(
-                  () ->
-                      client.stream(
-                          "etcdserverpb.Lease/LeaseKeepAlive",
-                          LeaseKeepAliveRequest.getDefaultInstance(),
-                          LeaseKeepAliveResponse.getDefaultInstance(),
-                          renewed))
+          Stream.generate(() ->
+                  client.stream(
+                      "etcdserverpb.Lease/LeaseKeepAlive",
+                      LeaseKeepAliveRequest.getDefaultInstance(),
+                      LeaseKeepAliveResponse.getDefaultInstance(),
+                      renewed))
               .limit(STREAMS)
               .toList();
 

@@ -60,10 +60,8 @@ class ShippedSettingsIT {
         .filteredOn(settings -> settings.containsKey("quota-backend-bytes"))
         .hasSizeGreaterThanOrEqualTo(3);
     return distinct.entrySet().stream()
-        .flatMap(
-            each ->
-                TestNode.engines()
-                    .map(engine -> Arguments.of(each.getValue(), engine, each.getKey())));
+        .flatMap(each ->
+            TestNode.engines().map(engine -> Arguments.of(each.getValue(), engine, each.getKey())));
   }
 
   private static Map<String, String> settingsIn(Path file) throws IOException {
@@ -71,17 +69,16 @@ class ShippedSettingsIT {
     SETTING
         .matcher(Files.readString(file))
         .results()
-        .forEach(
-            found -> {
-              String name =
-                  found.group(1) != null
-                      ? found.group(1)
-                      : found.group(2).toLowerCase(Locale.ROOT).replace('_', '-');
-              if (FlagCatalogue.instance().find(name) != null
-                  && !OF_THE_MACHINE.matcher(name).matches()) {
-                settings.put(name, found.group(3));
-              }
-            });
+        .forEach(found -> {
+          String name =
+              found.group(1) != null
+                  ? found.group(1)
+                  : found.group(2).toLowerCase(Locale.ROOT).replace('_', '-');
+          if (FlagCatalogue.instance().find(name) != null
+              && !OF_THE_MACHINE.matcher(name).matches()) {
+            settings.put(name, found.group(3));
+          }
+        });
     return settings;
   }
 

@@ -525,10 +525,9 @@ class ClientCallsIT {
     try {
       await(own.watch(Watch.key("/vertx"), recorder).ready());
       CompletableFuture<Object> onLoop = new CompletableFuture<>();
-      vertx.runOnContext(
-          nothing -> {
-            var _ = onLoop.completeAsync(() -> own.blocking().put("/vertx", "0"), Runnable::run);
-          });
+      vertx.runOnContext(nothing -> {
+        var _ = onLoop.completeAsync(() -> own.blocking().put("/vertx", "0"), Runnable::run);
+      });
       assertThatThrownBy(() -> await(onLoop)).hasMessageContaining("event loop");
       await(own.put("/vertx", "1"));
       assertThat(recorder.await(1)).containsExactly("/vertx=1");

@@ -245,17 +245,15 @@ class ClientFailoverIT {
     NetClient dialer = vertx.createNetClient();
     return vertx
         .createNetServer()
-        .connectHandler(
-            front -> {
-              front.pause();
-              dialer
-                  .connect(backend.get().getPort(), backend.get().getHost())
-                  .onSuccess(
-                      back -> {
-                        front.pipeTo(back);
-                        back.pipeTo(front);
-                      });
-            })
+        .connectHandler(front -> {
+          front.pause();
+          dialer
+              .connect(backend.get().getPort(), backend.get().getHost())
+              .onSuccess(back -> {
+                front.pipeTo(back);
+                back.pipeTo(front);
+              });
+        })
         .listen(0, "127.0.0.1")
         .await()
         .actualPort();

@@ -123,11 +123,10 @@ class ClientRestoreIT {
     await(writer.put("/c/a", "old"));
     plain.await(1);
 
-    restore(
-        store -> {
-          store.put("/c/a", "new");
-          store.put("/c/b", "new");
-        });
+    restore(store -> {
+      store.put("/c/a", "new");
+      store.put("/c/b", "new");
+    });
 
     assertThat(plain.await(2)).containsExactly("/c/a=old");
     assertFails(plain.end, Reason.COMPACTED);
@@ -143,11 +142,10 @@ class ClientRestoreIT {
     PrefixCache<String> cache = client.cache("/c/", Codec.STRING);
     await(cache.ready());
 
-    restore(
-        store -> {
-          store.put("/c/a", "new");
-          advance(store);
-        });
+    restore(store -> {
+      store.put("/c/a", "new");
+      advance(store);
+    });
 
     until(() -> cache.snapshot().equals(Map.of("/c/a", "new", "/c/b", "old")));
   }

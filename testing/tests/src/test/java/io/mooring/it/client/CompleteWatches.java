@@ -45,9 +45,8 @@ final class CompleteWatches implements Guarantee {
             .isEqualTo(versions.merge(event.key(), 1L, Long::sum));
       }
       assertThat(versions).hasSize(2);
-      versions.forEach(
-          (key, last) ->
-              assertThat(get(judge.get(key.toString())).orElseThrow().version()).isEqualTo(last));
+      versions.forEach((key, last) ->
+          assertThat(get(judge.get(key.toString())).orElseThrow().version()).isEqualTo(last));
     }
   }
 }

@@ -61,11 +61,10 @@ final class FaithfulRegistry implements Guarantee {
   @Override
   public void check(MooringClient judge) {
     eventually("one instance")
-        .untilAsserted(
-            () -> {
-              assertThat(get(judge.registry().instances(SERVICE))).containsExactly(staying);
-              assertThat(discovery.instances()).containsExactly(staying);
-            });
+        .untilAsserted(() -> {
+          assertThat(get(judge.registry().instances(SERVICE))).containsExactly(staying);
+          assertThat(discovery.instances()).containsExactly(staying);
+        });
     assertThat(listsWithoutIt).hasValue(0);
   }
 }

@@ -140,14 +140,13 @@ abstract class LockCases {
   void anInterruptedWaitLeavesNoKey() throws Exception {
     try (Hold holder = get(client.lock(name).acquire())) {
       FutureTask<Reason> waiter =
-          new FutureTask<>(
-              () -> {
-                try (Hold unexpected = client.blocking().acquire(client.lock(name))) {
-                  throw new AssertionError(unexpected + " beside " + holder);
-                } catch (MooringException e) {
-                  return e.reason();
-                }
-              });
+          new FutureTask<>(() -> {
+            try (Hold unexpected = client.blocking().acquire(client.lock(name))) {
+              throw new AssertionError(unexpected + " beside " + holder);
+            } catch (MooringException e) {
+              return e.reason();
+            }
+          });
       Thread thread = new Thread(waiter);
       thread.start();
       awaitKeys(2);

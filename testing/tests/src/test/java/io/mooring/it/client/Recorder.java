@@ -60,11 +60,10 @@ class Recorder implements WatchListener {
   List<String> await(int count) {
     eventually(count + " events").until(() -> size() >= count || end.isDone());
     return events().stream()
-        .map(
-            event ->
-                event.type() == WatchEvent.Type.PUT
-                    ? event.key() + "=" + event.keyValue().value()
-                    : "-" + event.key())
+        .map(event ->
+            event.type() == WatchEvent.Type.PUT
+                ? event.key() + "=" + event.keyValue().value()
+                : "-" + event.key())
         .toList();
   }
 

@@ -47,11 +47,8 @@ class AdmissionIT {
             .pollDelay(Duration.ZERO)
             .pollInSameThread()
             .atMost(LIMIT)
-            .until(
-                () ->
-                    current
-                        .call("etcdserverpb.KV/Txn", txn, TxnResponse.getDefaultInstance())
-                        .ok());
+            .until(() ->
+                current.call("etcdserverpb.KV/Txn", txn, TxnResponse.getDefaultInstance()).ok());
       }
       cluster.resume(2);
 

@@ -53,11 +53,10 @@ class ExpiryGuardIT {
         assertThat(MetricsPage.of(leaderPort).value("mooring_leases_saved_total"))
             .isEqualTo(LEASES - 1);
         Awaitility.await()
-            .until(
-                () -> {
-                  renew(client, 2);
-                  return leases(client).size() < LEASES;
-                });
+            .until(() -> {
+              renew(client, 2);
+              return leases(client).size() < LEASES;
+            });
         assertThat(leases(client)).hasSize(LEASES - 1).doesNotContain(1L);
       }
     }

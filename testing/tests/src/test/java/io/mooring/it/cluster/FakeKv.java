@@ -155,12 +155,11 @@ final class FakeKv {
 
   private boolean holds(TxnRequest request) {
     return request.getCompareList().stream()
-        .allMatch(
-            compare -> {
-              String key = compare.getKey().toStringUtf8();
-              Change now = store.read(key, store.revision()).get(key);
-              return (now == null ? 0 : now.revision()) == compare.getModRevision();
-            });
+        .allMatch(compare -> {
+          String key = compare.getKey().toStringUtf8();
+          Change now = store.read(key, store.revision()).get(key);
+          return (now == null ? 0 : now.revision()) == compare.getModRevision();
+        });
   }
 
   private boolean lie(Plant which) {

@@ -87,11 +87,10 @@ final class FakeServer implements AutoCloseable {
         RawClient.method(MethodType.UNARY, "etcdserverpb.KV/" + name, request, reply);
     service.addMethod(
         method,
-        ServerCalls.asyncUnaryCall(
-            (asked, answer) -> {
-              answer.onNext(answer(handler, asked));
-              answer.onCompleted();
-            }));
+        ServerCalls.asyncUnaryCall((asked, answer) -> {
+          answer.onNext(answer(handler, asked));
+          answer.onCompleted();
+        }));
   }
 
   private synchronized <Q, R> R answer(Function<Q, R> handler, Q request) {

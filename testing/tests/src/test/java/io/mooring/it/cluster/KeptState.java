@@ -62,10 +62,9 @@ public record KeptState(long revision, String hash) {
     try (RawClient client = new RawClient(port, CALL_TIMEOUT_MS)) {
       Awaitility.await("rest")
           .atMost(LIMIT)
-          .until(
-              () ->
-                  client.call("etcdserverpb.KV/Range", ANY, RangeResponse.getDefaultInstance()).ok()
-                      && hasNoLeases(client));
+          .until(() ->
+              client.call("etcdserverpb.KV/Range", ANY, RangeResponse.getDefaultInstance()).ok()
+                  && hasNoLeases(client));
     }
   }
 

@@ -117,11 +117,10 @@ class LeaderlessIT {
       try (RawClient strict = RawClient.requiringLeader(port, 20_000)) {
         put(strict);
         CompletableFuture<Void> failover =
-            CompletableFuture.runAsync(
-                () -> {
-                  cluster.kill9(old);
-                  cluster.awaitLeaderAmong((old + 1) % 3, (old + 2) % 3);
-                });
+            CompletableFuture.runAsync(() -> {
+              cluster.kill9(old);
+              cluster.awaitLeaderAmong((old + 1) % 3, (old + 2) % 3);
+            });
         do {
           assertThat(get(strict).getCode()).isEqualTo(Status.Code.OK);
         } while (!failover.isDone());

@@ -26,12 +26,11 @@ public final class Leaders {
       Awaitility.await("the chosen member leads")
           .atMost(Duration.ofMinutes(1))
           .ignoreException(CompletionException.class)
-          .until(
-              () -> {
-                String leaderUrl = cluster.leader().clientUrl().toString();
-                client.cluster().moveLeader(leaderUrl, member.id()).join();
-                return cluster.leader().equals(member);
-              });
+          .until(() -> {
+            String leaderUrl = cluster.leader().clientUrl().toString();
+            client.cluster().moveLeader(leaderUrl, member.id()).join();
+            return cluster.leader().equals(member);
+          });
     }
   }
 }

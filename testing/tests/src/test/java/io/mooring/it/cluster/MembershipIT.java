@@ -68,11 +68,10 @@ class MembershipIT {
     cluster.restart(learner);
     Awaitility.await()
         .atMost(LIMIT)
-        .until(
-            () -> {
-              StatusResponse status = cluster.status(learner);
-              return status != null && status.getIsLearner() && status.getLeader() != 0;
-            });
+        .until(() -> {
+          StatusResponse status = cluster.status(learner);
+          return status != null && status.getIsLearner() && status.getLeader() != 0;
+        });
     Etcdctl itself = new Etcdctl(List.of(cluster.clientPorts().get(learner)));
     assertThat(itself.run("put", "b", "2").text())
         .endsWith("etcdserver: rpc not supported for learner");

@@ -105,12 +105,11 @@ class MemoryFitsIT {
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       List<Ports> members =
           IntStream.range(0, MEMBERS)
-              .mapToObj(
-                  i ->
-                      new Ports(
-                          cluster.clientPorts().get(i),
-                          dialectPorts.get(i),
-                          dialectPorts.get(MEMBERS + i)))
+              .mapToObj(i ->
+                  new Ports(
+                      cluster.clientPorts().get(i),
+                      dialectPorts.get(i),
+                      dialectPorts.get(MEMBERS + i)))
               .toList();
       Ports leader = members.get(cluster.awaitLeader());
       RawClient writer = connect(leader);
@@ -161,15 +160,14 @@ class MemoryFitsIT {
     List<Runnable> writers = new ArrayList<>();
     for (int part = 0; part < 4; part++) {
       int first = part * KEYS / 4;
-      writers.add(
-          () -> {
-            for (int from = first; from < first + KEYS / 4; from += TXN_KEYS) {
-              write(
-                  writer,
-                  IntStream.range(from, from + TXN_KEYS)
-                      .mapToObj(i -> put(String.format(Locale.ROOT, "/k/%0397d", i), "")));
-            }
-          });
+      writers.add(() -> {
+        for (int from = first; from < first + KEYS / 4; from += TXN_KEYS) {
+          write(
+              writer,
+              IntStream.range(from, from + TXN_KEYS)
+                  .mapToObj(i -> put(String.format(Locale.ROOT, "/k/%0397d", i), "")));
+        }
+      });
     }
     atOnce(writers);
     for (int from = 0; from < INSTANCES; from += 40) {
@@ -213,11 +211,8 @@ class MemoryFitsIT {
         .pollDelay(Duration.ZERO)
         .pollInSameThread()
         .atMost(TIMEOUT)
-        .until(
-            () ->
-                writer
-                    .call("etcdserverpb.KV/Txn", txn.build(), TxnResponse.getDefaultInstance())
-                    .ok());
+        .until(() ->
+            writer.call("etcdserverpb.KV/Txn", txn.build(), TxnResponse.getDefaultInstance()).ok());
   }
 
   private static void deleteAllKeys(RawClient writer) {
@@ -355,20 +350,19 @@ class MemoryFitsIT {
     Awaitility.await()
         .atMost(TIMEOUT)
         .ignoreExceptions()
-        .untilAsserted(
-            () -> {
-              MetricsPage metrics = MetricsPage.of(member.client);
-              assertThat(ABUSED)
-                  .filteredOn(use -> metric(metrics, "refusals_total", use) > 0)
-                  .hasSizeGreaterThanOrEqualTo(3);
-              for (MemoryUse use : ABUSED) {
-                assertThat(metric(metrics, "used_bytes", use))
-                    .as(use.label())
-                    .isLessThanOrEqualTo(use == MemoryUse.WATCHERS ? OWN_WATCHERS_BYTES : 0);
-              }
-              assertThat(new JsonClient(member.consul).get("/v1/health/service/s1").statusCode())
-                  .isEqualTo(200);
-            });
+        .untilAsserted(() -> {
+          MetricsPage metrics = MetricsPage.of(member.client);
+          assertThat(ABUSED)
+              .filteredOn(use -> metric(metrics, "refusals_total", use) > 0)
+              .hasSizeGreaterThanOrEqualTo(3);
+          for (MemoryUse use : ABUSED) {
+            assertThat(metric(metrics, "used_bytes", use))
+                .as(use.label())
+                .isLessThanOrEqualTo(use == MemoryUse.WATCHERS ? OWN_WATCHERS_BYTES : 0);
+          }
+          assertThat(new JsonClient(member.consul).get("/v1/health/service/s1").statusCode())
+              .isEqualTo(200);
+        });
   }
 
   private static double metric(MetricsPage metrics, String name, MemoryUse use) {

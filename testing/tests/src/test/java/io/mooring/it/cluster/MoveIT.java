@@ -123,10 +123,9 @@ class MoveIT {
         Awaitility.await()
             .atMost(LIMIT.multipliedBy(3))
             .failFast(() -> assertThat(copy.status()).isNull())
-            .until(
-                () ->
-                    copy.output()
-                        .contains("is connected to another process that uses this member's ID"));
+            .until(() ->
+                copy.output()
+                    .contains("is connected to another process that uses this member's ID"));
         assertThat(term(cluster, leader)).isEqualTo(term);
         assertThat(cluster.awaitLeader()).isEqualTo(leader);
         assertThat(ctl.run("put", "a", "2").lines()).containsExactly("OK");

@@ -66,13 +66,12 @@ class NoQuorumIT {
             CompletableFuture.supplyAsync(
                 () -> call(client, "Cluster/MemberList", list(), listed()));
         CompletableFuture<Status> rest =
-            CompletableFuture.supplyAsync(
-                () ->
-                    call(
-                        client,
-                        "Lease/LeaseTimeToLive",
-                        LeaseTimeToLiveRequest.newBuilder().setID(LEASE).build(),
-                        LeaseTimeToLiveResponse.getDefaultInstance()));
+            CompletableFuture.supplyAsync(() ->
+                call(
+                    client,
+                    "Lease/LeaseTimeToLive",
+                    LeaseTimeToLiveRequest.newBuilder().setID(LEASE).build(),
+                    LeaseTimeToLiveResponse.getDefaultInstance()));
         CompletableFuture<Status> renewal = CompletableFuture.supplyAsync(() -> keepAlive(client));
 
         StatusResponse status = Check.present(cluster.status(leader), "silent");

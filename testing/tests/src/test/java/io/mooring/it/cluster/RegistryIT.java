@@ -132,19 +132,17 @@ class RegistryIT {
               PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("other/" + key));
           puts.addSuccess(RequestOp.newBuilder().setRequestPut(put));
         }
-        repeat(
-            () ->
-                client.call("etcdserverpb.KV/Txn", puts.build(), TxnResponse.getDefaultInstance()));
+        repeat(() ->
+            client.call("etcdserverpb.KV/Txn", puts.build(), TxnResponse.getDefaultInstance()));
       }
       DeleteRangeRequest all =
           DeleteRangeRequest.newBuilder()
               .setKey(ByteString.copyFromUtf8("other/"))
               .setRangeEnd(ByteString.copyFromUtf8("other0"))
               .build();
-      repeat(
-          () ->
-              client.call(
-                  "etcdserverpb.KV/DeleteRange", all, DeleteRangeResponse.getDefaultInstance()));
+      repeat(() ->
+          client.call(
+              "etcdserverpb.KV/DeleteRange", all, DeleteRangeResponse.getDefaultInstance()));
     }
   }
 

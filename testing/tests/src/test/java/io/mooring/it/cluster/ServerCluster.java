@@ -66,12 +66,8 @@ public final class ServerCluster implements AutoCloseable {
   private final List<Member> replicas = new CopyOnWriteArrayList<>();
 
   private final PeerNet net =
-      new PeerNet(
-          () ->
-              Stream.of(members, strangers, replicas)
-                  .flatMap(List::stream)
-                  .map(Member::pid)
-                  .toList());
+      new PeerNet(() ->
+          Stream.of(members, strangers, replicas).flatMap(List::stream).map(Member::pid).toList());
 
   /** Whether members reach each other through {@link #net}. */
   private final boolean proxied;
@@ -166,11 +162,10 @@ public final class ServerCluster implements AutoCloseable {
           .atMost(LIMIT)
           .pollInterval(POLL)
           .failFast("a member has ended", () -> !allAlive(some))
-          .until(
-              () -> {
-                leader.set(leaderOf(some));
-                return leader.get() >= 0;
-              });
+          .until(() -> {
+            leader.set(leaderOf(some));
+            return leader.get() >= 0;
+          });
     } catch (ConditionTimeoutException | TerminalFailureException e) {
       throw new IllegalStateException("no leader; " + outputs(), e);
     }
@@ -221,17 +216,16 @@ public final class ServerCluster implements AutoCloseable {
     MoveLeaderRequest request =
         MoveLeaderRequest.newBuilder().setTargetID(memberId(member)).build();
     Awaitility.await("a hand-over")
-        .until(
-            () -> {
-              try (RawClient leader = new RawClient(clientPorts().get(awaitLeader()))) {
-                return leader
-                    .call(
-                        "etcdserverpb.Maintenance/MoveLeader",
-                        request,
-                        MoveLeaderResponse.getDefaultInstance())
-                    .ok();
-              }
-            });
+        .until(() -> {
+          try (RawClient leader = new RawClient(clientPorts().get(awaitLeader()))) {
+            return leader
+                .call(
+                    "etcdserverpb.Maintenance/MoveLeader",
+                    request,
+                    MoveLeaderResponse.getDefaultInstance())
+                .ok();
+          }
+        });
   }
 
   /** Returns the output of a member since its last start. */
@@ -467,17 +461,15 @@ public final class ServerCluster implements AutoCloseable {
       Awaitility.await(method)
           .atMost(LIMIT)
           .pollInterval(POLL)
-          .until(
-              () -> {
-                Reply<R> answer = client.call("etcdserverpb.Cluster/" + method, request, reply);
-                boolean again =
-                    !answer.ok()
-                        && String.valueOf(answer.status().getDescription()).matches(NOT_YET);
-                if (!answer.ok() && !again) {
-                  throw new IllegalStateException(method + ": " + answer.status());
-                }
-                return answer.ok();
-              });
+          .until(() -> {
+            Reply<R> answer = client.call("etcdserverpb.Cluster/" + method, request, reply);
+            boolean again =
+                !answer.ok() && String.valueOf(answer.status().getDescription()).matches(NOT_YET);
+            if (!answer.ok() && !again) {
+              throw new IllegalStateException(method + ": " + answer.status());
+            }
+            return answer.ok();
+          });
     }
   }
 

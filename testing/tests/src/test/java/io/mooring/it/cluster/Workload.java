@@ -114,11 +114,10 @@ public final class Workload implements AutoCloseable {
         .atMost(LIMIT)
         .pollInterval(POLL)
         .failFast(this::failIfCrashed)
-        .until(
-            () -> {
-              lastAwaitedNs = System.nanoTime();
-              return answered.get() >= target;
-            });
+        .until(() -> {
+          lastAwaitedNs = System.nanoTime();
+          return answered.get() >= target;
+        });
   }
 
   private long thinkTimeMs() {
@@ -138,11 +137,10 @@ public final class Workload implements AutoCloseable {
       Awaitility.await(watcher.tape().name() + " to revision " + through)
           .atMost(LIMIT)
           .pollInterval(POLL)
-          .until(
-              () -> {
-                watcher.keepGoing(SILENCE);
-                return watcher.refusal() != null || watcher.lastRevision() >= through;
-              });
+          .until(() -> {
+            watcher.keepGoing(SILENCE);
+            return watcher.refusal() != null || watcher.lastRevision() >= through;
+          });
     }
     List<Operation> history = new ArrayList<>();
     clients.forEach(client -> history.addAll(client.history()));
@@ -202,20 +200,19 @@ public final class Workload implements AutoCloseable {
       Awaitility.await("a last write")
           .atMost(LIMIT)
           .pollInterval(POLL)
-          .until(
-              () -> {
-                Reply<PutResponse> reply =
-                    endpoints
-                        .next()
-                        .call(
-                            "etcdserverpb.KV/Put",
-                            WorkloadRequests.put("end", "end" + System.nanoTime(), false),
-                            PutResponse.getDefaultInstance());
-                if (reply.ok()) {
-                  revision.set(reply.value().getHeader().getRevision());
-                }
-                return reply.ok();
-              });
+          .until(() -> {
+            Reply<PutResponse> reply =
+                endpoints
+                    .next()
+                    .call(
+                        "etcdserverpb.KV/Put",
+                        WorkloadRequests.put("end", "end" + System.nanoTime(), false),
+                        PutResponse.getDefaultInstance());
+            if (reply.ok()) {
+              revision.set(reply.value().getHeader().getRevision());
+            }
+            return reply.ok();
+          });
     }
     return revision.get();
   }
@@ -228,12 +225,11 @@ public final class Workload implements AutoCloseable {
     List<RecordedWatch.Response> kept =
         tape.responses().stream()
             .filter(each -> each.changes().isEmpty() || each.changes().get(0).revision() <= last)
-            .map(
-                each ->
-                    new RecordedWatch.Response(
-                        each.seenNs(),
-                        each.headerRevision(),
-                        each.changes().stream().filter(one -> one.revision() <= last).toList()))
+            .map(each ->
+                new RecordedWatch.Response(
+                    each.seenNs(),
+                    each.headerRevision(),
+                    each.changes().stream().filter(one -> one.revision() <= last).toList()))
             .toList();
     return new RecordedWatch(tape.name(), tape.prefix(), tape.startRevision(), kept);
   }
@@ -253,11 +249,10 @@ public final class Workload implements AutoCloseable {
       Awaitility.await("log of port " + port + " to " + through)
           .atMost(LIMIT)
           .pollInterval(POLL)
-          .until(
-              () -> {
-                reader.keepGoing(SILENCE);
-                return reader.lastRevision() >= through;
-              });
+          .until(() -> {
+            reader.keepGoing(SILENCE);
+            return reader.lastRevision() >= through;
+          });
       return reader.tape().responses().stream()
           .flatMap(response -> response.changes().stream())
           .filter(change -> change.revision() <= through)

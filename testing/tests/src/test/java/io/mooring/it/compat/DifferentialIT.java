@@ -212,10 +212,9 @@ public class DifferentialIT {
       Map<Long, List<String>> theirs, Map<Long, List<String>> ours) {
     Set<Long> ids = new TreeSet<>(theirs.keySet());
     ids.addAll(ours.keySet());
-    ids.removeIf(
-        id ->
-            AcceptedDifferences.sameTape(
-                theirs.getOrDefault(id, List.of()), ours.getOrDefault(id, List.of())));
+    ids.removeIf(id ->
+        AcceptedDifferences.sameTape(
+            theirs.getOrDefault(id, List.of()), ours.getOrDefault(id, List.of())));
     return List.copyOf(ids);
   }
 

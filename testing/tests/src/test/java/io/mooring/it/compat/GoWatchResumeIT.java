@@ -150,10 +150,9 @@ class GoWatchResumeIT {
   private static String listener(String mode, int port, String protocol, List<Integer> members) {
     return "listen %1$s\n  mode %1$s\n  bind 127.0.0.1:%2$s %3$s\n".formatted(mode, port, protocol)
         + members.stream()
-            .map(
-                member ->
-                    "  server m%1$s 127.0.0.1:%1$s %2$s check inter 500ms rise 1\n"
-                        .formatted(member, protocol))
+            .map(member ->
+                "  server m%1$s 127.0.0.1:%1$s %2$s check inter 500ms rise 1\n"
+                    .formatted(member, protocol))
             .collect(Collectors.joining());
   }
 }

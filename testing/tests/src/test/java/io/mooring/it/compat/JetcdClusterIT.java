@@ -92,15 +92,14 @@ class JetcdClusterIT {
       int number = i;
       Awaitility.await()
           .atMost(Duration.ofSeconds(30))
-          .until(
-              () -> {
-                try {
-                  kv.put(bytes("k" + number), bytes("" + number), option).get(2, TimeUnit.SECONDS);
-                  return true;
-                } catch (ExecutionException | TimeoutException e) {
-                  return false;
-                }
-              });
+          .until(() -> {
+            try {
+              kv.put(bytes("k" + number), bytes("" + number), option).get(2, TimeUnit.SECONDS);
+              return true;
+            } catch (ExecutionException | TimeoutException e) {
+              return false;
+            }
+          });
     }
   }
 

@@ -157,22 +157,20 @@ final class Browser implements AutoCloseable {
 
   private void withButton(String name, Consumer<WebElement> action) {
     await(name)
-        .untilAsserted(
-            () -> {
-              Object button = script(FIND_BUTTON, name);
-              assertThat(button).as("the button %s in: %s", name, text("body")).isNotNull();
-              action.accept((WebElement) button);
-            });
+        .untilAsserted(() -> {
+          Object button = script(FIND_BUTTON, name);
+          assertThat(button).as("the button %s in: %s", name, text("body")).isNotNull();
+          action.accept((WebElement) button);
+        });
   }
 
   /** Replaces the content of a field, key by key. */
   void type(String css, String text) {
     await(css)
-        .untilAsserted(
-            () ->
-                driver
-                    .findElement(By.cssSelector(css))
-                    .sendKeys(Keys.chord(Keys.CONTROL, "a"), Keys.BACK_SPACE, text));
+        .untilAsserted(() ->
+            driver
+                .findElement(By.cssSelector(css))
+                .sendKeys(Keys.chord(Keys.CONTROL, "a"), Keys.BACK_SPACE, text));
   }
 
   /** Presses keys wherever the focus is. */
@@ -246,9 +244,8 @@ final class Browser implements AutoCloseable {
       prefer("dark", "reduce");
       resize(PHONE);
       await("the page fits a phone")
-          .until(
-              () ->
-                  script("return document.documentElement.scrollWidth <= innerWidth").equals(true));
+          .until(() ->
+              script("return document.documentElement.scrollWidth <= innerWidth").equals(true));
       assertThat((List<?>) script(RUN_AXE)).as("dark, on a phone").isEmpty();
     } finally {
       prefer("light", "no-preference");

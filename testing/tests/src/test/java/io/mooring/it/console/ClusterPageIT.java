@@ -131,11 +131,10 @@ class ClusterPageIT {
       await()
           .atMost(Duration.ofMinutes(1))
           .pollInterval(Duration.ofMillis(500))
-          .untilAsserted(
-              () -> {
-                root.rpc("kv/range", smallRead);
-                assertThat(browser.text(".causes")).contains("The response was small");
-              });
+          .untilAsserted(() -> {
+            root.rpc("kv/range", smallRead);
+            assertThat(browser.text(".causes")).contains("The response was small");
+          });
       assertThat(browser.text(".causes")).doesNotContain("many keys or large values");
       assertThat(browser.script("return document.querySelector('main img')")).isNull();
       browser.checkAccessibility();

@@ -58,16 +58,15 @@ class ClusterRoutesIT {
       ClusterMember member = cluster.member(i);
       String engine = ENGINES.get(i);
       await()
-          .untilAsserted(
-              () -> {
-                JsonObject row = figuresOf(ann, member.id());
-                assertThat(row.getMap())
-                    .containsEntry("state", "up")
-                    .containsEntry("name", member.name())
-                    .containsEntry("engine", engine)
-                    .containsEntry("lag", 0);
-                assertThat(row.getLong("keys")).isPositive();
-              });
+          .untilAsserted(() -> {
+            JsonObject row = figuresOf(ann, member.id());
+            assertThat(row.getMap())
+                .containsEntry("state", "up")
+                .containsEntry("name", member.name())
+                .containsEntry("engine", engine)
+                .containsEntry("lag", 0);
+            assertThat(row.getLong("keys")).isPositive();
+          });
     }
     assertThat(ann.call("GET /console/api/members").encode()).doesNotContain("secret");
   }
@@ -81,13 +80,12 @@ class ClusterRoutesIT {
     try {
       root.put("k", "v", 0);
       await()
-          .untilAsserted(
-              () -> {
-                JsonObject row = figuresOf(root, hung.id());
-                assertThat(row.getString("state")).isIn("down", "silent");
-                assertThat(row.getLong("lag")).isPositive();
-                assertThat(row.containsKey("engine")).isFalse();
-              });
+          .untilAsserted(() -> {
+            JsonObject row = figuresOf(root, hung.id());
+            assertThat(row.getString("state")).isIn("down", "silent");
+            assertThat(row.getLong("lag")).isPositive();
+            assertThat(row.containsKey("engine")).isFalse();
+          });
     } finally {
       hung.resume();
     }
@@ -105,13 +103,12 @@ class ClusterRoutesIT {
         .contains("must be a hexadecimal member ID");
     assertThat(root.call("POST /console/api/leader?to=" + to).getMap()).isEmpty();
     await()
-        .untilAsserted(
-            () -> {
-              JsonObject members = root.call("GET /console/api/members");
-              assertThat(members.getJsonArray("terms").getJsonObject(0).getMap())
-                  .containsEntry("leader", to)
-                  .containsEntry("term", members.getValue("term"));
-            });
+        .untilAsserted(() -> {
+          JsonObject members = root.call("GET /console/api/members");
+          assertThat(members.getJsonArray("terms").getJsonObject(0).getMap())
+              .containsEntry("leader", to)
+              .containsEntry("term", members.getValue("term"));
+        });
   }
 
   @Test
@@ -123,14 +120,13 @@ class ClusterRoutesIT {
     cluster.followers().forEach(member -> member.slowDisk(Duration.ofMillis(250)));
     try {
       await()
-          .untilAsserted(
-              () -> {
-                writer.put("/slow/<b>", "v", 0);
-                assertThat(activity(root, leader, "slowRequests").getJsonObject(0).getMap())
-                    .containsEntry("kind", "PUT")
-                    .containsEntry("subject", "key \"/slow/<b>\"")
-                    .containsEntry("cause", "QUORUM");
-              });
+          .untilAsserted(() -> {
+            writer.put("/slow/<b>", "v", 0);
+            assertThat(activity(root, leader, "slowRequests").getJsonObject(0).getMap())
+                .containsEntry("kind", "PUT")
+                .containsEntry("subject", "key \"/slow/<b>\"")
+                .containsEntry("cause", "QUORUM");
+          });
     } finally {
       cluster.followers().forEach(ClusterMember::restoreDisk);
     }
@@ -149,16 +145,15 @@ class ClusterRoutesIT {
       assertThat(unread.read()).isEqualTo('{');
       await()
           .pollInterval(Duration.ofMillis(5))
-          .untilAsserted(
-              () -> {
-                watcher.put("/w/k", MEGABYTE, 0);
-                JsonArray streams = activity(root, member, "laggingStreams");
-                assertThat(streams).hasSize(1);
-                assertThat(streams.getJsonObject(0).getMap())
-                    .containsEntry("shape", "prefix")
-                    .containsEntry("key", JsonClient.base64("/w/"))
-                    .containsEntry("clientIsSlow", true);
-              });
+          .untilAsserted(() -> {
+            watcher.put("/w/k", MEGABYTE, 0);
+            JsonArray streams = activity(root, member, "laggingStreams");
+            assertThat(streams).hasSize(1);
+            assertThat(streams.getJsonObject(0).getMap())
+                .containsEntry("shape", "prefix")
+                .containsEntry("key", JsonClient.base64("/w/"))
+                .containsEntry("clientIsSlow", true);
+          });
     }
     await().until(() -> activity(root, member, "laggingStreams").isEmpty());
   }
@@ -184,13 +179,12 @@ class ClusterRoutesIT {
     // Far more than may be open at a time: one that the browser cancels is released.
     for (int i = 0; i < 10; i++) {
       await()
-          .until(
-              () -> {
-                HttpResponse<InputStream> begun =
-                    browser.send(backupLink(root), "", BodyHandlers.ofInputStream());
-                begun.body().close();
-                return begun.statusCode() == 200;
-              });
+          .until(() -> {
+            HttpResponse<InputStream> begun =
+                browser.send(backupLink(root), "", BodyHandlers.ofInputStream());
+            begun.body().close();
+            return begun.statusCode() == 200;
+          });
     }
   }
 
@@ -225,15 +219,14 @@ class ClusterRoutesIT {
       }
       slow.heal();
       await()
-          .untilAsserted(
-              () -> {
-                JsonArray sending = figuresOf(caller, leader).getJsonArray("sendingSnapshots");
-                assertThat(sending).hasSize(1);
-                assertThat(sending.getJsonObject(0).getString("to"))
-                    .isEqualTo(Long.toHexString(behind.id()));
-                assertThat(sending.getJsonObject(0).getLong("sent")).isPositive();
-                assertThat(figuresOf(caller, behind.id()).getBoolean("receivingSnapshot")).isTrue();
-              });
+          .untilAsserted(() -> {
+            JsonArray sending = figuresOf(caller, leader).getJsonArray("sendingSnapshots");
+            assertThat(sending).hasSize(1);
+            assertThat(sending.getJsonObject(0).getString("to"))
+                .isEqualTo(Long.toHexString(behind.id()));
+            assertThat(sending.getJsonObject(0).getLong("sent")).isPositive();
+            assertThat(figuresOf(caller, behind.id()).getBoolean("receivingSnapshot")).isTrue();
+          });
     }
   }
 

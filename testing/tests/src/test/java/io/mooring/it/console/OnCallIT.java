@@ -53,10 +53,8 @@ class OnCallIT {
 
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  api.get("/console/api/members/traffic").encode().split("ageSeconds", -1).length
-                      > 4);
+          .until(() ->
+              api.get("/console/api/members/traffic").encode().split("ageSeconds", -1).length > 4);
       browser.open(cluster.endpoints(), "overview");
       Object seconds =
           browser.script(

@@ -32,12 +32,11 @@ final class ReverseProxy implements AutoCloseable {
     port =
         vertx
             .createHttpServer(options.setHttp2ClearTextEnabled(false))
-            .requestHandler(
-                request -> {
-                  if (filter.test(request)) {
-                    forward(request.pause());
-                  }
-                })
+            .requestHandler(request -> {
+              if (filter.test(request)) {
+                forward(request.pause());
+              }
+            })
             .listen(0, "127.0.0.1")
             .await()
             .actualPort();
@@ -52,16 +51,11 @@ final class ReverseProxy implements AutoCloseable {
     client
         .request(request.method(), member.getPort(), member.getHost(), request.uri())
         .compose(out -> request.resume().body().compose(copyHeaders(request, out)::send))
-        .compose(
-            answer -> {
-              request.response().closeHandler(closed -> answer.request().reset());
-              request
-                  .response()
-                  .setStatusCode(answer.statusCode())
-                  .headers()
-                  .setAll(answer.headers());
-              return request.response().send(answer);
-            })
+        .compose(answer -> {
+          request.response().closeHandler(closed -> answer.request().reset());
+          request.response().setStatusCode(answer.statusCode()).headers().setAll(answer.headers());
+          return request.response().send(answer);
+        })
         .onFailure(cause -> request.connection().close());
   }
 

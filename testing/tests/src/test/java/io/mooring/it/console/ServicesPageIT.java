@@ -174,11 +174,10 @@ class ServicesPageIT {
       }
       await()
           .during(Duration.ofSeconds(3))
-          .until(
-              () ->
-                  IntStream.rangeClosed(4, 6)
-                      .mapToObj(lease -> root.rpc("lease/keepalive", JsonObject.of("ID", lease)))
-                      .allMatch(renewed -> renewed.getJsonObject("result").containsKey("TTL")));
+          .until(() ->
+              IntStream.rangeClosed(4, 6)
+                  .mapToObj(lease -> root.rpc("lease/keepalive", JsonObject.of("ID", lease)))
+                  .allMatch(renewed -> renewed.getJsonObject("result").containsKey("TTL")));
       browser.awaitText("main", "The expiry guard is keeping 3 instances", "Expiry deferred");
 
       for (int i = 0; i < 5; i++) {

@@ -254,14 +254,13 @@ class ClusterDamageIT {
         "a hand-over",
         () ->
             members.stream()
-                .anyMatch(
-                    it ->
-                        it.client
-                            .call(
-                                "etcdserverpb.Maintenance/MoveLeader",
-                                move,
-                                MoveLeaderResponse.getDefaultInstance())
-                            .ok()));
+                .anyMatch(it ->
+                    it.client
+                        .call(
+                            "etcdserverpb.Maintenance/MoveLeader",
+                            move,
+                            MoveLeaderResponse.getDefaultInstance())
+                        .ok()));
   }
 
   private SupervisedMember healthy() {
@@ -287,15 +286,14 @@ class ClusterDamageIT {
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(80))
-        .until(
-            () -> {
-              for (SupervisedMember member : members) {
-                member.supervise();
-                assertThat(member.exits)
-                    .as("exits of %s in %s", member.engine, trial)
-                    .hasSizeLessThanOrEqualTo(member == victim ? MAX_RESTARTS : 0);
-              }
-              return condition.call();
-            });
+        .until(() -> {
+          for (SupervisedMember member : members) {
+            member.supervise();
+            assertThat(member.exits)
+                .as("exits of %s in %s", member.engine, trial)
+                .hasSizeLessThanOrEqualTo(member == victim ? MAX_RESTARTS : 0);
+          }
+          return condition.call();
+        });
   }
 }

@@ -25,11 +25,10 @@ enum Condition {
     @Override
     void impose(Day day) {
       long remoteRate = Volume.of(2_000_000, 125_000);
-      day.forEachPair(
-          (from, to) -> {
-            boolean remote = from == REMOTE || to == REMOTE || day.isReplica(from);
-            day.net().delay(from, to, new Wire(20, remote ? remoteRate : 100_000_000));
-          });
+      day.forEachPair((from, to) -> {
+        boolean remote = from == REMOTE || to == REMOTE || day.isReplica(from);
+        day.net().delay(from, to, new Wire(20, remote ? remoteRate : 100_000_000));
+      });
     }
   },
 

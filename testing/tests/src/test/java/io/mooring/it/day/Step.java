@@ -202,12 +202,11 @@ enum Step {
           // The first request starts copying all departures, and waits only 2 s for them.
           CatalogueClient catalog = new CatalogueClient(day.http(day.url(member)));
           await("departures of the other members")
-              .until(
-                  () ->
-                      catalog
-                          .get("changes?departed=true&limit=1")
-                          .getJsonArray("unresponsive")
-                          .isEmpty());
+              .until(() ->
+                  catalog
+                      .get("changes?departed=true&limit=1")
+                      .getJsonArray("unresponsive")
+                      .isEmpty());
         }
         assertDepartures(day, List.of(day.url(member)));
       }
@@ -277,11 +276,10 @@ enum Step {
               "POST /diagnostics/quotas", Api.GATEWAY,
               "GET /console/", Api.CONSOLE,
               "GET /catalogue/v1/services", Api.CATALOG)
-          .forEach(
-              (request, api) ->
-                  assertThat(http.send(request, request.startsWith("GET") ? "" : "{}").statusCode())
-                      .as(request)
-                      .isEqualTo(day.serves(api) ? 200 : 404));
+          .forEach((request, api) ->
+              assertThat(http.send(request, request.startsWith("GET") ? "" : "{}").statusCode())
+                  .as(request)
+                  .isEqualTo(day.serves(api) ? 200 : 404));
     }
   },
 

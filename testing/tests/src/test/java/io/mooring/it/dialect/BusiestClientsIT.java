@@ -44,23 +44,22 @@ class BusiestClientsIT {
       try (Stream<String> stream =
           as("catalog", url).send("GET /catalogue/v1/watch", "", BodyHandlers.ofLines()).body()) {
         await()
-            .untilAsserted(
-                () -> {
-                  Map<String, JsonObject> clients = clients(root);
-                  assertThat(clients).containsKeys(APIS.toArray(String[]::new));
-                  for (String api : APIS) {
-                    assertThat(clients.get(api).getDouble("requests_per_second")).isPositive();
-                    assertThat(clients.get(api).getDouble("sent_bytes_per_second")).isPositive();
-                    assertThat(clients.get(api).getString("address")).isEqualTo("127.0.0.1");
-                  }
-                  assertThat(clients.get("catalog").getLong("watchers")).isEqualTo(1);
-                  JsonObject large = clients.get("consul");
-                  double requests = large.getDouble("requests_per_second");
-                  assertThat(large.getDouble("received_bytes_per_second") / requests)
-                      .isBetween(45_000.0, 55_000.0);
-                  assertThat(large.getDouble("sent_bytes_per_second") / requests)
-                      .isBetween(45_000.0, 55_000.0);
-                });
+            .untilAsserted(() -> {
+              Map<String, JsonObject> clients = clients(root);
+              assertThat(clients).containsKeys(APIS.toArray(String[]::new));
+              for (String api : APIS) {
+                assertThat(clients.get(api).getDouble("requests_per_second")).isPositive();
+                assertThat(clients.get(api).getDouble("sent_bytes_per_second")).isPositive();
+                assertThat(clients.get(api).getString("address")).isEqualTo("127.0.0.1");
+              }
+              assertThat(clients.get("catalog").getLong("watchers")).isEqualTo(1);
+              JsonObject large = clients.get("consul");
+              double requests = large.getDouble("requests_per_second");
+              assertThat(large.getDouble("received_bytes_per_second") / requests)
+                  .isBetween(45_000.0, 55_000.0);
+              assertThat(large.getDouble("sent_bytes_per_second") / requests)
+                  .isBetween(45_000.0, 55_000.0);
+            });
       }
     }
   }

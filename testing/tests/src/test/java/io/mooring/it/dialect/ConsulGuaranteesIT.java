@@ -309,10 +309,8 @@ class ConsulGuaranteesIT {
     String large = "x".repeat(400_000);
     IntStream.range(0, 8).forEach(i -> consul.put("kv/big/" + i + "?flags=" + i, large + i));
     IntStream.range(0, 1_200)
-        .mapToObj(
-            i ->
-                etcd.execute(
-                    Put.of(String.format(Locale.ROOT, "/consul/kv/big/many/%04d", i), "v")))
+        .mapToObj(i ->
+            etcd.execute(Put.of(String.format(Locale.ROOT, "/consul/kv/big/many/%04d", i), "v")))
         .toList()
         .forEach(CompletableFuture::join);
     consul.put("kv/big/z?flags=9", "last");
@@ -369,17 +367,16 @@ class ConsulGuaranteesIT {
 
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(keys())
-                    .containsExactly(
-                        "/consul/kv/keep",
-                        "/mooring/consul/alive/" + lasting,
-                        "/mooring/consul/deleted/consul/kv/",
-                        "/mooring/consul/last-direct-write",
-                        "/mooring/consul/last-session",
-                        "/mooring/consul/last-write",
-                        "/mooring/consul/sessions/" + lasting));
+        .untilAsserted(() ->
+            assertThat(keys())
+                .containsExactly(
+                    "/consul/kv/keep",
+                    "/mooring/consul/alive/" + lasting,
+                    "/mooring/consul/deleted/consul/kv/",
+                    "/mooring/consul/last-direct-write",
+                    "/mooring/consul/last-session",
+                    "/mooring/consul/last-write",
+                    "/mooring/consul/sessions/" + lasting));
     assertThat(etcd.leases().list().join()).isEmpty();
     assertThat(consul.index("kv/?recurse")).isGreaterThanOrEqualTo(index);
   }
@@ -398,9 +395,8 @@ class ConsulGuaranteesIT {
 
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(keys()).noneMatch(key -> key.contains("test") || key.contains(session)));
+        .untilAsserted(() ->
+            assertThat(keys()).noneMatch(key -> key.contains("test") || key.contains(session)));
     assertThat(consul.get("session/list")).contains(elsewhere);
   }
 

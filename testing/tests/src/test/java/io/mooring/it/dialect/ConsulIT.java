@@ -696,14 +696,12 @@ class ConsulIT {
     try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
       await()
           .atMost(Duration.ofSeconds(40))
-          .untilAsserted(
-              () ->
-                  assertThat(client.blocking().execute(Get.prefix("/")).keyValues())
-                      .extracting(key -> key.key().toString())
-                      // The leader may have marked the deletes of the reset late.
-                      .filteredOn(key -> !key.equals("/mooring/consul/last-direct-write"))
-                      .containsExactly(
-                          "/mooring/consul/last-session", "/mooring/consul/last-write"));
+          .untilAsserted(() ->
+              assertThat(client.blocking().execute(Get.prefix("/")).keyValues())
+                  .extracting(key -> key.key().toString())
+                  // The leader may have marked the deletes of the reset late.
+                  .filteredOn(key -> !key.equals("/mooring/consul/last-direct-write"))
+                  .containsExactly("/mooring/consul/last-session", "/mooring/consul/last-write"));
     }
   }
 

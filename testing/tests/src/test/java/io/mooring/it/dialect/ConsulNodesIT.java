@@ -339,11 +339,10 @@ class ConsulNodesIT {
       agent.put(SERVICE, service.formatted("b"));
       assertThat(agent.get("catalog/nodes")).contains("first.test").doesNotContain("second.test");
 
-      eventually(
-          () -> {
-            named.advance(Duration.ofMinutes(10));
-            assertThat(agent.ids("health/service/pay?passing")).isEmpty();
-          });
+      eventually(() -> {
+        named.advance(Duration.ofMinutes(10));
+        assertThat(agent.ids("health/service/pay?passing")).isEmpty();
+      });
       agent.put("agent/service/deregister/b", "");
       agent.put(SERVICE, service.formatted("c"));
       assertThat(agent.get("health/service/pay?passing")).contains("second.test");
@@ -417,11 +416,10 @@ class ConsulNodesIT {
     cluster.followers().get(1).restart();
     await().ignoreExceptions().until(() -> other.list("catalog/nodes").size() == 4);
 
-    eventually(
-        () -> {
-          cluster.advance(Duration.ofDays(1));
-          assertThat(keys("/mooring/")).containsExactly(NODES + "up/alone", NODES + "up/used");
-        });
+    eventually(() -> {
+      cluster.advance(Duration.ofDays(1));
+      assertThat(keys("/mooring/")).containsExactly(NODES + "up/alone", NODES + "up/used");
+    });
   }
 
   @Test
@@ -501,12 +499,11 @@ class ConsulNodesIT {
     consul.put(CHECK, BEAT);
     consul.put(SERVICE, PAY);
     IntStream.range(1, 6)
-        .forEach(
-            i ->
-                consul.put(
-                    CATALOG,
-                    "{'Node':'n','Address':'10.0.0.%s','NodeMeta':{'a':'%s'}}"
-                        .formatted(i, "x".repeat(20_000))));
+        .forEach(i ->
+            consul.put(
+                CATALOG,
+                "{'Node':'n','Address':'10.0.0.%s','NodeMeta':{'a':'%s'}}"
+                    .formatted(i, "x".repeat(20_000))));
 
     awaitSessions(later);
   }

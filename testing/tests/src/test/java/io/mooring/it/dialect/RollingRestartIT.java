@@ -176,12 +176,11 @@ class RollingRestartIT {
         EurekaClient.instance("SHOP", id)
             .put("leaseInfo", JsonObject.of("durationInSecs", TTL_SECONDS));
     assertThat(eureka.register(instance)).isEqualTo(204);
-    repeat(
-        () -> {
-          if (eureka.code("PUT apps/SHOP/" + id) == 404) {
-            losses.add("Eureka has dropped " + id);
-          }
-        });
+    repeat(() -> {
+      if (eureka.code("PUT apps/SHOP/" + id) == 404) {
+        losses.add("Eureka has dropped " + id);
+      }
+    });
   }
 
   private void checkListed() {

@@ -244,11 +244,10 @@ final class SteppedRegistry implements AutoCloseable {
   void complete(String steps) {
     if (steps.startsWith("revoke")) {
       // Whether a revoke needs a read is up to Admission, not the registry.
-      MemberFixture.await(
-          () -> {
-            release("read");
-            return names().equals(List.of(steps.split(" ")));
-          });
+      MemberFixture.await(() -> {
+        release("read");
+        return names().equals(List.of(steps.split(" ")));
+      });
     }
     expect(steps);
     release(steps);

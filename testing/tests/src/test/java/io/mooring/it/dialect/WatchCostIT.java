@@ -63,11 +63,10 @@ class WatchCostIT {
   }
 
   private void assertAllAnswer() {
-    waiting.forEach(
-        (path, query) ->
-            assertThat(indexOf(query.orTimeout(40, TimeUnit.SECONDS).join()))
-                .as(path)
-                .isGreaterThan(indexes.get(path)));
+    waiting.forEach((path, query) ->
+        assertThat(indexOf(query.orTimeout(40, TimeUnit.SECONDS).join()))
+            .as(path)
+            .isGreaterThan(indexes.get(path)));
   }
 
   @Test

@@ -62,11 +62,10 @@ class BadDiskIT {
       disk.failSync("log/*.seg");
       Awaitility.await("the end of the member")
           .atMost(LIMIT)
-          .until(
-              () -> {
-                assertThat(puts.put(HEALTHY, "unsynced", "").ok()).isFalse();
-                return !cluster.isAlive(FAILING);
-              });
+          .until(() -> {
+            assertThat(puts.put(HEALTHY, "unsynced", "").ok()).isFalse();
+            return !cluster.isAlive(FAILING);
+          });
       assertThat(disk.hits()).isOne();
       assertThat(cluster.awaitEnd(FAILING)).isEqualTo(2);
       assertThat(cluster.output(FAILING))

@@ -274,13 +274,12 @@ final class CrashLedger {
       RawClient client, String method, Message request, R reply) {
     RawClient.Reply<R> answer = client.call("etcdserverpb." + method, request, reply);
     assertThat(answer.ok())
-        .as(
-            () ->
-                method
-                    + " "
-                    + TextFormat.printer().emittingSingleLine(true).printToString(request)
-                    + ": "
-                    + answer.status())
+        .as(() ->
+            method
+                + " "
+                + TextFormat.printer().emittingSingleLine(true).printToString(request)
+                + ": "
+                + answer.status())
         .isTrue();
     return answer.value();
   }

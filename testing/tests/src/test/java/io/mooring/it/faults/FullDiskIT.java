@@ -68,18 +68,16 @@ class FullDiskIT {
           // After a clean-up, the engine gives back the space little by little.
           Awaitility.await()
               .atMost(LIMIT)
-              .untilAsserted(
-                  () ->
-                      assertThat(fill(client)).as(server.output()).isBetween(10, MOST_VALUES - 1));
+              .untilAsserted(() ->
+                  assertThat(fill(client)).as(server.output()).isBetween(10, MOST_VALUES - 1));
           server.awaitOutput("the disk is nearly full");
           cleanUp(client);
           Awaitility.await()
               .atMost(LIMIT)
-              .untilAsserted(
-                  () ->
-                      assertThat(SmallDisk.putMebibyte(client, 0))
-                          .as(server.output())
-                          .isEqualTo(Status.OK));
+              .untilAsserted(() ->
+                  assertThat(SmallDisk.putMebibyte(client, 0))
+                      .as(server.output())
+                      .isEqualTo(Status.OK));
         }
         writeToLog(client, Path.of("/proc/" + server.pid() + "/root" + disk.resolve("other")));
       }

@@ -72,14 +72,13 @@ class HostFaultsIT extends ProcessFaults {
   void aLeaderIsReplacedWhileOtherWorkTakesTheProcessors() throws InterruptedException {
     for (int round = 0; round < MEMBERS; round++) {
       int leader = cluster.awaitLeader();
-      starve(
-          () -> {
-            load.awaitAnswers(5 * ANSWERS);
-            cluster.kill9(leader);
-            long killedNs = System.nanoTime();
-            write(cluster.awaitLeader(), "");
-            counts.merge("longest failover in ms", since(killedNs).toMillis(), Math::max);
-          });
+      starve(() -> {
+        load.awaitAnswers(5 * ANSWERS);
+        cluster.kill9(leader);
+        long killedNs = System.nanoTime();
+        write(cluster.awaitLeader(), "");
+        counts.merge("longest failover in ms", since(killedNs).toMillis(), Math::max);
+      });
       restart(leader);
     }
     judge();

@@ -208,11 +208,10 @@ class NetworkFaultsIT {
     try (Puts puts = new Puts(cluster, CALL_TIMEOUT_MS)) {
       Awaitility.await("writes")
           .pollInterval(Duration.ofMillis(10))
-          .until(
-              () -> {
-                answered[0] += puts.put(member, "probe", nextValue()).ok() ? 1 : 0;
-                return answered[0] > 0 && System.nanoTime() - endNs > 0;
-              });
+          .until(() -> {
+            answered[0] += puts.put(member, "probe", nextValue()).ok() ? 1 : 0;
+            return answered[0] > 0 && System.nanoTime() - endNs > 0;
+          });
     }
     return answered[0];
   }

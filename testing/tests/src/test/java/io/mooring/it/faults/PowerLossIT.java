@@ -315,19 +315,17 @@ class PowerLossIT {
         .allMatch(seenAt -> seenAt > position);
     Map<ByteString, KeyValue> expected = new HashMap<>();
     seen.headMap(revision, true)
-        .forEach(
-            (putAt, put) -> {
-              KeyValue first =
-                  KeyValue.newBuilder().setKey(put.key).setCreateRevision(putAt).build();
-              KeyValue old = expected.getOrDefault(put.key, first);
-              expected.put(
-                  put.key,
-                  old.toBuilder()
-                      .setValue(put.value)
-                      .setModRevision(putAt)
-                      .setVersion(old.getVersion() + 1)
-                      .build());
-            });
+        .forEach((putAt, put) -> {
+          KeyValue first = KeyValue.newBuilder().setKey(put.key).setCreateRevision(putAt).build();
+          KeyValue old = expected.getOrDefault(put.key, first);
+          expected.put(
+              put.key,
+              old.toBuilder()
+                  .setValue(put.value)
+                  .setModRevision(putAt)
+                  .setVersion(old.getVersion() + 1)
+                  .build());
+        });
     assertThat(all.getKvsList()).as("keys at revision %d", revision).hasSize(expected.size());
     for (KeyValue stored : all.getKvsList()) {
       assertThat(stored).as("at revision %d", revision).isEqualTo(expected.get(stored.getKey()));

@@ -55,12 +55,11 @@ final class ScatteredKeys {
         RawClient client = new RawClient(cluster.clientPorts().get(0))) {
       fill(client);
       keys.sort(null);
-      until(
-          () -> {
-            deleteAndCompact(client);
-            assertThat(rounds).as(cluster::outputs).isLessThanOrEqualTo(MOST_ROUNDS);
-            return deleted == keys.size();
-          });
+      until(() -> {
+        deleteAndCompact(client);
+        assertThat(rounds).as(cluster::outputs).isLessThanOrEqualTo(MOST_ROUNDS);
+        return deleted == keys.size();
+      });
       until(() -> SmallDisk.putMebibyte(client, 0).isOk());
     }
   }

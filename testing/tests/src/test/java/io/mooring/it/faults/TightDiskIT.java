@@ -151,11 +151,10 @@ class TightDiskIT {
       until(() -> SmallDisk.putMebibyte(client, 0).isOk());
     }
     File log = diskOf(cluster, member).resolve("member/log").toFile();
-    until(
-        () ->
-            log.list((in, name) -> name.endsWith(".seg")).length > 1
-                && Stream.of(log.listFiles((in, name) -> name.startsWith("prepared-")))
-                    .anyMatch(next -> next.length() == SEGMENT_BYTES));
+    until(() ->
+        log.list((in, name) -> name.endsWith(".seg")).length > 1
+            && Stream.of(log.listFiles((in, name) -> name.startsWith("prepared-")))
+                .anyMatch(next -> next.length() == SEGMENT_BYTES));
   }
 
   private Path diskOf(ServerCluster cluster, int member) {

@@ -94,12 +94,11 @@ final class ControlPlane implements AutoCloseable {
     await()
         .atMost(Duration.ofMinutes(5))
         .ignoreException(UncheckedIOException.class)
-        .until(
-            () -> {
-              assertThat(server.isAlive()).as(server::output).isTrue();
-              return request("GET", "/readyz", null).statusCode() == 200
-                  && request("GET", "/api/v1/namespaces/default", null).statusCode() == 200;
-            });
+        .until(() -> {
+          assertThat(server.isAlive()).as(server::output).isTrue();
+          return request("GET", "/readyz", null).statusCode() == 200
+              && request("GET", "/api/v1/namespaces/default", null).statusCode() == 200;
+        });
     processes.push(
         run(
             controllers,

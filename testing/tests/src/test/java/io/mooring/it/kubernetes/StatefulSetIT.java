@@ -69,10 +69,8 @@ class StatefulSetIT {
   @Tag("gate")
   void theClusterIsFoundedGrownRepairedAndShrunk() throws Exception {
     kubernetes.kubectl("apply", "-k", CONF + "/kubernetes/base");
-    until(
-        () ->
-            kubelet.sync().isEmpty()
-                && kubelet.page("mooring-0", "/readyz").contains("mooring init"));
+    until(() ->
+        kubelet.sync().isEmpty() && kubelet.page("mooring-0", "/readyz").contains("mooring init"));
     run("kubectl exec mooring-0 -- mooring init");
     until(() -> kubelet.sync().size() == 3);
     call("mooring-0", "kv/put", KEY);
@@ -121,30 +119,27 @@ class StatefulSetIT {
     assertStopsNoPod("kubectl apply -k conf/kubernetes/base");
 
     try (ServerProcess rollout = kubernetes.startScript(CONF.resolve("kubernetes/rollout"))) {
-      until(
-          () -> {
-            kubelet.sync();
-            assertThat(podUids().values())
-                .contains(before.get("mooring-1"), before.get("mooring-2"));
-            assertThat(rollout.isAlive()).as(rollout::output).isTrue();
-            return rollout.output().split("mooring-2: waiting", -1).length > 2;
-          });
+      until(() -> {
+        kubelet.sync();
+        assertThat(podUids().values()).contains(before.get("mooring-1"), before.get("mooring-2"));
+        assertThat(rollout.isAlive()).as(rollout::output).isTrue();
+        return rollout.output().split("mooring-2: waiting", -1).length > 2;
+      });
       call("mooring-2", "kv/put", KEY);
 
       kubelet.repair("mooring-0");
       // A probe can fail during an election, so count the pods that have ever been ready.
       Set<String> served = new HashSet<>(before.values());
-      until(
-          () -> {
-            Set<String> ready = kubelet.sync();
-            Map<String, String> pods = podUids();
-            ready.forEach(pod -> served.add(pods.get(pod)));
-            assertThat(pods.values())
-                .filteredOn(served::contains)
-                .as(rollout::output)
-                .hasSizeGreaterThanOrEqualTo(2);
-            return !rollout.isAlive();
-          });
+      until(() -> {
+        Set<String> ready = kubelet.sync();
+        Map<String, String> pods = podUids();
+        ready.forEach(pod -> served.add(pods.get(pod)));
+        assertThat(pods.values())
+            .filteredOn(served::contains)
+            .as(rollout::output)
+            .hasSizeGreaterThanOrEqualTo(2);
+        return !rollout.isAlive();
+      });
       assertThat(rollout.awaitEnd()).as(rollout::output).isZero();
     }
     assertThat(podUids().values()).hasSize(3).doesNotContainAnyElementsOf(before.values());
@@ -158,10 +153,9 @@ class StatefulSetIT {
     run(
         "kubectl delete pvc/data-mooring-0 pvc/data-mooring-1 pod/mooring-0 pod/mooring-1"
             + " --wait=false");
-    until(
-        () ->
-            kubelet.sync().isEmpty()
-                && kubelet.page("mooring-0", "/readyz").contains("to have a leader"));
+    until(() ->
+        kubelet.sync().isEmpty()
+            && kubelet.page("mooring-0", "/readyz").contains("to have a leader"));
     follow("docs/operate/kubernetes.md", "Recover from a loss of quorum");
     assertOneClusterWithUsersServes("apples");
   }
@@ -290,17 +284,16 @@ class StatefulSetIT {
   private ServerProcess finish(String line) {
     List<String> words = List.of(line.replace(" conf/", " " + CONF + "/").split(" "));
     AtomicReference<ServerProcess> command = new AtomicReference<>();
-    until(
-        () -> {
-          kubelet.sync();
-          if (command.get() == null) {
-            command.set(
-                words.get(1).equals("exec")
-                    ? kubelet.exec(words.get(2), words.subList(5, words.size()))
-                    : kubernetes.startKubectl(words.subList(1, words.size())));
-          }
-          return command.get() != null && !command.get().isAlive();
-        });
+    until(() -> {
+      kubelet.sync();
+      if (command.get() == null) {
+        command.set(
+            words.get(1).equals("exec")
+                ? kubelet.exec(words.get(2), words.subList(5, words.size()))
+                : kubernetes.startKubectl(words.subList(1, words.size())));
+      }
+      return command.get() != null && !command.get().isAlive();
+    });
     return command.get();
   }
 

@@ -92,10 +92,9 @@ class DangersIT {
           .contains("mooring_danger{danger=\"settings-differ\"} 1");
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  send(cluster.member(2).clientUrl(), "GET /console/api/members", "")
-                      .contains(difference));
+          .until(() ->
+              send(cluster.member(2).clientUrl(), "GET /console/api/members", "")
+                  .contains(difference));
 
       cluster.member(2).stop();
       await().atMost(PATIENCE).until(() -> member.logs().contains("settings-differ has cleared"));

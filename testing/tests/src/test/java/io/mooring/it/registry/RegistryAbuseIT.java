@@ -338,26 +338,24 @@ class RegistryAbuseIT {
     String request = new String(head("PATCH /v1/kv/key", "Accept: */*"), UTF_8);
     byte[] thousand = request.repeat(1_000).getBytes(UTF_8);
     Socket socket = send(Door.CONSUL);
-    threads.execute(
-        () -> {
-          try {
-            while (true) {
-              socket.getOutputStream().write(thousand);
-            }
-          } catch (IOException closed) {
-            // The test closes the socket at its end.
-          }
-        });
+    threads.execute(() -> {
+      try {
+        while (true) {
+          socket.getOutputStream().write(thousand);
+        }
+      } catch (IOException closed) {
+        // The test closes the socket at its end.
+      }
+    });
     String series = "mooring_dialect_requests_total{code=\"405\",dialect=\"consul\"}";
     AtomicLong answered = new AtomicLong();
     await("the member stops reading when the socket is full")
         .atMost(PATIENCE)
         .pollInterval(Duration.ofSeconds(2))
-        .until(
-            () -> {
-              long now = (long) metric(series);
-              return answered.getAndSet(now) == now && now > 0;
-            });
+        .until(() -> {
+          long now = (long) metric(series);
+          return answered.getAndSet(now) == now && now > 0;
+        });
     assertThat(answered).as("replies that fit the buffers of a socket").hasValueLessThan(200_000);
   }
 }

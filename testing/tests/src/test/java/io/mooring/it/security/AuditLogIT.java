@@ -138,12 +138,11 @@ class AuditLogIT {
     assertThat(newLines())
         .filteredOn(line -> !line.getString("call").equals("internal"))
         .singleElement()
-        .satisfies(
-            line -> {
-              assertThat(line.getString("user")).isEqualTo("ann");
-              assertThat(line.getString("call")).startsWith("PUT /v1/kv/");
-              assertThat(line.encode()).contains("{\"put\":\"/consul/kv/pay/limit\"}");
-            });
+        .satisfies(line -> {
+          assertThat(line.getString("user")).isEqualTo("ann");
+          assertThat(line.getString("call")).startsWith("PUT /v1/kv/");
+          assertThat(line.encode()).contains("{\"put\":\"/consul/kv/pay/limit\"}");
+        });
   }
 
   @Test
@@ -198,13 +197,12 @@ class AuditLogIT {
       await()
           .atMost(Duration.ofSeconds(30))
           .ignoreExceptions()
-          .until(
-              () ->
-                  Files.readAllLines(file).stream()
-                          .map(JsonObject::new)
-                          .filter(line -> line.containsKey("keys"))
-                          .count()
-                      == (long) metrics.value(WRITTEN));
+          .until(() ->
+              Files.readAllLines(file).stream()
+                      .map(JsonObject::new)
+                      .filter(line -> line.containsKey("keys"))
+                      .count()
+                  == (long) metrics.value(WRITTEN));
 
       Files.delete(file);
       client.put("/after", "", 0);

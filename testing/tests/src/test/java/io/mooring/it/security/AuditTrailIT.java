@@ -85,12 +85,11 @@ class AuditTrailIT {
     new JsonClient(consulPort).with("X-Consul-Token", SECRET).send("GET /v1/kv/a", "");
 
     assertThat(stopAndRead("login"))
-        .allSatisfy(
-            line ->
-                assertThat(line.getMap())
-                    .containsEntry("user", "")
-                    .containsEntry("address", "127.0.0.1")
-                    .containsEntry("result", "refused"))
+        .allSatisfy(line ->
+            assertThat(line.getMap())
+                .containsEntry("user", "")
+                .containsEntry("address", "127.0.0.1")
+                .containsEntry("result", "refused"))
         .extracting(line -> line.getJsonObject("target"))
         .containsExactly(JsonObject.of("user", "root"), JsonObject.of("user", "root"), null);
   }
@@ -105,12 +104,11 @@ class AuditTrailIT {
 
     assertThat(stopAndRead("snapshot-save"))
         .singleElement()
-        .satisfies(
-            line ->
-                assertThat(line.getMap())
-                    .containsEntry("user", "root")
-                    .containsEntry("call", "GET /console/api/backup")
-                    .containsEntry("result", "ok"));
+        .satisfies(line ->
+            assertThat(line.getMap())
+                .containsEntry("user", "root")
+                .containsEntry("call", "GET /console/api/backup")
+                .containsEntry("result", "ok"));
   }
 
   @Test

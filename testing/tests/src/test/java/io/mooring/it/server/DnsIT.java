@@ -172,18 +172,18 @@ class DnsIT {
 
   private static String haproxyConfig(int dnsPort, int port) {
     return """
-        global
-          maxconn 100
-          nbthread 1
-        defaults
-          mode http
-          timeout connect 10s
-          timeout client 10s
-          timeout server 10s
-        frontend in
-          bind 127.0.0.1:%s
-          default_backend pay
-        """
+    global
+      maxconn 100
+      nbthread 1
+    defaults
+      mode http
+      timeout connect 10s
+      timeout client 10s
+      timeout server 10s
+    frontend in
+      bind 127.0.0.1:%s
+      default_backend pay
+    """
             .formatted(port)
         + fromManual("resolvers mooring", dnsPort).replaceFirst(" *nameserver m2 .*\n", "");
   }

@@ -70,12 +70,11 @@ class MetricsIT {
       expected.keySet().removeAll(NOT_OURS);
       expected.keySet().removeAll(OF_34);
       assertThat(ourPage.types()).containsAllEntriesOf(expected);
-      expected.forEach(
-          (name, type) -> {
-            if (type.equals("histogram")) {
-              assertThat(ourPage.bounds(name)).as(name).isEqualTo(theirPage.bounds(name));
-            }
-          });
+      expected.forEach((name, type) -> {
+        if (type.equals("histogram")) {
+          assertThat(ourPage.bounds(name)).as(name).isEqualTo(theirPage.bounds(name));
+        }
+      });
     }
   }
 }

@@ -167,12 +167,11 @@ class ImportIT {
 
     void begin() {
       running =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!ending.get()) {
-                  change(10);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            while (!ending.get()) {
+              change(10);
+            }
+          });
     }
 
     void end() {

@@ -39,22 +39,20 @@ class InterruptedSaveIT {
   @BeforeEach
   void start() throws Exception {
     member =
-        new WireFixture(
-            (routes, loop) ->
-                routes
-                    .unary(
-                        "/etcdserverpb.Maintenance/Status",
-                        StatusRequest.parser(),
-                        (context, request) ->
-                            Future.succeededFuture(
-                                ReplyBuffer.of(StatusResponse.getDefaultInstance())))
-                    .serverStream(
-                        "/etcdserverpb.Maintenance/Snapshot",
-                        SnapshotRequest.parser(),
-                        (context, request, replies) -> {
-                          replies.send(ReplyBuffer.of(PART));
-                          downloads.release();
-                        }));
+        new WireFixture((routes, loop) ->
+            routes
+                .unary(
+                    "/etcdserverpb.Maintenance/Status",
+                    StatusRequest.parser(),
+                    (context, request) ->
+                        Future.succeededFuture(ReplyBuffer.of(StatusResponse.getDefaultInstance())))
+                .serverStream(
+                    "/etcdserverpb.Maintenance/Snapshot",
+                    SnapshotRequest.parser(),
+                    (context, request, replies) -> {
+                      replies.send(ReplyBuffer.of(PART));
+                      downloads.release();
+                    }));
   }
 
   @AfterEach

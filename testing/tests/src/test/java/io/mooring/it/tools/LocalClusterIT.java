@@ -218,10 +218,9 @@ class LocalClusterIT {
           .containsPattern("cart +10.0.0.\\d+:8080 +UP");
       CatalogueClient catalogue = new CatalogueClient(2379 + offset);
       Awaitility.await()
-          .untilAsserted(
-              () ->
-                  assertThat(catalogue.each("instances", "framework"))
-                      .contains("mooring", "kratos", "kitex", "dubbo"));
+          .untilAsserted(() ->
+              assertThat(catalogue.each("instances", "framework"))
+                  .contains("mooring", "kratos", "kitex", "dubbo"));
       assertThat(catalogue.each("instances?status=DRAINED", "service")).containsExactly("payment");
       assertThat(catalogue.each("skipped", "key")).isEmpty();
       demo.sigterm();

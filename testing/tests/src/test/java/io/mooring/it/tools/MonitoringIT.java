@@ -85,14 +85,13 @@ class MonitoringIT {
       assertThat(unanswered).hasSizeGreaterThan(40);
       await()
           .atMost(Duration.ofSeconds(60))
-          .untilAsserted(
-              () -> {
-                use(cluster.client("a"));
-                MetricsPage.get(cluster.clientPort("a"), "/catalogue/v1/services");
-                MetricsPage.get(cluster.clientPort("a"), "/catalogue/v1/unknown");
-                unanswered.removeIf(query -> findsData(port, query));
-                assertThat(unanswered).isEmpty();
-              });
+          .untilAsserted(() -> {
+            use(cluster.client("a"));
+            MetricsPage.get(cluster.clientPort("a"), "/catalogue/v1/services");
+            MetricsPage.get(cluster.clientPort("a"), "/catalogue/v1/unknown");
+            unanswered.removeIf(query -> findsData(port, query));
+            assertThat(unanswered).isEmpty();
+          });
       await().until(() -> findsData(port, "count(up == 1) == 3"));
       for (String members : queriesOfDashboard().subList(0, 2)) {
         await(members).until(() -> findsData(port, members + " == 2"));

@@ -141,10 +141,9 @@ class ProductionPageIT {
     awaitReady();
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(shell(directory, "cat */var/log/mooring/audit.log"))
-                    .contains("member-remove", "member-add", "member-promote"));
+        .untilAsserted(() ->
+            assertThat(shell(directory, "cat */var/log/mooring/audit.log"))
+                .contains("member-remove", "member-add", "member-promote"));
     // Only with the new member's vote is there a majority now.
     machines.get(0).stop();
     atWorkstation("mooring put " + OFFER + " plums --command-timeout 60s");
@@ -400,14 +399,11 @@ class ProductionPageIT {
     /** Replaces the hosts and ports of the page; those without a number are this machine's. */
     String withHosts(String text) {
       return HOST.matcher(text.replace("10.0.0.0/16", "127.0.0.0/8"))
-          .replaceAll(
-              host -> {
-                Machine meant =
-                    host.group(2) == null
-                        ? this
-                        : machines.get(Integer.parseInt(host.group(2)) - 1);
-                return "127.0.0.1" + (host.group(3) == null ? "" : ":" + meant.port(host.group(3)));
-              });
+          .replaceAll(host -> {
+            Machine meant =
+                host.group(2) == null ? this : machines.get(Integer.parseInt(host.group(2)) - 1);
+            return "127.0.0.1" + (host.group(3) == null ? "" : ":" + meant.port(host.group(3)));
+          });
     }
 
     String localized(String text) {
@@ -465,11 +461,10 @@ class ProductionPageIT {
       await()
           .atMost(PATIENCE)
           .ignoreExceptions()
-          .untilAsserted(
-              () ->
-                  assertThat(MetricsPage.get(port("2381"), "/readyz"))
-                      .as(server.output())
-                      .isEqualToIgnoringWhitespace("ok"));
+          .untilAsserted(() ->
+              assertThat(MetricsPage.get(port("2381"), "/readyz"))
+                  .as(server.output())
+                  .isEqualToIgnoringWhitespace("ok"));
     }
 
     void stop() {

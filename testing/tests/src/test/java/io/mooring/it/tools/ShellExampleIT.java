@@ -34,10 +34,9 @@ class ShellExampleIT {
         follower.awaitOutput("[\"h:8080\"]");
         await()
             .atMost(PATIENCE)
-            .until(
-                () ->
-                    MetricsPage.get(member.clientPort(), "/metrics")
-                        .contains("code=\"200\",type=\"renewal\""));
+            .until(() ->
+                MetricsPage.get(member.clientPort(), "/metrics")
+                    .contains("code=\"200\",type=\"renewal\""));
         instance.sigterm();
         instance.awaitEnd();
       }

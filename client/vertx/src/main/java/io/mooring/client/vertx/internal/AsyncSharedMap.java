@@ -53,10 +53,8 @@ public final class AsyncSharedMap<K, V> implements AsyncMap<K, V> {
 
   @Override
   public Future<V> putIfAbsent(K key, V value, long ttlMs) {
-    return call(
-        () ->
-            map.putIf(
-                key, value, ttlMs, (old, put) -> new Change<>(old == null ? put : null, old)));
+    return call(() ->
+        map.putIf(key, value, ttlMs, (old, put) -> new Change<>(old == null ? put : null, old)));
   }
 
   @Override
@@ -66,10 +64,8 @@ public final class AsyncSharedMap<K, V> implements AsyncMap<K, V> {
 
   @Override
   public Future<V> replace(K key, V value, long ttlMs) {
-    return call(
-        () ->
-            map.putIf(
-                key, value, ttlMs, (old, put) -> new Change<>(old == null ? null : put, old)));
+    return call(() ->
+        map.putIf(key, value, ttlMs, (old, put) -> new Change<>(old == null ? null : put, old)));
   }
 
   @Override
@@ -79,10 +75,8 @@ public final class AsyncSharedMap<K, V> implements AsyncMap<K, V> {
 
   @Override
   public Future<Boolean> replaceIfPresent(K key, V expected, V value, long ttlMs) {
-    return call(
-        () ->
-            map.putIf(
-                key, value, ttlMs, (old, put) -> Change.onlyIf(map.isSame(old, expected), put)));
+    return call(() ->
+        map.putIf(key, value, ttlMs, (old, put) -> Change.onlyIf(map.isSame(old, expected), put)));
   }
 
   @Override

@@ -102,11 +102,10 @@ public final class ClusterView {
                     Level.ERROR,
                     "cannot watch the cluster state; this node is leaving the cluster",
                     error);
-                executor.execute(
-                    () -> {
-                      close();
-                      var _ = keyWriter.close();
-                    });
+                executor.execute(() -> {
+                  close();
+                  var _ = keyWriter.close();
+                });
               }
             });
     return watcher.ready();
@@ -181,15 +180,14 @@ public final class ClusterView {
         cached != null && cached.value().size() > 0
             ? CompletableFuture.completedFuture(Optional.of(cached))
             : client.get(keys.node(id));
-    return stored.thenApply(
-        found -> {
-          if (found.isEmpty() || found.get().value().size() == 0) {
-            throw new NoSuchElementException("node " + id + " is not in the cluster");
-          }
-          NodeInfo info = new NodeInfo();
-          info.readFromBuffer(0, Buffer.buffer(found.get().value().toArray()));
-          return info;
-        });
+    return stored.thenApply(found -> {
+      if (found.isEmpty() || found.get().value().size() == 0) {
+        throw new NoSuchElementException("node " + id + " is not in the cluster");
+      }
+      NodeInfo info = new NodeInfo();
+      info.readFromBuffer(0, Buffer.buffer(found.get().value().toArray()));
+      return info;
+    });
   }
 
   private void apply(WatchUpdate update) {

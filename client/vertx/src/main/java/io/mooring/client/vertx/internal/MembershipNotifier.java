@@ -49,19 +49,18 @@ public final class MembershipNotifier {
   }
 
   private void publish(List<String> nodesAfterEvent, long revision, Consumer<NodeListener> event) {
-    events.execute(
-        () -> {
-          nodes = nodesAfterEvent;
-          NodeListener nodeListener = listener;
-          if (nodeListener == null) {
-            return;
-          }
-          eventRevision.set(revision);
-          try {
-            event.accept(nodeListener);
-          } finally {
-            eventRevision.remove();
-          }
-        });
+    events.execute(() -> {
+      nodes = nodesAfterEvent;
+      NodeListener nodeListener = listener;
+      if (nodeListener == null) {
+        return;
+      }
+      eventRevision.set(revision);
+      try {
+        event.accept(nodeListener);
+      } finally {
+        eventRevision.remove();
+      }
+    });
   }
 }

@@ -177,10 +177,8 @@ public final class NodeKeyWriter {
 
   private CompletableFuture<Commit> commit(Map<String, @Nullable Bytes> batch, long leaseId) {
     List<Op<?>> ops = new ArrayList<>();
-    batch.forEach(
-        (key, value) ->
-            ops.add(
-                value == null ? Delete.key(key) : Put.of(Bytes.of(key), value).withLease(leaseId)));
+    batch.forEach((key, value) ->
+        ops.add(value == null ? Delete.key(key) : Put.of(Bytes.of(key), value).withLease(leaseId)));
     return client
         .executeOnce(Txn.of(ops.toArray(Op<?>[]::new)))
         .thenApply(

@@ -32,14 +32,13 @@ public final class SerialExecutor implements Executor {
 
   @Override
   public void execute(Runnable task) {
-    thread.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException e) {
-            LOG.log(Level.ERROR, "a cluster manager task failed", e);
-          }
-        });
+    thread.execute(() -> {
+      try {
+        task.run();
+      } catch (RuntimeException e) {
+        LOG.log(Level.ERROR, "a cluster manager task failed", e);
+      }
+    });
   }
 
   void schedule(Duration delay, Runnable task) {

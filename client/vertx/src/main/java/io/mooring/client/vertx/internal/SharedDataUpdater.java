@@ -77,16 +77,11 @@ public final class SharedDataUpdater {
         objectScope,
         key,
         deadlineCheck ->
-            put.use(
-                suppliedPut ->
-                    readNow(key)
-                        .thenCompose(
-                            first ->
-                                attempt(
-                                    key,
-                                    first,
-                                    seen -> rule.apply(seen, suppliedPut),
-                                    deadlineCheck))));
+            put.use(suppliedPut ->
+                readNow(key)
+                    .thenCompose(first ->
+                        attempt(
+                            key, first, seen -> rule.apply(seen, suppliedPut), deadlineCheck))));
   }
 
   /** Applies a rule to the key's current value with compare-and-swap, retrying on conflict. */
@@ -118,10 +113,9 @@ public final class SharedDataUpdater {
     Compare unchanged = Compare.modRevision(KeyRange.key(key)).isEqualTo(revision);
     return client
         .executeOnce(Txn.when(unchanged).then(write).otherwise(current))
-        .thenCompose(
-            done ->
-                done.succeeded()
-                    ? CompletableFuture.completedFuture(change.result())
-                    : attempt(key, done.result(current).first(), rule, checkDeadline));
+        .thenCompose(done ->
+            done.succeeded()
+                ? CompletableFuture.completedFuture(change.result())
+                : attempt(key, done.result(current).first(), rule, checkDeadline));
   }
 }

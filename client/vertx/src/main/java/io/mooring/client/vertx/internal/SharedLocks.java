@@ -76,13 +76,12 @@ public final class SharedLocks {
                 },
                 executor);
     track(requests, name, CompletableFuture.allOf(earlier, request).exceptionally(failed -> null));
-    return request.thenApply(
-        granted -> {
-          Hold hold =
-              granted.orElseThrow(
-                  () -> new VertxException("Timed out waiting to get lock " + name, true));
-          return () -> executor.execute(() -> track(releases, name, hold.closeAsync()));
-        });
+    return request.thenApply(granted -> {
+      Hold hold =
+          granted.orElseThrow(
+              () -> new VertxException("Timed out waiting to get lock " + name, true));
+      return () -> executor.execute(() -> track(releases, name, hold.closeAsync()));
+    });
   }
 
   /** Releases all locks by closing the session. The next request opens a new one. Never fails. */
@@ -102,12 +101,8 @@ public final class SharedLocks {
     return releases
         .getOrDefault(name, DONE)
         .thenComposeAsync(released -> session(), executor)
-        .thenCompose(
-            open ->
-                client
-                    .lock(keys.lock(name))
-                    .withSession(open)
-                    .tryAcquire(Duration.ofMillis(waitMs)));
+        .thenCompose(open ->
+            client.lock(keys.lock(name)).withSession(open).tryAcquire(Duration.ofMillis(waitMs)));
   }
 
   private CompletableFuture<Session> session() {

@@ -170,14 +170,13 @@ public final class SharedMap<K, V> {
         return leased
             .get()
             .thenCompose(action)
-            .exceptionallyCompose(
-                failure -> {
-                  if (!VertxFutures.isReason(VertxFutures.cause(failure), Reason.NOT_FOUND)) {
-                    return CompletableFuture.failedFuture(failure);
-                  }
-                  leases.clear();
-                  return leased.get().thenCompose(action);
-                });
+            .exceptionallyCompose(failure -> {
+              if (!VertxFutures.isReason(VertxFutures.cause(failure), Reason.NOT_FOUND)) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              leases.clear();
+              return leased.get().thenCompose(action);
+            });
       }
     };
   }

@@ -55,12 +55,11 @@ public final class SyncSharedMap<K, V> extends AbstractMap<K, V> {
     long eventRevision = membership.currentEventRevision();
     Map<K, V> copy = new HashMap<>();
     await(
-        map.scan(
-            entry -> {
-              if (entry.createRevision() <= eventRevision) {
-                copy.put(map.keyOf(entry), map.valueOf(entry));
-              }
-            }));
+        map.scan(entry -> {
+          if (entry.createRevision() <= eventRevision) {
+            copy.put(map.keyOf(entry), map.valueOf(entry));
+          }
+        }));
     return Collections.unmodifiableMap(copy).entrySet();
   }
 }

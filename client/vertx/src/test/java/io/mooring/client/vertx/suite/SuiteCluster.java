@@ -23,13 +23,12 @@ final class SuiteCluster {
 
   /** Several, so that nodes do not hear of each other's changes through one stream. */
   private static final List<MooringClient> CLIENTS =
-      Stream.generate(
-              () ->
-                  MooringClient.builder()
-                      .endpoints(ENDPOINT)
-                      .timeout(Duration.ofMinutes(1))
-                      .failoverTimeout(Duration.ofMinutes(1))
-                      .build())
+      Stream.generate(() ->
+              MooringClient.builder()
+                  .endpoints(ENDPOINT)
+                  .timeout(Duration.ofMinutes(1))
+                  .failoverTimeout(Duration.ofMinutes(1))
+                  .build())
           .limit(3)
           .toList();
 

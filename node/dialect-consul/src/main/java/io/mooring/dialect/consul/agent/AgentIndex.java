@@ -100,14 +100,12 @@ public final class AgentIndex {
 
   private Future<List<InstanceName>> findLinearizable(ConsulRequest call, LocalId id) {
     return readCurrent(call.requester())
-        .compose(
-            reading ->
-                filterAccessible(call, reading, findOwners(reading, NodeKey.of(call), id))
-                    .compose(
-                        names ->
-                            names.isEmpty()
-                                ? failUnknownId(call, reading, id)
-                                : Future.succeededFuture(names)));
+        .compose(reading ->
+            filterAccessible(call, reading, findOwners(reading, NodeKey.of(call), id))
+                .compose(names ->
+                    names.isEmpty()
+                        ? failUnknownId(call, reading, id)
+                        : Future.succeededFuture(names)));
   }
 
   private <T> Future<T> failUnknownId(ConsulRequest call, CatalogReading reading, LocalId id) {
@@ -118,9 +116,8 @@ public final class AgentIndex {
             ? ". This ID was registered from another address; see --consul-nodes=shared"
             : "";
     return requireWriteOfAnyInstance(call)
-        .compose(
-            allowed ->
-                Future.failedFuture(Exchange.error(Code.NOT_FOUND, unknownIdMessage(id) + hint)));
+        .compose(allowed ->
+            Future.failedFuture(Exchange.error(Code.NOT_FOUND, unknownIdMessage(id) + hint)));
   }
 
   /**
@@ -152,11 +149,10 @@ public final class AgentIndex {
       return Future.succeededFuture(names);
     }
     return filterWritable(call, names)
-        .map(
-            writable ->
-                names.stream()
-                    .filter(name -> writable.contains(name) || mayRead(reading, name))
-                    .toList());
+        .map(writable ->
+            names.stream()
+                .filter(name -> writable.contains(name) || mayRead(reading, name))
+                .toList());
   }
 
   /** Filters {@code names} to the instances that the caller may write. */
@@ -167,12 +163,11 @@ public final class AgentIndex {
             .toList();
     return Future.join(checks)
         .otherwiseEmpty()
-        .map(
-            done ->
-                IntStream.range(0, names.size())
-                    .filter(i -> checks.get(i).succeeded())
-                    .mapToObj(names::get)
-                    .toList());
+        .map(done ->
+            IntStream.range(0, names.size())
+                .filter(i -> checks.get(i).succeeded())
+                .mapToObj(names::get)
+                .toList());
   }
 
   private static boolean mayRead(CatalogReading reading, InstanceName name) {

@@ -106,11 +106,10 @@ public final class AgentWrites {
         .admit(call.requester(), requestedName, definition.healthChecks())
         .compose(admitted -> index.readCurrent(call.requester()))
         .compose(reading -> prepareNode.apply(reading.view()).map(reading))
-        .compose(
-            reading ->
-                instances
-                    .resolve(call.requester(), requestedName)
-                    .compose(name -> takeOverChecks(call, reading, definition, name).map(name)))
+        .compose(reading ->
+            instances
+                .resolve(call.requester(), requestedName)
+                .compose(name -> takeOverChecks(call, reading, definition, name).map(name)))
         .compose(name -> storeAs(call, definition, name, otherChecks));
   }
 
@@ -148,9 +147,8 @@ public final class AgentWrites {
     return writeAll(
             formerNames, former -> instances.update(call.requester(), former, captureFormer))
         .compose(read -> instances.register(call.requester(), name, List.of(), registration))
-        .compose(
-            stored ->
-                writeAll(formerNames, former -> remove(call.requester().forReplacement(), former)));
+        .compose(stored ->
+            writeAll(formerNames, former -> remove(call.requester().forReplacement(), former)));
   }
 
   /**
@@ -232,15 +230,14 @@ public final class AgentWrites {
   private Future<Boolean> undrain(ConsulRequest call, InstanceName name) {
     return instances
         .undrain(call.requester(), name)
-        .map(
-            outcome -> {
-              if (outcome.drainedByApplication()) {
-                throw Exchange.invalid(
-                    "Cannot disable maintenance mode: the instance is marked as drained in its own"
-                        + " registration");
-              }
-              return true;
-            });
+        .map(outcome -> {
+          if (outcome.drainedByApplication()) {
+            throw Exchange.invalid(
+                "Cannot disable maintenance mode: the instance is marked as drained in its own"
+                    + " registration");
+          }
+          return true;
+        });
   }
 
   // Checks.
@@ -264,18 +261,16 @@ public final class AgentWrites {
     return instances
         .admit(call.requester(), name, List.of(definition.check()))
         .compose(admitted -> index.readCurrent(call.requester()))
-        .compose(
-            reading -> {
-              Instance owner = reading.view().instance(name);
-              if (owner == null) {
-                return Future.succeededFuture();
-              }
-              Successor successor = new Successor(name, owner.endpoint());
-              return takeOverCheck(call, reading, NodeKey.of(call), definition.id(), successor);
-            })
-        .compose(
-            taken ->
-                instances.update(call.requester(), name, draft -> withCheck(draft, definition)));
+        .compose(reading -> {
+          Instance owner = reading.view().instance(name);
+          if (owner == null) {
+            return Future.succeededFuture();
+          }
+          Successor successor = new Successor(name, owner.endpoint());
+          return takeOverCheck(call, reading, NodeKey.of(call), definition.id(), successor);
+        })
+        .compose(taken ->
+            instances.update(call.requester(), name, draft -> withCheck(draft, definition)));
   }
 
   public static InstanceDraft withCheck(InstanceDraft draft, CheckDefinition definition) {
@@ -318,12 +313,11 @@ public final class AgentWrites {
         index.table().find(nodeKey, LocalId.ofCheck(checkId)).stream()
             .filter(
                 checkOwner -> successor.supersedes(checkOwner, reading.view().instance(checkOwner)))
-            .map(
-                checkOwner ->
-                    instances.update(
-                        call.requester().forReplacement(),
-                        checkOwner,
-                        draft -> surrenderCheck(draft, checkId)))
+            .map(checkOwner ->
+                instances.update(
+                    call.requester().forReplacement(),
+                    checkOwner,
+                    draft -> surrenderCheck(draft, checkId)))
             .toList());
   }
 
@@ -381,11 +375,10 @@ public final class AgentWrites {
               () ->
                   instances
                       .renewCheck(call.requester(), name, id, state, output)
-                      .compose(
-                          found ->
-                              found
-                                  ? recordOutput(call, name, id, output).map(true)
-                                  : Future.succeededFuture(false));
+                      .compose(found ->
+                          found
+                              ? recordOutput(call, name, id, output).map(true)
+                              : Future.succeededFuture(false));
           return name.service().containsNodes()
               ? nodes.withEffects(NodeKey.of(call), renew)
               : renew.get();
@@ -426,22 +419,19 @@ public final class AgentWrites {
     long knownRevision = registry.view().revision();
     return index
         .find(call, id)
-        .compose(
-            names ->
-                applyToAll(call, names, write)
-                    .compose(
-                        found ->
-                            registry.view().revision() == knownRevision
-                                ? Future.succeededFuture(found)
-                                : applyToNewlyFound(call, id, names, write)
-                                    .map(foundOthers -> found || foundOthers)))
-        .map(
-            found -> {
-              if (!found) {
-                throw Exchange.error(Code.NOT_FOUND, AgentIndex.unknownIdMessage(id));
-              }
-              return DONE;
-            });
+        .compose(names ->
+            applyToAll(call, names, write)
+                .compose(found ->
+                    registry.view().revision() == knownRevision
+                        ? Future.succeededFuture(found)
+                        : applyToNewlyFound(call, id, names, write)
+                            .map(foundOthers -> found || foundOthers)))
+        .map(found -> {
+          if (!found) {
+            throw Exchange.error(Code.NOT_FOUND, AgentIndex.unknownIdMessage(id));
+          }
+          return DONE;
+        });
   }
 
   /**
@@ -466,10 +456,9 @@ public final class AgentWrites {
     return index
         .read(call.requester(), Consistency.LOCAL)
         .map(reading -> index.findOwners(reading, NodeKey.of(call), id))
-        .compose(
-            all ->
-                index.filterWritable(
-                    call, all.stream().filter(it -> !alreadyWritten.contains(it)).toList()))
+        .compose(all ->
+            index.filterWritable(
+                call, all.stream().filter(it -> !alreadyWritten.contains(it)).toList()))
         .compose(others -> writeAll(others, write));
   }
 

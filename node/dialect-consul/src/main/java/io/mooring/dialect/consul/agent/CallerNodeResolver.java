@@ -184,11 +184,10 @@ public final class CallerNodeResolver {
         loop.timer(LOOKUP_TIMEOUT_NS, () -> result.tryComplete(cacheHostName(address, known)));
     loop.reverseLookup(address)
         .otherwise(known)
-        .onSuccess(
-            name -> {
-              timer.cancel();
-              result.tryComplete(cacheHostName(address, name));
-            });
+        .onSuccess(name -> {
+          timer.cancel();
+          result.tryComplete(cacheHostName(address, name));
+        });
     return result.future();
   }
 

@@ -70,9 +70,8 @@ public record ConsulDetails(
 
     static JsonObject toJson(Map<String, TaggedAddress> byTag) {
       JsonObject json = new JsonObject();
-      byTag.forEach(
-          (tag, entry) ->
-              json.put(tag, JsonObject.of("Address", entry.address, "Port", entry.port)));
+      byTag.forEach((tag, entry) ->
+          json.put(tag, JsonObject.of("Address", entry.address, "Port", entry.port)));
       return json;
     }
   }

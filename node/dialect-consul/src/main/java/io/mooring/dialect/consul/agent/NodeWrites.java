@@ -123,9 +123,8 @@ public final class NodeWrites {
         () -> instances.update(call.requester(), key, node -> callerNodeDraft(call, node));
     return index
         .filterWritable(call, List.of(key))
-        .compose(
-            writable ->
-                writable.isEmpty() ? Future.succeededFuture(false) : withEffects(nodeKey, move));
+        .compose(writable ->
+            writable.isEmpty() ? Future.succeededFuture(false) : withEffects(nodeKey, move));
   }
 
   /** Removes a node check. Returns false if the node has no record. */
@@ -143,11 +142,10 @@ public final class NodeWrites {
     Instance before = NodeRecord.find(registry.view(), nodeKey);
     return write
         .get()
-        .compose(
-            result ->
-                isUnchanged(nodeKey, before)
-                    ? Future.succeededFuture(result)
-                    : applyEffects(List.of(nodeKey), List.of()).otherwiseEmpty().map(result));
+        .compose(result ->
+            isUnchanged(nodeKey, before)
+                ? Future.succeededFuture(result)
+                : applyEffects(List.of(nodeKey), List.of()).otherwiseEmpty().map(result));
   }
 
   private boolean isUnchanged(NodeKey nodeKey, @Nullable Instance before) {
@@ -164,12 +162,11 @@ public final class NodeWrites {
     return index
         .read(root(), Consistency.LOCAL)
         .compose(reading -> loop.offLoop(() -> findOutdated(reading.view(), nodes, additional)))
-        .compose(
-            outdated -> {
-              Promise<Void> done = Promise.promise();
-              rewrite(outdated, done);
-              return done.future();
-            });
+        .compose(outdated -> {
+          Promise<Void> done = Promise.promise();
+          rewrite(outdated, done);
+          return done.future();
+        });
   }
 
   private List<InstanceName> findOutdated(
@@ -219,16 +216,15 @@ public final class NodeWrites {
         NodeRecord.mayBeOmitted(registry.view(), node)
             ? isAbsentFromStore(node)
             : Future.succeededFuture(false);
-    return confirmedAbsent.compose(
-        absent ->
-            instances.update(
-                root(),
-                name,
-                draft -> {
-                  CatalogueView view = registry.view();
-                  boolean unknown = !absent && NodeRecord.mayBeOmitted(view, node);
-                  return unknown ? draft : NodeEffects.of(view, node).applyTo(draft);
-                }));
+    return confirmedAbsent.compose(absent ->
+        instances.update(
+            root(),
+            name,
+            draft -> {
+              CatalogueView view = registry.view();
+              boolean unknown = !absent && NodeRecord.mayBeOmitted(view, node);
+              return unknown ? draft : NodeEffects.of(view, node).applyTo(draft);
+            }));
   }
 
   private Future<Boolean> isAbsentFromStore(NodeKey node) {

@@ -478,17 +478,16 @@ public final class CatalogRoutes {
       SourceFactory sources,
       Function<CatalogReading, Future<IndexedResult>> query) {
     return read(call)
-        .compose(
-            reading -> {
+        .compose(reading -> {
 
-              // A node with no services and no record is visible only to callers on that node, so
-              // they cannot share a result with other callers.
-              String variant = reading.permissions() + (call.targetsCallerNode() ? " at home" : "");
-              BlockingQueries.Source source = sources.of(feed, () -> reread(call).compose(query));
-              return query
-                  .apply(reading)
-                  .compose(first -> indexedReads.reply(call, variant, first, source));
-            });
+          // A node with no services and no record is visible only to callers on that node, so
+          // they cannot share a result with other callers.
+          String variant = reading.permissions() + (call.targetsCallerNode() ? " at home" : "");
+          BlockingQueries.Source source = sources.of(feed, () -> reread(call).compose(query));
+          return query
+              .apply(reading)
+              .compose(first -> indexedReads.reply(call, variant, first, source));
+        });
   }
 
   private Future<CatalogReading> reread(ConsulRequest call) {

@@ -107,20 +107,18 @@ public final class CatalogWrites {
       List<Future<?>> permissions = new ArrayList<>();
       registration
           .checksOfOtherServices()
-          .forEach(
-              (id, checks) ->
-                  permissions.add(findWritableService(id).map(it -> otherChecks.put(it, checks))));
+          .forEach((id, checks) ->
+              permissions.add(findWritableService(id).map(it -> otherChecks.put(it, checks))));
       if (service != null) {
         InstanceName name = service.details().nameIn(nodeKey.namespace());
         permissions.add(instances.requireWrite(call.requester(), name));
       }
       return Future.all(permissions)
           .compose(allowed -> writeNode())
-          .compose(
-              done ->
-                  service == null
-                      ? Future.succeededFuture()
-                      : agentWrites.store(call, service, OtherChecks.KEEP).mapEmpty())
+          .compose(done ->
+              service == null
+                  ? Future.succeededFuture()
+                  : agentWrites.store(call, service, OtherChecks.KEEP).mapEmpty())
           .compose(
               done -> Future.all(otherChecks.entrySet().stream().map(this::addChecks).toList()));
     }
@@ -142,16 +140,15 @@ public final class CatalogWrites {
       return index
           .filterAccessible(
               call, reading, index.table().find(nodeKey, LocalId.ofService(serviceId)))
-          .compose(
-              found -> {
-                if (found.isEmpty()) {
-                  throw Exchange.invalid(
-                      "failed inserting check: Missing service registration on node \""
-                          + nodeKey.node()
-                          + "\"");
-                }
-                return instances.requireWrite(call.requester(), found.get(0)).map(found.get(0));
-              });
+          .compose(found -> {
+            if (found.isEmpty()) {
+              throw Exchange.invalid(
+                  "failed inserting check: Missing service registration on node \""
+                      + nodeKey.node()
+                      + "\"");
+            }
+            return instances.requireWrite(call.requester(), found.get(0)).map(found.get(0));
+          });
     }
 
     /**
@@ -167,19 +164,18 @@ public final class CatalogWrites {
       }
       return index
           .filterWritable(call, List.of(NodeRecord.keyOf(nodeKey)))
-          .compose(
-              writable -> {
-                if (writable.isEmpty() && !registration.needsNodeRecord()) {
-                  return Future.succeededFuture();
-                }
-                return nodeWrites
-                    .register(
-                        call,
-                        nodeKey,
-                        List.of(),
-                        earlier -> registration.toDraft(nodeKey, earlier, address, isCallerNode()))
-                    .mapEmpty();
-              });
+          .compose(writable -> {
+            if (writable.isEmpty() && !registration.needsNodeRecord()) {
+              return Future.succeededFuture();
+            }
+            return nodeWrites
+                .register(
+                    call,
+                    nodeKey,
+                    List.of(),
+                    earlier -> registration.toDraft(nodeKey, earlier, address, isCallerNode()))
+                .mapEmpty();
+          });
     }
 
     private Future<?> addChecks(Map.Entry<InstanceName, List<CheckDefinition>> checks) {
@@ -208,10 +204,9 @@ public final class CatalogWrites {
     return removed
         .compose(any -> index.requireWriteOfAnyInstance(call))
         .compose(allowed -> index.readCurrent(call.requester()))
-        .compose(
-            reading ->
-                new DeregisterRequest(call, reading, nodeKey, removed.result())
-                    .remove(serviceId, checkId))
+        .compose(reading ->
+            new DeregisterRequest(call, reading, nodeKey, removed.result())
+                .remove(serviceId, checkId))
         .map(DONE);
   }
 
@@ -223,13 +218,10 @@ public final class CatalogWrites {
       ConsulRequest call, NodeKey nodeKey, String serviceId) {
     return index
         .read(call.requester(), Consistency.LOCAL)
-        .compose(
-            reading ->
-                index.filterWritable(
-                    call, index.table().find(nodeKey, LocalId.ofService(serviceId))))
-        .compose(
-            names ->
-                AgentWrites.writeAll(names, name -> instances.deregister(call.requester(), name)));
+        .compose(reading ->
+            index.filterWritable(call, index.table().find(nodeKey, LocalId.ofService(serviceId))))
+        .compose(names ->
+            AgentWrites.writeAll(names, name -> instances.deregister(call.requester(), name)));
   }
 
   private final class DeregisterRequest {
@@ -294,15 +286,14 @@ public final class CatalogWrites {
         return forAccessible(checkOwners, name -> agentWrites.removeCheck(call, nodeKey, name, id));
       }
       return findListed(entry -> entry.hasCheck(id))
-          .map(
-              found -> {
-                if (!found.isEmpty()) {
-                  throw Exchange.invalid(
-                      "This check mirrors the status of its service; update or deregister the"
-                          + " service instead");
-                }
-                return found;
-              });
+          .map(found -> {
+            if (!found.isEmpty()) {
+              throw Exchange.invalid(
+                  "This check mirrors the status of its service; update or deregister the"
+                      + " service instead");
+            }
+            return found;
+          });
     }
 
     private Future<?> removeConsulInstances(List<InstanceName> names) {
@@ -318,13 +309,12 @@ public final class CatalogWrites {
 
     private Future<?> removeOtherApiInstances(Predicate<ServiceEntry> filter) {
       return findListed(filter)
-          .compose(
-              found ->
-                  Future.all(
-                      found.stream()
-                          .filter(named -> !ConsulDetails.isConsulInstance(named.instance()))
-                          .map(this::removeOtherApiInstance)
-                          .toList()));
+          .compose(found ->
+              Future.all(
+                  found.stream()
+                      .filter(named -> !ConsulDetails.isConsulInstance(named.instance()))
+                      .map(this::removeOtherApiInstance)
+                      .toList()));
     }
 
     private Future<?> removeOtherApiInstance(NamedInstance named) {

@@ -67,18 +67,16 @@ public final class IdleNodeCollector implements LeaderTask.Job {
       return Future.succeededFuture();
     }
     return currentView()
-        .compose(
-            view -> {
-              Retention.Cutoff cutoff = retention.observe(view.revision());
-              return loop.offLoop(() -> findPendingUpdates(view, cutoff));
-            })
-        .compose(
-            due -> {
-              if (due.size() < MAX_WRITES_PER_TICK) {
-                lastScanNs = nowNs;
-              }
-              return Future.join(due.stream().map(this::update).toList());
-            })
+        .compose(view -> {
+          Retention.Cutoff cutoff = retention.observe(view.revision());
+          return loop.offLoop(() -> findPendingUpdates(view, cutoff));
+        })
+        .compose(due -> {
+          if (due.size() < MAX_WRITES_PER_TICK) {
+            lastScanNs = nowNs;
+          }
+          return Future.join(due.stream().map(this::update).toList());
+        })
         .compose(updated -> currentView())
         .onSuccess(view -> retention.observe(view.revision()))
         .onFailure(

@@ -60,12 +60,11 @@ final class SharedNodeIndex {
     CatalogueCursor cursor = loop.cursor();
     return loop.offLoop(() -> new NodeIndex(naming, cursor, view))
         .onFailure(cause -> install(null))
-        .map(
-            built -> {
-              Snapshot first = built.snapshotOf(view);
-              install(built);
-              return first;
-            });
+        .map(built -> {
+          Snapshot first = built.snapshotOf(view);
+          install(built);
+          return first;
+        });
   }
 
   private synchronized void install(@Nullable NodeIndex built) {

@@ -59,13 +59,12 @@ public final class JsonParts {
 
   private byte[] encode(Stream<String> items) {
     try (EncodingBuffer part = new EncodingBuffer(budget)) {
-      items.forEachOrdered(
-          item -> {
-            if (!part.isEmpty()) {
-              part.append(COMMA);
-            }
-            part.append(item.getBytes(UTF_8));
-          });
+      items.forEachOrdered(item -> {
+        if (!part.isEmpty()) {
+          part.append(COMMA);
+        }
+        part.append(item.getBytes(UTF_8));
+      });
       return part.toBytes();
     }
   }

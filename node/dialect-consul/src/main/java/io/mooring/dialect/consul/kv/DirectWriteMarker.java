@@ -93,14 +93,13 @@ public final class DirectWriteMarker implements LeaderTask.Job, KeyWatch.Listene
         Math.max(registry.compactRevision(), registry.revision() - MAX_REPLAYED_REVISIONS);
     return lastMarkedRevision()
         .compose(marked -> watchValues(Math.max(marked, oldest) + 1))
-        .andThen(
-            opened -> {
-              if (opened.failed() || !running) {
-                closeWatches();
-              } else {
-                orphans.scanAll();
-              }
-            });
+        .andThen(opened -> {
+          if (opened.failed() || !running) {
+            closeWatches();
+          } else {
+            orphans.scanAll();
+          }
+        });
   }
 
   @Override
@@ -194,14 +193,13 @@ public final class DirectWriteMarker implements LeaderTask.Job, KeyWatch.Listene
     Read lastWrite = Read.key(ConsulKeys.LAST_WRITE);
     return transactions
         .read(store.root(), Consistency.LOCAL, lastWrite)
-        .compose(
-            found -> {
-              long markedRevision = found.one(lastWrite).modRevision();
-              pending.removeIf(other -> !other.deleted() && other.revision() <= markedRevision);
-              return markedRevision >= write.revision()
-                  ? Future.succeededFuture(false)
-                  : hasMarks(write).map(marked -> !marked);
-            });
+        .compose(found -> {
+          long markedRevision = found.one(lastWrite).modRevision();
+          pending.removeIf(other -> !other.deleted() && other.revision() <= markedRevision);
+          return markedRevision >= write.revision()
+              ? Future.succeededFuture(false)
+              : hasMarks(write).map(marked -> !marked);
+        });
   }
 
   /**
@@ -213,11 +211,10 @@ public final class DirectWriteMarker implements LeaderTask.Job, KeyWatch.Listene
     return transactions
         .read(store.root(), Consistency.LOCAL, lastWrite)
         .map(found -> found.one(lastWrite).modRevision() == write.revision())
-        .recover(
-            cause ->
-                EtcdException.is(cause, EtcdError.COMPACTED)
-                    ? isMarkedSince(write.revision(), write.directory())
-                    : Future.failedFuture(cause));
+        .recover(cause ->
+            EtcdException.is(cause, EtcdError.COMPACTED)
+                ? isMarkedSince(write.revision(), write.directory())
+                : Future.failedFuture(cause));
   }
 
   /**
@@ -230,16 +227,15 @@ public final class DirectWriteMarker implements LeaderTask.Job, KeyWatch.Listene
     Read values = Read.prefix(directory).countOnly();
     return transactions
         .read(store.root(), Consistency.LOCAL, lastWrite, mark, values)
-        .compose(
-            found -> {
-              if (found.one(mark).modRevision() >= revision) {
-                return Future.succeededFuture(found.one(lastWrite).modRevision() >= revision);
-              }
-              String parent = ConsulKeys.parentOf(directory);
-              return found.count(values) == 0 && ConsulKeys.isValue(parent)
-                  ? isMarkedSince(revision, parent)
-                  : Future.succeededFuture(false);
-            });
+        .compose(found -> {
+          if (found.one(mark).modRevision() >= revision) {
+            return Future.succeededFuture(found.one(lastWrite).modRevision() >= revision);
+          }
+          String parent = ConsulKeys.parentOf(directory);
+          return found.count(values) == 0 && ConsulKeys.isValue(parent)
+              ? isMarkedSince(revision, parent)
+              : Future.succeededFuture(false);
+        });
   }
 
   private Future<?> mark(Write write) {

@@ -72,11 +72,10 @@ final class KvReader {
     return size.read(
             store.transactions(),
             (bounded, pageSize) -> readFirstPage(bounded, root, query, pageSize))
-        .recover(
-            cause ->
-                query.clientIndex() != 0 && isUnknownRevision(cause)
-                    ? list(root, query.withoutClientIndex())
-                    : Future.failedFuture(cause));
+        .recover(cause ->
+            query.clientIndex() != 0 && isUnknownRevision(cause)
+                ? list(root, query.withoutClientIndex())
+                : Future.failedFuture(cause));
   }
 
   private static boolean isUnknownRevision(Throwable cause) {
@@ -92,13 +91,12 @@ final class KvReader {
     reads.addAll(index.all());
     return transactions
         .read(root, query.consistency(), reads)
-        .map(
-            found ->
-                new Listing<>(
-                    page.toPage(found, found.revision()),
-                    found.count(page.values),
-                    index.indexIn(found, page.values),
-                    found.revision()));
+        .map(found ->
+            new Listing<>(
+                page.toPage(found, found.revision()),
+                found.count(page.values),
+                index.indexIn(found, page.values),
+                found.revision()));
   }
 
   /** The reads that determine a scope's index; see {@link IndexMarks}. */

@@ -225,9 +225,8 @@ final class KvTransaction {
 
     Attempt(ReadResult found) {
       this.found = found;
-      keyReads.forEach(
-          (key, reads) ->
-              copies.put(key, new WorkingCopy(found.one(reads.value()), found.one(reads.meta()))));
+      keyReads.forEach((key, reads) ->
+          copies.put(key, new WorkingCopy(found.one(reads.value()), found.one(reads.meta()))));
     }
 
     Decision<Outcome> decide() {
@@ -250,14 +249,13 @@ final class KvTransaction {
      * first, and runs no operations if any is in effect.
      */
     private void checkLockDelays() {
-      lockReads.forEach(
-          (position, lock) -> {
-            if (!lock.isAvailable(found, KvMeta.NONE)) {
-              String name = operations.get(position).name();
-              failures.add(
-                  new Failure(position, "failed to lock key \"" + name + "\" due to lock delay"));
-            }
-          });
+      lockReads.forEach((position, lock) -> {
+        if (!lock.isAvailable(found, KvMeta.NONE)) {
+          String name = operations.get(position).name();
+          failures.add(
+              new Failure(position, "failed to lock key \"" + name + "\" due to lock delay"));
+        }
+      });
     }
 
     private void run(int position, TxnOperation operation) {
@@ -365,13 +363,12 @@ final class KvTransaction {
       lockReads.values().forEach(lock -> lock.ifUnchanged(transaction, found));
       emptyTrees.forEach(prefix -> transaction.ifAbsent(Keys.prefix(prefix)));
       deletedTrees.forEach(prefix -> transaction.nested(treeDeletion(prefix)));
-      copies.forEach(
-          (key, copy) -> {
-            transaction.ifUnchanged(copy.stored);
-            if (copy.written || isDeleted(copy)) {
-              transaction.nested(change(key, copy));
-            }
-          });
+      copies.forEach((key, copy) -> {
+        transaction.ifUnchanged(copy.stored);
+        if (copy.written || isDeleted(copy)) {
+          transaction.nested(change(key, copy));
+        }
+      });
       return transaction.touch(ConsulKeys.LAST_WRITE);
     }
 

@@ -30,11 +30,8 @@ record PageSize(int keyCount) {
     PageSize smaller = new PageSize(Math.max(1, keyCount / SHRINK_FACTOR));
     return attempt
         .read(transactions.withMaxReplyBytes(MAX_BYTES), this)
-        .recover(
-            cause ->
-                isTooLarge(cause)
-                    ? smaller.read(transactions, attempt)
-                    : Future.failedFuture(cause));
+        .recover(cause ->
+            isTooLarge(cause) ? smaller.read(transactions, attempt) : Future.failedFuture(cause));
   }
 
   private static boolean isTooLarge(Throwable cause) {

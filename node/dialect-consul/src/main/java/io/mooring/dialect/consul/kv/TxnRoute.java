@@ -56,10 +56,9 @@ public final class TxnRoute {
         .transactions()
         .withMaxReplyBytes(ConsulLimits.TXN_BYTES)
         .updateWithRevision(asRoot, transaction.reads(), transaction::decide)
-        .compose(
-            updated ->
-                treesBeforeWrite(asRoot, transaction, updated)
-                    .map(trees -> toReply(updated.result(), updated.revision(), trees, kvRoot)));
+        .compose(updated ->
+            treesBeforeWrite(asRoot, transaction, updated)
+                .map(trees -> toReply(updated.result(), updated.revision(), trees, kvRoot)));
   }
 
   /**
@@ -121,10 +120,8 @@ public final class TxnRoute {
       JsonArray errors = new JsonArray();
       outcome
           .failures()
-          .forEach(
-              failure ->
-                  errors.add(
-                      JsonObject.of("OpIndex", failure.position(), "What", failure.reason())));
+          .forEach(failure ->
+              errors.add(JsonObject.of("OpIndex", failure.position(), "What", failure.reason())));
       return HttpReply.json(409, new JsonObject().putNull("Results").put("Errors", errors));
     }
     JsonArray results = new JsonArray();

@@ -112,16 +112,14 @@ public final class OrphanCollector implements LeaderTask.Job, DirectWriteMarker.
     }
     Read page = Read.of(current.rest()).limit(KEYS_PER_PAGE);
     read(page)
-        .compose(
-            found ->
-                collect(current.kind(), found.all(page))
-                    .onSuccess(any -> advance(current, found.all(page), found.hasMore(page))))
+        .compose(found ->
+            collect(current.kind(), found.all(page))
+                .onSuccess(any -> advance(current, found.all(page), found.hasMore(page))))
         .onFailure(done::fail)
-        .onSuccess(
-            removedAny -> {
-              int left = removedAny ? cleanPagesLeft : cleanPagesLeft - 1;
-              loop.execute(() -> scanNextPage(left, done));
-            });
+        .onSuccess(removedAny -> {
+          int left = removedAny ? cleanPagesLeft : cleanPagesLeft - 1;
+          loop.execute(() -> scanNextPage(left, done));
+        });
   }
 
   private @Nullable Scan currentScan() {
@@ -171,11 +169,10 @@ public final class OrphanCollector implements LeaderTask.Job, DirectWriteMarker.
     Read anchor = Read.key(ConsulKeys.anchorOf(Namespace.of(namespace))).keysOnly();
     return read(anchor)
         .map(found -> found.one(anchor))
-        .compose(
-            found ->
-                found.exists() && found.createRevision() <= session.index()
-                    ? NOT_ORPHANED
-                    : sessions.destroy(root(), session.id()).map(true));
+        .compose(found ->
+            found.exists() && found.createRevision() <= session.index()
+                ? NOT_ORPHANED
+                : sessions.destroy(root(), session.id()).map(true));
   }
 
   private Future<Boolean> collectMeta(StoredKey meta) {
@@ -195,9 +192,8 @@ public final class OrphanCollector implements LeaderTask.Job, DirectWriteMarker.
     Read meta = Read.key(ConsulKeys.meta(key));
     return read(value, meta)
         .map(found -> KvMeta.of(found.one(value), found.one(meta)).session())
-        .compose(
-            holder ->
-                holder.equals(sessionId) ? NOT_ORPHANED : remove(lockEntry, new TxnBuilder()));
+        .compose(holder ->
+            holder.equals(sessionId) ? NOT_ORPHANED : remove(lockEntry, new TxnBuilder()));
   }
 
   /**
@@ -210,17 +206,16 @@ public final class OrphanCollector implements LeaderTask.Job, DirectWriteMarker.
       return remove(mark, new TxnBuilder());
     }
     return nearestWithValues(directory)
-        .compose(
-            ancestor -> {
-              if (ancestor.equals(directory)) {
-                return NOT_ORPHANED;
-              }
-              TxnBuilder move = new TxnBuilder().ifAbsent(Keys.prefix(directory));
-              if (ConsulKeys.isValue(ancestor)) {
-                move.touch(ConsulKeys.deleteMark(ancestor));
-              }
-              return remove(mark, move);
-            });
+        .compose(ancestor -> {
+          if (ancestor.equals(directory)) {
+            return NOT_ORPHANED;
+          }
+          TxnBuilder move = new TxnBuilder().ifAbsent(Keys.prefix(directory));
+          if (ConsulKeys.isValue(ancestor)) {
+            move.touch(ConsulKeys.deleteMark(ancestor));
+          }
+          return remove(mark, move);
+        });
   }
 
   /**
@@ -232,11 +227,10 @@ public final class OrphanCollector implements LeaderTask.Job, DirectWriteMarker.
       return Future.succeededFuture(directory);
     }
     return exists(Keys.prefix(directory))
-        .compose(
-            exists ->
-                exists
-                    ? Future.succeededFuture(directory)
-                    : nearestWithValues(ConsulKeys.parentOf(directory)));
+        .compose(exists ->
+            exists
+                ? Future.succeededFuture(directory)
+                : nearestWithValues(ConsulKeys.parentOf(directory)));
   }
 
   private Future<Boolean> exists(Keys keys) {

@@ -164,20 +164,18 @@ public final class SessionChecks implements LeaderTask.Job {
     }
     return index
         .read(call.requester(), Consistency.LINEARIZABLE)
-        .compose(
-            reading -> {
-              Instance node = NodeRecord.find(reading.view(), nodeKey);
-              boolean needsRecord = node != null && !NodeRecord.of(node).hasAgent();
-              if (session.checkIds().isEmpty() && !needsRecord) {
-                return sessions.create(call.requester(), session, null).mapEmpty();
-              }
-              Dependencies dependencies =
-                  new Dependencies(nodeKey, session.checkIds(), needsRecord);
-              requireDependenciesMet(reading, dependencies);
-              return sessions
-                  .create(call.requester(), session, dependencies.encode())
-                  .compose(created -> recheckAfterCreate(call, session, dependencies));
-            });
+        .compose(reading -> {
+          Instance node = NodeRecord.find(reading.view(), nodeKey);
+          boolean needsRecord = node != null && !NodeRecord.of(node).hasAgent();
+          if (session.checkIds().isEmpty() && !needsRecord) {
+            return sessions.create(call.requester(), session, null).mapEmpty();
+          }
+          Dependencies dependencies = new Dependencies(nodeKey, session.checkIds(), needsRecord);
+          requireDependenciesMet(reading, dependencies);
+          return sessions
+              .create(call.requester(), session, dependencies.encode())
+              .compose(created -> recheckAfterCreate(call, session, dependencies));
+        });
   }
 
   /**
@@ -190,11 +188,8 @@ public final class SessionChecks implements LeaderTask.Job {
         .read(call.requester(), Consistency.LOCAL)
         .map(reading -> requireDependenciesMet(reading, dependencies))
         .<Void>mapEmpty()
-        .recover(
-            cause ->
-                sessions
-                    .destroy(root(), session.id())
-                    .transform(any -> Future.failedFuture(cause)));
+        .recover(cause ->
+            sessions.destroy(root(), session.id()).transform(any -> Future.failedFuture(cause)));
   }
 
   private CatalogReading requireDependenciesMet(CatalogReading reading, Dependencies dependencies) {
@@ -260,15 +255,14 @@ public final class SessionChecks implements LeaderTask.Job {
         .read(root(), Consistency.LOCAL, page)
         .compose(found -> invalidateFailed(found.all(page), failures).map(found))
         .onFailure(done::fail)
-        .onSuccess(
-            found -> {
-              List<StoredKey> keys = found.all(page);
-              if (found.hasMore(page)) {
-                loop.execute(() -> scanSessions(rest.after(keys.getLast()), failures, done));
-              } else {
-                done.complete();
-              }
-            });
+        .onSuccess(found -> {
+          List<StoredKey> keys = found.all(page);
+          if (found.hasMore(page)) {
+            loop.execute(() -> scanSessions(rest.after(keys.getLast()), failures, done));
+          } else {
+            done.complete();
+          }
+        });
   }
 
   /**
@@ -281,14 +275,13 @@ public final class SessionChecks implements LeaderTask.Job {
     }
     return index
         .read(root(), Consistency.LINEARIZABLE)
-        .compose(
-            reading ->
-                Future.join(
-                    keys.stream()
-                        .filter(key -> mustInvalidate(key, reading, failures))
-                        .map(key -> key.key().substring(ConsulKeys.DEPENDENCIES.length()))
-                        .map(id -> sessions.destroy(root(), id))
-                        .toList()));
+        .compose(reading ->
+            Future.join(
+                keys.stream()
+                    .filter(key -> mustInvalidate(key, reading, failures))
+                    .map(key -> key.key().substring(ConsulKeys.DEPENDENCIES.length()))
+                    .map(id -> sessions.destroy(root(), id))
+                    .toList()));
   }
 
   private boolean mustInvalidate(StoredKey key, CatalogReading reading, Failures failures) {
@@ -300,10 +293,8 @@ public final class SessionChecks implements LeaderTask.Job {
     }
     return !unmet.isEmpty()
         || dependencies.checkIds.stream()
-            .anyMatch(
-                id ->
-                    lastFailure(reading, failures, dependencies.nodeKey, id)
-                        > key.createRevision());
+            .anyMatch(id ->
+                lastFailure(reading, failures, dependencies.nodeKey, id) > key.createRevision());
   }
 
   private long lastFailure(CatalogReading reading, Failures seen, NodeKey nodeKey, String checkId) {

@@ -125,11 +125,10 @@ public final class SessionFeeds {
     public void onChanges(long revision, List<KeyWatch.Change> changes) {
       long newest = changes.getLast().revision();
       seenRevision = newest;
-      loop.execute(
-          () ->
-              affectedSubjects(changes)
-                  .otherwise(unknown -> List.copyOf(subscribers.keySet()))
-                  .onSuccess(all -> subscribersOf(all).forEach(one -> one.onChange(newest))));
+      loop.execute(() ->
+          affectedSubjects(changes)
+              .otherwise(unknown -> List.copyOf(subscribers.keySet()))
+              .onSuccess(all -> subscribersOf(all).forEach(one -> one.onChange(newest))));
     }
 
     /**
@@ -147,13 +146,12 @@ public final class SessionFeeds {
       return store
           .transactions()
           .read(store.root(), Consistency.LOCAL, reads)
-          .map(
-              found ->
-                  reads.stream()
-                      .flatMap(read -> found.all(read).stream())
-                      .flatMap(record -> subjectsOf(ConsulSession.of(record)))
-                      .distinct()
-                      .toList());
+          .map(found ->
+              reads.stream()
+                  .flatMap(read -> found.all(read).stream())
+                  .flatMap(record -> subjectsOf(ConsulSession.of(record)))
+                  .distinct()
+                  .toList());
     }
 
     private List<Subscriber> subscribersOf(List<Object> subjects) {

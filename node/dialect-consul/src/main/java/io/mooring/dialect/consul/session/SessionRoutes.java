@@ -105,45 +105,41 @@ public final class SessionRoutes {
     HttpReply notFoundReply = HttpReply.text(404, "Session id '" + id + "' not found");
     // Session records are immutable, so only a miss needs to contact the leader.
     return findOwned(call, root -> sessions.find(root, id, Consistency.LOCAL))
-        .compose(
-            localResult ->
-                localResult.isPresent()
-                    ? Future.succeededFuture(localResult)
-                    : findOwned(call, lookupById(call)))
-        .compose(
-            found -> {
-              if (found.isEmpty()) {
-                return Future.succeededFuture(notFoundReply);
-              }
-              HttpReply renewed = HttpReply.json(200, JsonArray.of(found.get().toJson()));
-              return sessions
-                  .renew(store.asRoot(call.requester()), id)
-                  .map(live -> live ? renewed : notFoundReply);
-            });
+        .compose(localResult ->
+            localResult.isPresent()
+                ? Future.succeededFuture(localResult)
+                : findOwned(call, lookupById(call)))
+        .compose(found -> {
+          if (found.isEmpty()) {
+            return Future.succeededFuture(notFoundReply);
+          }
+          HttpReply renewed = HttpReply.json(200, JsonArray.of(found.get().toJson()));
+          return sessions
+              .renew(store.asRoot(call.requester()), id)
+              .map(live -> live ? renewed : notFoundReply);
+        });
   }
 
   /** Destroys a session. As in Consul, this succeeds if the session does not exist. */
   private Future<HttpReply> destroy(ConsulRequest call) {
     HttpReply done = HttpReply.json(200, true);
     return findOwned(call, lookupById(call))
-        .compose(
-            found -> {
-              if (found.isEmpty()) {
-                return Future.succeededFuture(done);
-              }
-              return sessions.destroy(store.asRoot(call.requester()), found.get().id()).map(done);
-            });
+        .compose(found -> {
+          if (found.isEmpty()) {
+            return Future.succeededFuture(done);
+          }
+          return sessions.destroy(store.asRoot(call.requester()), found.get().id()).map(done);
+        });
   }
 
   /** Finds the session that a write targets. Fails if it belongs to another user. */
   private Future<Optional<ConsulSession>> findOwned(ConsulRequest call, Lookup lookup) {
     indexedReads.requireLeader(call);
     return callerOf(call.requester(), call)
-        .compose(
-            caller ->
-                lookup
-                    .readAs(store.asRoot(call.requester()))
-                    .compose(found -> requireOwnership(call, caller, found.first().items())));
+        .compose(caller ->
+            lookup
+                .readAs(store.asRoot(call.requester()))
+                .compose(found -> requireOwnership(call, caller, found.first().items())));
   }
 
   private Future<Optional<ConsulSession>> requireOwnership(
@@ -177,11 +173,10 @@ public final class SessionRoutes {
     Function<Requester, Future<IndexedResult>> read =
         requester ->
             callerOf(requester, call)
-                .compose(
-                    caller ->
-                        lookup
-                            .readAs(store.asRoot(requester))
-                            .map(found -> encode(found, selected.and(caller::owns))));
+                .compose(caller ->
+                    lookup
+                        .readAs(store.asRoot(requester))
+                        .map(found -> encode(found, selected.and(caller::owns))));
     BlockingQueries.Source source =
         indexedReads.ofStore(feed, () -> read.apply(call.requesterWithNewDeadline()));
     indexedReads.requireLeader(call);

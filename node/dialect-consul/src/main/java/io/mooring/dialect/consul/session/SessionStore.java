@@ -83,17 +83,13 @@ public final class SessionStore {
     Read userCount = countOf(ConsulSession.idPrefixOf(owner));
     return transactions
         .read(root, Consistency.LOCAL, clusterCount, namespaceCount, userCount)
-        .map(
-            found -> {
-              long inNamespace = found.count(namespaceCount);
-              requireRoom(
-                  "namespace",
-                  ConsulLimits.NAMESPACE_SESSIONS,
-                  inNamespace,
-                  found.count(userCount));
-              requireRoom("cluster", ConsulLimits.SESSIONS, found.count(clusterCount), inNamespace);
-              return found;
-            });
+        .map(found -> {
+          long inNamespace = found.count(namespaceCount);
+          requireRoom(
+              "namespace", ConsulLimits.NAMESPACE_SESSIONS, inNamespace, found.count(userCount));
+          requireRoom("cluster", ConsulLimits.SESSIONS, found.count(clusterCount), inNamespace);
+          return found;
+        });
   }
 
   private static Read countOf(String idPrefix) {
@@ -158,13 +154,12 @@ public final class SessionStore {
     Read mark = Read.key(ConsulKeys.LAST_SESSION);
     return transactions
         .read(root, consistency, records, mark)
-        .map(
-            found ->
-                new Listing<>(
-                    pageOf(found, records, found.revision()),
-                    found.count(records),
-                    found.one(mark).modRevision(),
-                    found.revision()));
+        .map(found ->
+            new Listing<>(
+                pageOf(found, records, found.revision()),
+                found.count(records),
+                found.one(mark).modRevision(),
+                found.revision()));
   }
 
   private KvPage<ConsulSession> pageOf(ReadResult found, Read records, long revision) {
@@ -190,15 +185,13 @@ public final class SessionStore {
    */
   Future<Boolean> renew(Requester root, String id) {
     return readAlive(root, id, Consistency.LOCAL)
-        .compose(
-            aliveKey ->
-                registry
-                    .instances()
-                    .renewAndCatchUp(root, aliveKey.leaseId())
-                    .map(renewed -> renewed || aliveKey.leaseId() == 0))
-        .compose(
-            inTime ->
-                readAlive(root, id, Consistency.LOCAL).map(alive -> inTime && alive.exists()));
+        .compose(aliveKey ->
+            registry
+                .instances()
+                .renewAndCatchUp(root, aliveKey.leaseId())
+                .map(renewed -> renewed || aliveKey.leaseId() == 0))
+        .compose(inTime ->
+            readAlive(root, id, Consistency.LOCAL).map(alive -> inTime && alive.exists()));
   }
 
   private Future<StoredKey> readAlive(Requester root, String id, Consistency consistency) {
@@ -236,30 +229,26 @@ public final class SessionStore {
     int keyStart = ConsulKeys.heldLock(id, "").length();
     return transactions
         .read(root, Consistency.LINEARIZABLE, record, heldLocks)
-        .compose(
-            found -> {
-              StoredKey stored = found.one(record);
-              List<String> keys =
-                  found.all(heldLocks).stream()
-                      .map(lock -> lock.key().substring(keyStart))
-                      .toList();
-              if (keys.isEmpty() && !stored.exists()) {
-                return Future.succeededFuture();
-              }
-              TxnBuilder cleanup = new TxnBuilder();
-              keys.forEach(key -> cleanup.delete(ConsulKeys.heldLock(id, key)));
-              boolean isLast = !found.hasMore(heldLocks);
-              if (isLast) {
-                cleanup.nested(removalTxn(id, stored));
-              }
-              return releaseLocks(root, ConsulSession.of(stored), keys)
-                  .compose(released -> transactions.commit(root, cleanup))
-                  .compose(
-                      committed ->
-                          isLast
-                              ? Future.succeededFuture()
-                              : releaseLocksAndDelete(root, id, locksPerStep).mapEmpty());
-            });
+        .compose(found -> {
+          StoredKey stored = found.one(record);
+          List<String> keys =
+              found.all(heldLocks).stream().map(lock -> lock.key().substring(keyStart)).toList();
+          if (keys.isEmpty() && !stored.exists()) {
+            return Future.succeededFuture();
+          }
+          TxnBuilder cleanup = new TxnBuilder();
+          keys.forEach(key -> cleanup.delete(ConsulKeys.heldLock(id, key)));
+          boolean isLast = !found.hasMore(heldLocks);
+          if (isLast) {
+            cleanup.nested(removalTxn(id, stored));
+          }
+          return releaseLocks(root, ConsulSession.of(stored), keys)
+              .compose(released -> transactions.commit(root, cleanup))
+              .compose(committed ->
+                  isLast
+                      ? Future.succeededFuture()
+                      : releaseLocksAndDelete(root, id, locksPerStep).mapEmpty());
+        });
   }
 
   /**
@@ -284,15 +273,12 @@ public final class SessionStore {
         delaySeconds == 0
             ? Future.succeededFuture(0L)
             : transactions.grantOnReserve(root, delaySeconds);
-    return delayLease.compose(
-        delayLeaseId ->
-            Future.all(
-                keys.stream()
-                    .map(
-                        key ->
-                            kv.releaseInvalidatedLock(
-                                root, key, session.id(), delete, delayLeaseId))
-                    .toList()));
+    return delayLease.compose(delayLeaseId ->
+        Future.all(
+            keys.stream()
+                .map(
+                    key -> kv.releaseInvalidatedLock(root, key, session.id(), delete, delayLeaseId))
+                .toList()));
   }
 
   /** Returns the IDs of the invalidated sessions whose records still exist. */
@@ -303,15 +289,14 @@ public final class SessionStore {
     Read live = Read.prefix(ConsulKeys.ALIVE);
     return transactions
         .read(root, Consistency.LOCAL, recordCount, liveCount)
-        .compose(
-            counts -> {
-              if (counts.count(recordCount) == counts.count(liveCount)) {
-                return Future.succeededFuture(Set.of());
-              }
-              return transactions
-                  .read(root, Consistency.LINEARIZABLE, records, live)
-                  .map(found -> withoutLive(found, records, live));
-            });
+        .compose(counts -> {
+          if (counts.count(recordCount) == counts.count(liveCount)) {
+            return Future.succeededFuture(Set.of());
+          }
+          return transactions
+              .read(root, Consistency.LINEARIZABLE, records, live)
+              .map(found -> withoutLive(found, records, live));
+        });
   }
 
   private static Set<String> withoutLive(ReadResult found, Read records, Read live) {

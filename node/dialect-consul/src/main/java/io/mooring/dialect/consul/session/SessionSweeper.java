@@ -77,13 +77,12 @@ public final class SessionSweeper implements LeaderTask.Job, KeyWatch.Listener {
   private Future<?> openWatch() {
     return store
         .watch(store.root(), Keys.prefix(ConsulKeys.ALIVE), registry.revision() + 1, this)
-        .onSuccess(
-            opened -> {
-              watch = opened;
-              if (!running) {
-                closeWatch();
-              }
-            });
+        .onSuccess(opened -> {
+          watch = opened;
+          if (!running) {
+            closeWatch();
+          }
+        });
   }
 
   private void closeWatch() {

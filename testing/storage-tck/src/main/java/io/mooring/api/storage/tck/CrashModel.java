@@ -110,18 +110,17 @@ final class CrashModel {
     changesByRevision.headMap(compactRevision, false).clear();
     versions
         .values()
-        .removeIf(
-            chain -> {
-              int keep = chain.size() - 1;
-              while (keep > 0 && chain.get(keep).main() > compactRevision) {
-                keep--;
-              }
-              if (chain.get(keep).tombstone() && chain.get(keep).main() < compactRevision) {
-                keep++;
-              }
-              chain.subList(0, keep).clear();
-              return chain.isEmpty();
-            });
+        .removeIf(chain -> {
+          int keep = chain.size() - 1;
+          while (keep > 0 && chain.get(keep).main() > compactRevision) {
+            keep--;
+          }
+          if (chain.get(keep).tombstone() && chain.get(keep).main() < compactRevision) {
+            keep++;
+          }
+          chain.subList(0, keep).clear();
+          return chain.isEmpty();
+        });
   }
 
   /**

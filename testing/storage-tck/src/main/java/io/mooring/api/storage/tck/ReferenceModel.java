@@ -206,12 +206,11 @@ public final class ReferenceModel {
 
   private Map<Table, NavigableMap<byte[], byte[]>> copyOfTables() {
     Map<Table, NavigableMap<byte[], byte[]>> copy = new EnumMap<>(Table.class);
-    tables.forEach(
-        (table, rows) -> {
-          if (!rows.isEmpty()) {
-            copy.put(table, new TreeMap<>(rows));
-          }
-        });
+    tables.forEach((table, rows) -> {
+      if (!rows.isEmpty()) {
+        copy.put(table, new TreeMap<>(rows));
+      }
+    });
     return copy;
   }
 }

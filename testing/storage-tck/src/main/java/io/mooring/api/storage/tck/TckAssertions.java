@@ -216,12 +216,11 @@ public final class TckAssertions {
       byte[] to,
       NavigableMap<byte[], byte[]> expected) {
     try (TableCursor cursor = reader.tableScan(table, from, to)) {
-      expected.forEach(
-          (key, value) -> {
-            assertThat(cursor.next()).as(() -> "row " + hex(key) + " of " + table).isTrue();
-            assertBytes(cursor.key(), key);
-            assertBytes(cursor.value(), value);
-          });
+      expected.forEach((key, value) -> {
+        assertThat(cursor.next()).as(() -> "row " + hex(key) + " of " + table).isTrue();
+        assertBytes(cursor.key(), key);
+        assertBytes(cursor.value(), value);
+      });
       assertThat(cursor.next()).as("end of %s", table).isFalse();
       assertThat(cursor.next()).isFalse();
     }

@@ -227,11 +227,10 @@ final class ClusterTopology {
   void killAll() {
     CompletableFuture<?>[] ending =
         all.stream()
-            .map(
-                member ->
-                    CompletableFuture.runAsync(
-                        () -> member.stop(ControlledMember::kill),
-                        task -> new Thread(task, "mooring-testkit-" + member.name()).start()))
+            .map(member ->
+                CompletableFuture.runAsync(
+                    () -> member.stop(ControlledMember::kill),
+                    task -> new Thread(task, "mooring-testkit-" + member.name()).start()))
             .toArray(CompletableFuture<?>[]::new);
     CompletableFuture.allOf(ending).join();
   }

@@ -101,11 +101,10 @@ final class MemberSlot {
     var _ =
         next.member
             .start()
-            .exceptionally(
-                e -> {
-                  next.failure.complete(e instanceof CompletionException ? e.getCause() : e);
-                  return null;
-                });
+            .exceptionally(e -> {
+              next.failure.complete(e instanceof CompletionException ? e.getCause() : e);
+              return null;
+            });
   }
 
   /** Stops the member if it is up, and waits until it has shut down completely. */

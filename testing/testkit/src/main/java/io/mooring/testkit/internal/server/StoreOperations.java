@@ -28,9 +28,8 @@ final class StoreOperations {
   static void revokeLeases(LeaderProposer leader) {
     leader.propose(
         leader.view().leases().ids().stream()
-            .map(
-                id ->
-                    Command.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id)))
+            .map(id ->
+                Command.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id)))
             .toList(),
         EtcdError.LEASE_NOT_FOUND);
   }

@@ -141,16 +141,15 @@ public final class Subject {
       long endNs,
       CompletableFuture<Void> end) {
     call.apply(count.getAndIncrement() % KEYS)
-        .whenComplete(
-            (result, failure) -> {
-              if (failure != null) {
-                end.completeExceptionally(failure);
-              } else if (System.nanoTime() - endNs > 0 && count.get() >= KEYS) {
-                end.complete(null);
-              } else {
-                continueChain(call, count, endNs, end);
-              }
-            });
+        .whenComplete((result, failure) -> {
+          if (failure != null) {
+            end.completeExceptionally(failure);
+          } else if (System.nanoTime() - endNs > 0 && count.get() >= KEYS) {
+            end.complete(null);
+          } else {
+            continueChain(call, count, endNs, end);
+          }
+        });
   }
 
   /** Each registration is the first of its service in its client, as when a process starts. */

@@ -81,11 +81,10 @@ final class Comparison {
   /** Waits until Consul's checks have some outputs, and then until Mooring shows the same state. */
   void compareWhenChecksSay(String... outputs) {
     patiently()
-        .until(
-            () -> {
-              String checks = consul.ask(Call.get("agent/checks")).encode();
-              return Stream.of(outputs).allMatch(checks::contains);
-            });
+        .until(() -> {
+          String checks = consul.ask(Call.get("agent/checks")).encode();
+          return Stream.of(outputs).allMatch(checks::contains);
+        });
     REGISTRY.forEach(this::compareEventually);
   }
 

@@ -45,16 +45,15 @@ class ConsulDifferentialIT {
               .getJsonObject("Config");
       String node = agent.getString("NodeName");
       try (RealConsul consul = new RealConsul(node, agent.getString("NodeID"))) {
-        compareAll(
-            () -> {
-              consul.reset();
-              mooring.reset();
-              return new Comparison(
-                  new Server(consul.url(), node),
-                  new Server(mooring.member(0).consulUrl(), node),
-                  known,
-                  coverage);
-            });
+        compareAll(() -> {
+          consul.reset();
+          mooring.reset();
+          return new Comparison(
+              new Server(consul.url(), node),
+              new Server(mooring.member(0).consulUrl(), node),
+              known,
+              coverage);
+        });
       }
     }
     assertThat(failures).withFailMessage("Failed: %s%n%s", failures.keySet(), failures).isEmpty();

@@ -131,12 +131,11 @@ class NomadIT {
   private void stopJob(ServerProcess process, JsonClient nomad) {
     nomad.send("DELETE /v1/job/shop?purge=true", "");
     patiently()
-        .untilAsserted(
-            () -> {
-              nomad.send("PUT /v1/system/gc", "");
-              nomad.get("/v1/client/gc");
-              assertThat(temp.resolve("data/alloc")).as(process::output).isEmptyDirectory();
-            });
+        .untilAsserted(() -> {
+          nomad.send("PUT /v1/system/gc", "");
+          nomad.get("/v1/client/gc");
+          assertThat(temp.resolve("data/alloc")).as(process::output).isEmptyDirectory();
+        });
   }
 
   private HttpServer startWebServer() throws IOException {

@@ -122,13 +122,12 @@ final class Server {
   private String filledIn(String template) {
     return PLACEHOLDER
         .matcher(NUMBER_IN_QUOTES.matcher(template).replaceAll("$1"))
-        .replaceAll(
-            found ->
-                switch (found.group(1)) {
-                  case "session" -> session(Integer.parseInt(found.group(2)));
-                  case "index" -> Long.toString(modifyIndex(found.group(2)));
-                  default -> node;
-                });
+        .replaceAll(found ->
+            switch (found.group(1)) {
+              case "session" -> session(Integer.parseInt(found.group(2)));
+              case "index" -> Long.toString(modifyIndex(found.group(2)));
+              default -> node;
+            });
   }
 
   private String session(int number) {

@@ -115,23 +115,20 @@ class VaultIT {
   private static void awaitHealth(ServerProcess vault, int status) {
     patiently()
         .ignoreException(UncheckedIOException.class)
-        .untilAsserted(
-            () ->
-                assertThat(clientOf(vault).get("/v1/sys/health").statusCode())
-                    .as(vault::output)
-                    .isEqualTo(status));
+        .untilAsserted(() ->
+            assertThat(clientOf(vault).get("/v1/sys/health").statusCode())
+                .as(vault::output)
+                .isEqualTo(status));
   }
 
   /** Clients find the active server by its tag. */
   private static void awaitActiveService(ClusterMember member, ServerProcess vault) {
     JsonClient consul = new JsonClient(member.consulUrl().resolve("/v1/"));
     patiently()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        new JsonArray(consul.get("health/service/vault?passing&tag=active").body()))
-                    .extracting(it -> ((JsonObject) it).getJsonObject("Service").getInteger("Port"))
-                    .containsExactly(vault.clientPort()));
+        .untilAsserted(() ->
+            assertThat(new JsonArray(consul.get("health/service/vault?passing&tag=active").body()))
+                .extracting(it -> ((JsonObject) it).getJsonObject("Service").getInteger("Port"))
+                .containsExactly(vault.clientPort()));
   }
 
   private static ConditionFactory patiently() {

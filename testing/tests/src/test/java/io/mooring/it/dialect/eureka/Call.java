@@ -76,11 +76,10 @@ record Call(Kind kind, Via via, Name name, Map<String, String> parameters, JsonO
     String query =
         new TreeMap<>(parameters)
             .entrySet().stream()
-                .map(
-                    entry ->
-                        URLEncoder.encode(entry.getKey(), UTF_8)
-                            + "="
-                            + URLEncoder.encode(entry.getValue(), UTF_8))
+                .map(entry ->
+                    URLEncoder.encode(entry.getKey(), UTF_8)
+                        + "="
+                        + URLEncoder.encode(entry.getValue(), UTF_8))
                 .collect(Collectors.joining("&"));
     String path = name.path() + kind.suffix + (query.isEmpty() ? "" : "?" + query);
     return Answer.of(sender.send(kind.method + " " + path, "", "Accept", type));
@@ -90,15 +89,14 @@ record Call(Kind kind, Via via, Name name, Map<String, String> parameters, JsonO
   JsonObject toItem() {
     Map<String, Object> item =
         new HashMap<>(Map.of("appName", name.app, "id", name.id, "action", kind.actionInBatch));
-    parameters.forEach(
-        (key, value) -> {
-          switch (key) {
-            case "value" -> item.put("status", value);
-            case "overriddenstatus" -> item.put("overriddenStatus", value);
-            case "lastDirtyTimestamp" -> item.put(key, Long.parseLong(value));
-            default -> item.put(key, value);
-          }
-        });
+    parameters.forEach((key, value) -> {
+      switch (key) {
+        case "value" -> item.put("status", value);
+        case "overriddenstatus" -> item.put("overriddenStatus", value);
+        case "lastDirtyTimestamp" -> item.put(key, Long.parseLong(value));
+        default -> item.put(key, value);
+      }
+    });
     if (kind == Kind.REGISTER) {
       item.put("instanceInfo", document);
     }

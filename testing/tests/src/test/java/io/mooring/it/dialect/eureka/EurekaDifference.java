@@ -102,11 +102,10 @@ enum EurekaDifference implements KnownDifferences.Difference {
       return both.mooring().fields().keySet().stream()
           .filter(key -> key.endsWith(field) && both.has(key, "", "Pay"))
           .map(key -> key.substring(0, key.length() - field.length()))
-          .anyMatch(
-              instance ->
-                  path.startsWith(instance)
-                      || instance.startsWith(path.replaceFirst("/name$", ""))
-                      || path.matches("/applications/apps_+hashcode"));
+          .anyMatch(instance ->
+              path.startsWith(instance)
+                  || instance.startsWith(path.replaceFirst("/name$", ""))
+                  || path.matches("/applications/apps_+hashcode"));
     }
   },
 

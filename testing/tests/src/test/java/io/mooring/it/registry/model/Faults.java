@@ -156,23 +156,21 @@ final class Faults implements AutoCloseable {
 
   /** Returns when a member that runs knows that it has no leader. */
   void awaitLeaderless(ClusterMember member) {
-    Breach.eventually(
-        () -> {
-          Reply status = Http.gateway(member).send("POST maintenance/status", "{}");
-          if (!status.isSuccess() || status.object().containsKey("leader")) {
-            throw Breach.ifLasting("G5", "%s has no majority, and says %s", member, status);
-          }
-        });
+    Breach.eventually(() -> {
+      Reply status = Http.gateway(member).send("POST maintenance/status", "{}");
+      if (!status.isSuccess() || status.object().containsKey("leader")) {
+        throw Breach.ifLasting("G5", "%s has no majority, and says %s", member, status);
+      }
+    });
   }
 
   /** That takes two election timeouts on the real clock, in which no tick must pass. */
   void awaitSilenceIsNoticed() {
-    Breach.eventually(
-        () -> {
-          if (!leaderMissesAMember()) {
-            throw Breach.ifLasting("G2", "the leader does not notice that a member is silent");
-          }
-        });
+    Breach.eventually(() -> {
+      if (!leaderMissesAMember()) {
+        throw Breach.ifLasting("G2", "the leader does not notice that a member is silent");
+      }
+    });
   }
 
   boolean leaderMissesAMember() {
@@ -203,13 +201,12 @@ final class Faults implements AutoCloseable {
 
   void elect(ClusterMember member) {
     JsonObject target = JsonObject.of("targetID", Long.toUnsignedString(member.id()));
-    Breach.eventually(
-        () -> {
-          Reply moved = Http.gateway(leader()).send("POST maintenance/transfer-leadership", target);
-          if (!moved.isSuccess()) {
-            throw Breach.ifLasting("P23", "%s does not become the leader: %s", member, moved);
-          }
-        });
+    Breach.eventually(() -> {
+      Reply moved = Http.gateway(leader()).send("POST maintenance/transfer-leadership", target);
+      if (!moved.isSuccess()) {
+        throw Breach.ifLasting("P23", "%s does not become the leader: %s", member, moved);
+      }
+    });
   }
 
   /** Fills the disk of the leader. All members must be connected until it is freed. */

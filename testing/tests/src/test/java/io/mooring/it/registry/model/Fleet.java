@@ -115,37 +115,34 @@ final class Fleet implements AutoCloseable {
   void tick() {
     boolean eurekaPauses = eurekaPauseTicks > 1;
     eurekaPauseTicks = Math.max(1, eurekaPauseTicks - 1);
-    beating.forEach(
-        (instance, route) -> {
-          if (instance.kind() != Kind.EUREKA || !eurekaPauses) {
-            beat(instance, route);
-          }
-        });
+    beating.forEach((instance, route) -> {
+      if (instance.kind() != Kind.EUREKA || !eurekaPauses) {
+        beat(instance, route);
+      }
+    });
   }
 
   /** Renews where that needs no tick to pass: at connected members, also one that has hung. */
   void renewAtConnectedMembers() {
-    beating.forEach(
-        (instance, route) -> {
-          boolean pauses = instance.kind() == Kind.EUREKA && eurekaPauseTicks > 1;
-          if (faults.isConnected(route.member()) && !pauses) {
-            beat(instance, route);
-          }
-        });
+    beating.forEach((instance, route) -> {
+      boolean pauses = instance.kind() == Kind.EUREKA && eurekaPauseTicks > 1;
+      if (faults.isConnected(route.member()) && !pauses) {
+        beat(instance, route);
+      }
+    });
   }
 
   private void beat(Instance instance, Route route) {
     route
         .send(member -> Registrations.renew(instance, member))
-        .ifPresent(
-            reply -> {
-              if (!reply.isSuccess()) {
-                throw Breach.of("G2", "%s runs, and its heartbeat gets %s", instance, reply);
-              }
-              if (!faults.isConnected(route.member())) {
-                throw Breach.of("G1", "%s renews %s without a majority", route.member(), instance);
-              }
-            });
+        .ifPresent(reply -> {
+          if (!reply.isSuccess()) {
+            throw Breach.of("G2", "%s runs, and its heartbeat gets %s", instance, reply);
+          }
+          if (!faults.isConnected(route.member())) {
+            throw Breach.of("G1", "%s renews %s without a majority", route.member(), instance);
+          }
+        });
   }
 
   /**

@@ -122,13 +122,12 @@ record Http(URI base) {
   /** Repeats a request until it has succeeded or is refused. The member must have a majority. */
   Reply decide(String line, Object body) {
     AtomicReference<Reply> last = new AtomicReference<>();
-    Breach.eventually(
-        () -> {
-          last.set(send(line, body));
-          if (last.get().isUndecided()) {
-            throw Breach.ifLasting("G1", "%s at %s gets %s", line, base, last.get());
-          }
-        });
+    Breach.eventually(() -> {
+      last.set(send(line, body));
+      if (last.get().isUndecided()) {
+        throw Breach.ifLasting("G1", "%s at %s gets %s", line, base, last.get());
+      }
+    });
     return last.get();
   }
 

@@ -68,10 +68,9 @@ record Listing(List<Entry> entries) {
 
   /** Reduces the weights to the shares of traffic in each service: 100 and 10 become 10 and 1. */
   Listing withRelativeWeights() {
-    return map(
-        entry ->
-            entry.withWeight(
-                entry.status == Status.UP ? entry.weight / commonDivisor(entry.service) : 0));
+    return map(entry ->
+        entry.withWeight(
+            entry.status == Status.UP ? entry.weight / commonDivisor(entry.service) : 0));
   }
 
   private int commonDivisor(String service) {

@@ -127,12 +127,11 @@ final class Locks {
       holder.metHungMember = true;
       return;
     }
-    Breach.eventually(
-        () -> {
-          if (!isTold()) {
-            throw Breach.ifLasting("G6", "the holder at %s is not told of its loss", holder.member);
-          }
-        });
+    Breach.eventually(() -> {
+      if (!isTold()) {
+        throw Breach.ifLasting("G6", "the holder at %s is not told of its loss", holder.member);
+      }
+    });
   }
 
   void renew() {

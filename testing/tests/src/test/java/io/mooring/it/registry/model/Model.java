@@ -133,14 +133,13 @@ final class Model {
   }
 
   void tick(Conditions conditions) {
-    instances.forEach(
-        (instance, expected) -> {
-          if (conditions.newLeader || isExcused(instance, expected, conditions)) {
-            expected.ticksLeft = countdownOf(instance);
-          } else if (--expected.ticksLeft <= 0) {
-            expected.outdated.clear();
-          }
-        });
+    instances.forEach((instance, expected) -> {
+      if (conditions.newLeader || isExcused(instance, expected, conditions)) {
+        expected.ticksLeft = countdownOf(instance);
+      } else if (--expected.ticksLeft <= 0) {
+        expected.outdated.clear();
+      }
+    });
     graceTicksLeft--;
   }
 
@@ -206,13 +205,12 @@ final class Model {
 
   /** Checks a state that an instance had at some time, however briefly. */
   void checkPassing(Entry entry) {
-    instances.forEach(
-        (instance, expected) -> {
-          if (instance.port() == entry.port() && !expected.everFailed && isOut(entry.status())) {
-            throw Breach.of(
-                "G2", "%s was %s, and has been running all the time", instance, entry.status());
-          }
-        });
+    instances.forEach((instance, expected) -> {
+      if (instance.port() == entry.port() && !expected.everFailed && isOut(entry.status())) {
+        throw Breach.of(
+            "G2", "%s was %s, and has been running all the time", instance, entry.status());
+      }
+    });
   }
 
   private static boolean isOut(Status status) {

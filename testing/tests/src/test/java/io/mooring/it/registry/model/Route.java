@@ -45,20 +45,19 @@ final class Route {
     }
     waitedTicks = 0;
     AtomicReference<Reply> answer = new AtomicReference<>();
-    Breach.eventually(
-        () -> {
-          for (int tried = 0; tried < faults.members().size(); tried++) {
-            if (!faults.is(member, Trouble.HUNG)) {
-              Reply reply = request.apply(member);
-              answer.set(reply);
-              if (reply.status() != 0 && reply.status() < 500) {
-                return;
-              }
-            }
-            moveOn();
+    Breach.eventually(() -> {
+      for (int tried = 0; tried < faults.members().size(); tried++) {
+        if (!faults.is(member, Trouble.HUNG)) {
+          Reply reply = request.apply(member);
+          answer.set(reply);
+          if (reply.status() != 0 && reply.status() < 500) {
+            return;
           }
-          throw Breach.ifLasting("G2", "no member serves a client of %s: %s", door, answer.get());
-        });
+        }
+        moveOn();
+      }
+      throw Breach.ifLasting("G2", "no member serves a client of %s: %s", door, answer.get());
+    });
     return Optional.of(answer.get());
   }
 }

@@ -255,14 +255,13 @@ final class World implements AutoCloseable {
   // Checks.
 
   private void check() {
-    Breach.eventually(
-        () -> {
-          truth = readTruth();
-          model.check(truth);
-          faults.members().forEach(this::checkDoors);
-          followers.forEach(follower -> follower.check(truth));
-          locks.check();
-        });
+    Breach.eventually(() -> {
+      truth = readTruth();
+      model.check(truth);
+      faults.members().forEach(this::checkDoors);
+      followers.forEach(follower -> follower.check(truth));
+      locks.check();
+    });
   }
 
   /** Returns the list that the model judges, and with which all other answers must agree. */

@@ -65,12 +65,11 @@ final class JavaSamples {
             .toList();
     return client
         .execute(Txn.of(reads.toArray(Get[]::new)))
-        .thenApply(
-            found ->
-                reads.stream()
-                    .flatMap(read -> found.result(read).keyValues().stream())
-                    .map(one -> one.key() + "=" + one.value())
-                    .toList());
+        .thenApply(found ->
+            reads.stream()
+                .flatMap(read -> found.result(read).keyValues().stream())
+                .map(one -> one.key() + "=" + one.value())
+                .toList());
   }
 
   private static ServiceInstance.Builder instance(Trial trial, int number) {

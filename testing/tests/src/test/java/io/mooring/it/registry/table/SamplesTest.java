@@ -120,15 +120,14 @@ class SamplesTest {
     assertThat(routes).isNotEmpty();
     List<Route> unused = new ArrayList<>(routes);
     requests(api)
-        .forEach(
-            request ->
-                unused.remove(
-                    routes.stream()
-                        .filter(route -> matches(route, request))
-                        .max(
-                            Comparator.comparingInt(
-                                it -> it.pattern().replaceAll("\\{.*?}", "").length()))
-                        .orElseThrow(() -> new AssertionError("no route for " + request))));
+        .forEach(request ->
+            unused.remove(
+                routes.stream()
+                    .filter(route -> matches(route, request))
+                    .max(
+                        Comparator.comparingInt(
+                            it -> it.pattern().replaceAll("\\{.*?}", "").length()))
+                    .orElseThrow(() -> new AssertionError("no route for " + request))));
     return unused.stream().map(route -> route.method() + " " + route.pattern()).toList();
   }
 

@@ -121,11 +121,10 @@ class RegistryYearIT {
     }
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(footprint.history())
-                    .as("G8: revisions in the history")
-                    .isLessThan(7 * daily));
+        .untilAsserted(() ->
+            assertThat(footprint.history())
+                .as("G8: revisions in the history")
+                .isLessThan(7 * daily));
   }
 
   private void work(int days) {
@@ -149,14 +148,13 @@ class RegistryYearIT {
     }
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              passADay(); // some work of the leader follows the real clock, and begins new TTLs
-              assertThat(footprint.keyForms())
-                  .as("G8: keys of finished work")
-                  .noneMatch(key -> key.contains("#"));
-              assertThat(footprint.leases()).as("G8: leases of finished work").isZero();
-            });
+        .untilAsserted(() -> {
+          passADay(); // some work of the leader follows the real clock, and begins new TTLs
+          assertThat(footprint.keyForms())
+              .as("G8: keys of finished work")
+              .noneMatch(key -> key.contains("#"));
+          assertThat(footprint.leases()).as("G8: leases of finished work").isZero();
+        });
   }
 
   /** Returns the classes that have gained an object a day, or more. */
