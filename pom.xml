@@ -145,8 +145,8 @@
     <test.mark>${maven.multiModuleProjectDirectory}@${maven.build.timestamp}</test.mark>
     <!-- How much the random tests try; the long ones say more. -->
     <test.volume>-Dvolume=short</test.volume>
-    <!-- The short form spends much of its time in loading and compiling classes. The others verify bytecode. -->
-    <test.jvm.short>-XX:CompileThresholdScaling=4 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.short>
+    <!-- The short form spends much of its time loading classes. The others verify bytecode. -->
+    <test.jvm.short>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.short>
     <!-- No test lives long enough for the optimizing compiler, or for unloading classes. -->
     <test.jvm.speed>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.jvm.short}</test.jvm.speed>
     <!-- Tests block in supplyAsync, and on two cores the common pool has only one thread. -->

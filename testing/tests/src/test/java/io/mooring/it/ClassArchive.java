@@ -52,6 +52,11 @@ final class ClassArchive {
           "-XX:AOTCache=" + archive,
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-AOTReplayTraining",
+          // At a random address, each process would copy and patch the whole archive.
+          "-XX:ArchiveRelocationMode=0",
+          // Without classes to load, a short-lived member spends most of its time in the
+          // interpreter.
+          "-XX:CompileThresholdScaling=0.5",
           "-Xlog:aot*=off",
           "-Xlog:cds*=off");
     } catch (IOException | InterruptedException e) {
