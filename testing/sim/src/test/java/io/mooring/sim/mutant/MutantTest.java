@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The simulator finds planted bugs. A bug that it does not find could be in the program, too.
  *
  * <p>It plants one {@code Mutant} at a time, and fails unless one of the first 500 seeds detects
- * it. The gate plants only the first bug, and {@code -Plong} plants them all.
+ * it. {@code -Plong} plants them all, and the short form only the first.
  */
 class MutantTest {
 
@@ -62,7 +62,6 @@ class MutantTest {
 
   @ParameterizedTest
   @MethodSource("planted")
-  @Tag("gate")
   @Tag("planted")
   void everyBugIsFound(Mutant mutant) throws Exception {
     MutatedProgram.Verdict verdict = simulate(mutant, MOST_SEEDS);

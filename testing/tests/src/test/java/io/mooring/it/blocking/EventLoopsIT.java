@@ -230,7 +230,7 @@ class EventLoopsIT {
   }
 
   @Test
-  @Tag("gate")
+  @Tag("planted")
   void aPlantedCallOfEachKindIsFound() throws IOException {
     List<String> command = ServerProcess.testClassCommand(PlantedCalls.class);
     command.addAll(command.indexOf("-cp"), calls.jvmOptions());

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests the whole chain, from clients on the wire to the checker's verdict, with servers that
  * contain a planted bug.
  */
-@Tag("gate")
+@Tag("planted")
 class FakeServerTest {
 
   private static final long SEED = 17;

@@ -19,10 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs sessions of the real {@code etcdctl} and compares them with transcripts. The transcripts
- * show the answers of real etcd, which a test checks too. To write them again, use {@code
+ * show the answers of real etcd, which the long run "full" checks. To write them again, use {@code
  * -Dgolden.rewrite=true -Dit.test=EtcdctlIT#etcdAnswersAsWritten}.
  */
-@Tag("gate")
 class EtcdctlIT {
 
   private static final String TRANSCRIPTS = "io/mooring/it/compat/etcdctl";
@@ -38,6 +37,7 @@ class EtcdctlIT {
   @TempDir Path temp;
 
   @Test
+  @Tag("full")
   void etcdAnswersAsWritten() {
     for (Path transcript : GoldenFile.in(TRANSCRIPTS)) {
       try (ServerProcess etcd = ServerProcess.etcd(temp.resolve(transcript.getFileName()))) {
@@ -47,6 +47,7 @@ class EtcdctlIT {
   }
 
   @Test
+  @Tag("gate")
   void mooringAnswersAsWritten() {
     for (Path transcript : GoldenFile.in(TRANSCRIPTS)) {
       try (TestNode mooring = TestNode.start(temp.resolve(transcript.getFileName()), ENGINE)) {
@@ -62,6 +63,7 @@ class EtcdctlIT {
   }
 
   @Test
+  @Tag("gate")
   void showsEndpointStatusAndMember() {
     try (TestNode mooring = TestNode.start(temp, "memory")) {
       Etcdctl etcdctl = new Etcdctl(mooring.clientPort());
@@ -89,6 +91,7 @@ class EtcdctlIT {
   }
 
   @Test
+  @Tag("gate")
   void aSnapshotIsAFileWithADigest() throws Exception {
     try (TestNode mooring = TestNode.start(temp.resolve("data"), "memory")) {
       Path snapshot = temp.resolve("snapshot");
@@ -101,6 +104,7 @@ class EtcdctlIT {
 
   /** etcdctl resumes its watch after a server crash, without missing or repeating an event. */
   @Test
+  @Tag("gate")
   void watchResumesAtItsPositionAfterACrash() {
     int port = Tools.freePort();
     Path data = temp.resolve("data");

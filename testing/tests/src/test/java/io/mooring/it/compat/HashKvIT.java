@@ -23,7 +23,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * hashes on the way. {@code -Ddifferential.calls=…} sets the number of writes, and {@code
  * -Ddifferential.seed=…} repeats a run.
  */
-@Tag("gate")
 class HashKvIT {
 
   private static final int CALLS = Integer.getInteger("differential.calls", 1_000);
@@ -37,6 +36,7 @@ class HashKvIT {
 
   @ParameterizedTest
   @MethodSource("engines")
+  @Tag("gate")
   void hashesAreThoseOfEtcd(String engine) {
     long seed = Seed.of("differential.seed");
     try (ServerProcess etcd = ServerProcess.etcd(temp.resolve("etcd"));
@@ -71,6 +71,7 @@ class HashKvIT {
   }
 
   @Test
+  @Tag("full")
   void etcdConfirmsTheRecordedHashes() throws IOException {
     try (ServerProcess etcd = ServerProcess.etcd(temp.resolve("etcd"));
         RawClient client = new RawClient(etcd.clientPort())) {
