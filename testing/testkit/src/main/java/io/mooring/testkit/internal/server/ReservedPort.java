@@ -12,7 +12,6 @@ import java.net.SocketException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -38,9 +37,12 @@ final class ReservedPort {
 
   private static final int PAIRS = 2_250;
 
-  /** Ports are used in rotation, so that a closed cluster's clients don't reach the next one. */
+  /**
+   * Ports are used in rotation, so that a closed cluster's clients don't reach the next one. Each
+   * process starts at a different port.
+   */
   private static final AtomicInteger NEXT_PAIR =
-      new AtomicInteger(ThreadLocalRandom.current().nextInt(PAIRS));
+      new AtomicInteger(Math.floorMod(ProcessHandle.current().pid() * 101, PAIRS));
 
   private final List<Socket> sockets = new ArrayList<>();
   private final int port;
