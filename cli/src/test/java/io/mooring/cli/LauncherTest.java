@@ -196,14 +196,16 @@ class LauncherTest {
   void eachJdkHasItsOwnArchivesUntilTheJarChanges() throws Exception {
     letExit(0);
     run("only");
-    for (String build : List.of("25.0.1+8-1-deb13u1", "25.0.1+8-1-deb13u2")) {
-      Files.writeString(
-          home.resolve("jdk/release"),
-          "JAVA_RUNTIME_VERSION=\"" + build + "\"\nJAVA_VERSION=\"25.0.1\"\n");
+    for (String release :
+        List.of(
+            "JAVA_VERSION=\"25.0.2\"\n",
+            "JAVA_RUNTIME_VERSION=\"25.0.2+8-1-deb13u1\"\nJAVA_VERSION=\"25.0.2\"\n",
+            "JAVA_RUNTIME_VERSION=\"25.0.2+8-1-deb13u2\"\nJAVA_VERSION=\"25.0.2\"\n")) {
+      Files.writeString(home.resolve("jdk/release"), release);
       assertThat(run("off")).doesNotContain(USES_ARCHIVE);
       run("only");
     }
-    assertThat(files(".aot")).hasSize(6);
+    assertThat(files(".aot")).hasSize(8);
 
     Files.setLastModifiedTime(jar, ago(Duration.ofHours(1)));
     run("only");
