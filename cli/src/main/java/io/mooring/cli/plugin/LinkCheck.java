@@ -70,6 +70,7 @@ final class LinkCheck {
               .formatted(release, Runtime.version().feature()));
     }
     ClassModel model = ClassFile.of().parse(file);
+    var _ = model.attributes(); // parsed lazily, and last in the file: fails if that is truncated
     // A copy of the SPI inside the jar is shadowed by Mooring's own.
     if (!model.thisClass().asInternalName().startsWith(SPI_PREFIX)) {
       checkReferences(model);

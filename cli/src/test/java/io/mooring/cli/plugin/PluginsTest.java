@@ -144,6 +144,14 @@ class PluginsTest {
   }
 
   @Test
+  void aTruncatedClassIsRefusedBeforeItIsNeeded() throws IOException {
+    Map<String, byte[]> files = current.engine("Good");
+    byte[] whole = files.get("acme/Good.class");
+    files.put("acme/Later.class", Arrays.copyOf(whole, whole.length - 1));
+    assertRefused(jar(files), "cannot be loaded");
+  }
+
+  @Test
   void aJarForAnotherSpiIsRefusedBeforeItsCodeRuns() throws IOException {
     String reason = "was built for a different version of the storage SPI: ";
     assertRefused(jar(otherSpi.engine("Method")), reason + "it uses cacheBytes of");
