@@ -78,8 +78,16 @@ final class ClientTrainingCommand implements Command {
     var _ = invocation.host().defaultEndpoints();
     Signals.prepareToSend(); // as "mooring lock" does under the launcher
     run(LOCAL, quiet);
-    run(PLAINTEXT, quiet, "--endpoints", httpUrl);
-    run(SECURE, quiet, "--endpoints", httpsUrl, "--certs-dir", certificates, "--user=root:secret");
+    run(PLAINTEXT, quiet, TrainingCommand.TIMEOUT, "--endpoints", httpUrl);
+    run(
+        SECURE,
+        quiet,
+        TrainingCommand.TIMEOUT,
+        "--endpoints",
+        httpsUrl,
+        "--certs-dir",
+        certificates,
+        "--user=root:secret");
     return 0;
   }
 

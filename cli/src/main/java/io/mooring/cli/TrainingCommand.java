@@ -21,6 +21,9 @@ import picocli.CommandLine.Parameters;
     description = "Train the JVM for faster startup.")
 final class TrainingCommand implements Command {
 
+  /** A JVM is slow while it records, and may have the lowest priority or an emulated CPU. */
+  static final String TIMEOUT = "--command-timeout=2m";
+
   private static final List<String> CLIENT_COMMANDS =
       List.of(
           "put a b",
@@ -64,7 +67,8 @@ final class TrainingCommand implements Command {
         new Invocation(
             outer.in(), nullOutput, nullOutput, Map.of(), outer.clock(), new Invocation.Host() {});
     for (String line : CLIENT_COMMANDS) {
-      int exitCode = Commands.run(List.of((line + " --endpoints " + url).split(" ", -1)), quiet);
+      String command = line + " " + TIMEOUT + " --endpoints " + url;
+      int exitCode = Commands.run(List.of(command.split(" ", -1)), quiet);
       Check.that(exitCode == 0, "a JVM training command failed", exitCode);
     }
     Commands.run(List.of("completion"), quiet); // builds the models of all commands
