@@ -2,6 +2,7 @@ package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.mooring.MemberBuilder;
 import io.mooring.MemberException;
@@ -21,6 +22,7 @@ import io.mooring.client.Watch;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.Engines;
 import io.mooring.testing.FileDamage;
+import io.mooring.testing.MetricsPage;
 import io.mooring.verify.StoreCorruption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -170,6 +172,9 @@ class SingleMemberDamageTest {
     CompletableFuture<MemberException> fatal = new CompletableFuture<>();
     try (MooringMember member = member(data, "lmdb").onFatal(fatal::complete).start();
         MooringClient client = connect(member)) {
+      // Otherwise a commit could reuse a free page while the test overwrites its old header.
+      int port = member.clientUrls().getFirst().getPort();
+      await().until(() -> MetricsPage.of(port).total("mooring_engine_backlog_entries") == 0);
       loseLastRows(data.resolve("member/engine-1/data.mdb"), wellFormed);
       CompletableFuture<List<Object>> events = events(client, COMPACTED + 1);
       assertThat(fatal)

@@ -48,7 +48,7 @@ class WarmUpIT {
           .contains("etcd_debugging_mvcc_current_revision 1.0")
           .filteredOn(line -> line.startsWith("grpc_server_started_total"))
           .allMatch(line -> line.endsWith(" 0.0"));
-      assertThat(temporary).isDirectoryNotContaining(Files::isDirectory);
+      awaitNoDirectoryIn(temporary);
       member.sigterm();
       assertThat(member.awaitEnd()).isZero();
     }
@@ -72,7 +72,7 @@ class WarmUpIT {
     String empty = "--data-dir=" + directory.resolve("other");
     try (ServerProcess member = start(temporary, "second", empty)) {
       assertThat(member.output()).contains("warming up the JVM");
-      assertThat(temporary).isDirectoryNotContaining(Files::isDirectory);
+      awaitNoDirectoryIn(temporary);
     }
   }
 
@@ -138,6 +138,12 @@ class WarmUpIT {
           .contains("ProductionSettings$Auth ", "sun.security.ssl.Finished ")
           .doesNotContain(BENCHMARK);
     }
+  }
+
+  /** A member deletes its native libraries just after it logs that it is ready. */
+  private static void awaitNoDirectoryIn(Path temporary) {
+    Awaitility.await()
+        .untilAsserted(() -> assertThat(temporary).isDirectoryNotContaining(Files::isDirectory));
   }
 
   private ServerProcess start(Path temporary, String run, String... flags) {
