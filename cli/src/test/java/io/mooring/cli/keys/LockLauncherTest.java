@@ -42,7 +42,7 @@ class LockLauncherTest {
   /** Leaves an orphan that ignores signals and runs until the file "finish" exists. */
   private static final String ORPHAN =
       """
-      (trap '' HUP INT QUIT TERM USR1 USR2 ALRM PIPE TSTP
+      (trap '' HUP INT QUIT TERM USR1 USR2 ALRM PIPE IO VTALRM 40 TSTP
        sh -c 'echo $$ >pid; mv pid orphan; until [ -e finish ]; do sleep 0.1; done' &)
       """;
 
