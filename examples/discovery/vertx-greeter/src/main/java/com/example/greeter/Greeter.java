@@ -25,7 +25,7 @@ public final class Greeter {
     // A closed client leaves the registry at once; a killed one when its session expires.
     Runtime.getRuntime().addShutdownHook(new Thread(mooring::close));
 
-    // Over HTTP/2, the client of JDK 17 may wait forever for a server that was killed.
+    // Over HTTP/2, a client without a read timeout may wait forever for a server that was killed.
     HttpServer server =
         Vertx.vertx()
             .createHttpServer(new HttpServerOptions().setHttp2ClearTextEnabled(false))
