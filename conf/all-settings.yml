@@ -10,6 +10,9 @@
 # Path to the data directory, which is created if it is missing. Defaults to <name>.mooring.
 #data-dir:
 
+# Start even if a configuration key, an option or an environment variable is unknown or misspelled. It is ignored with a warning, as in etcd.
+#allow-unknown-settings: false
+
 # Set of defaults to apply. The only preset, registry, configures compaction, the expiry guard and override retention for a service registry.
 #preset:
 

@@ -89,9 +89,8 @@ final class ConfigCommand {
       description = {
         "Validate a member's configuration, treating warnings as errors.",
         "",
-        "A member starts even if a configuration key or environment variable is misspelled. This"
-            + " command reads the same flags, environment variables and --config-file, and exits"
-            + " with 1 if startup would fail or log a configuration warning. No member is"
+        "This command reads the same flags, environment variables and --config-file as a member,"
+            + " and exits with 1 if startup would fail or log a configuration warning. No member is"
             + " started."
       })
   static final class Check extends WithServerFlags {

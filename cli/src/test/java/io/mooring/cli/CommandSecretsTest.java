@@ -85,7 +85,10 @@ class CommandSecretsTest {
   @Test
   void aKeyWithoutASpaceAfterItsColonIsNamedAlone() throws Exception {
     Path file = Files.writeString(temp.resolve("a.yml"), "{discovery-password:Sesame}");
-    terminal.run("config show --config-file", file.toString());
+    assertThatThrownBy(() -> terminal.run("config show --config-file", file.toString()))
+        .hasMessageContaining("discovery-password:...")
+        .hasMessageNotContaining(SECRET);
+    terminal.run("config show --allow-unknown-settings --config-file", file.toString());
     assertThat(terminal.out() + terminal.err())
         .contains("discovery-password:...")
         .doesNotContain(SECRET);

@@ -108,14 +108,16 @@ class ConfigCommandTest {
 
   @Test
   void checkFailsAtAWarningThatAStartSurvives() throws Exception {
-    String file = ConfigTestKit.file(directory, "data_dir: x\nstorageEngine: rocksdb\n");
+    String file =
+        ConfigTestKit.file(
+            directory, "data_dir: x\nstorageEngine: rocksdb\nallow-unknown-settings: true");
     Terminal terminal = new Terminal();
     assertThat(terminal.run("config check --config-file", file)).isOne();
     assertThat(terminal.out()).isEmpty();
     assertThat(terminal.err())
         .contains("did you mean data-dir?", "did you mean storage-engine?", "2 warnings");
     assertThat(run(Map.of(), "show", "--config-file", file)).contains("did you mean data-dir?");
-    assertThat(new Terminal().environment(Map.of("MOORING_DATADIR", "x")).run("config check"))
+    assertThat(new Terminal().environment(Map.of("MOORING_ENGINE", "x")).run("config check"))
         .isOne();
     assertThatThrownBy(() -> terminal.run("config check", file))
         .hasMessageContaining("to use a configuration file, pass --config-file");
@@ -185,7 +187,11 @@ class ConfigCommandTest {
   void otherCommandsThatReadTheFileNameAMisspeltSetting(String command) throws Exception {
     String file =
         ConfigTestKit.file(directory, "wal_dir: x\ndata-dir: " + directory.resolve("absent"));
-    Terminal terminal = new Terminal();
+    assertThatThrownBy(() -> new Terminal().run(command, "--config-file", file))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("did you mean wal-dir?");
+    Terminal terminal =
+        new Terminal().environment(Map.of("MOORING_ALLOW_UNKNOWN_SETTINGS", "true"));
     assertThatThrownBy(() -> terminal.run(command, "--config-file", file))
         .isInstanceOfAny(StartupException.class, UsageException.class);
     assertThat(terminal.err()).contains("did you mean wal-dir?");

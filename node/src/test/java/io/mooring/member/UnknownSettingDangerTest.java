@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member with a misspelt setting serves, and reports a danger. */
+/** A member that is allowed to ignore a misspelt setting serves, and reports a danger. */
 @Tag("gate")
 class UnknownSettingDangerTest {
 
@@ -20,7 +20,8 @@ class UnknownSettingDangerTest {
 
   private TestNode start(String settings) throws Exception {
     Path file = Files.writeString(directory.resolve("mooring.yml"), settings);
-    return TestNode.start(directory.resolve("data"), "memory", "--config-file=" + file);
+    return TestNode.start(
+        directory.resolve("data"), "memory", "--config-file=" + file, "--allow-unknown-settings");
   }
 
   @Test

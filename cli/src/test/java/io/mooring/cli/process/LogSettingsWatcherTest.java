@@ -45,6 +45,8 @@ class LogSettingsWatcherTest {
     watcher.check();
     write(file, "log-level: loud\n");
     watcher.check();
+    write(file, "log-level: error\ndatadir: x\n");
+    watcher.check();
     Files.delete(file);
     watcher.check();
     write(file, "log-level: warn\n");

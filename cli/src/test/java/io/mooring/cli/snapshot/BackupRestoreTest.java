@@ -456,9 +456,10 @@ class BackupRestoreTest {
   @Test
   void aMisspeltSettingIsNamed() throws IOException {
     Path file = Files.writeString(directory.resolve("m.yml"), "wal_dir: x");
-    assertThat(
-            restore("memory", "--data-dir=" + directory.resolve("data"), "--config-file=" + file))
-        .contains("did you mean wal-dir?");
+    Path data = directory.resolve("data");
+    assertThatThrownBy(() -> restore("memory", "--data-dir=" + data, "--config-file=" + file))
+        .hasMessageContaining("did you mean wal-dir?");
+    assertThat(data).doesNotExist();
   }
 
   @Test

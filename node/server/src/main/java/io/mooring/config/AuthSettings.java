@@ -52,7 +52,7 @@ final class AuthSettings {
     Set<String> supportedOptions = type.equals("jwt") ? JWT_OPTIONS : Set.of();
     for (String option : options.keySet()) {
       if (!supportedOptions.contains(option)) {
-        settings.reportUnknown(setting.unknown("option", option, supportedOptions));
+        settings.rejectUnknown(setting.unknown("option", option, supportedOptions));
       }
     }
     if (!type.equals("jwt")) {

@@ -17,6 +17,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
@@ -28,11 +29,12 @@ import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /**
- * Reads the configuration file: up to 1 MiB of YAML or JSON, with flag names as keys. etcd ignores
- * unknown keys, so working etcd files may contain them; each one produces a warning.
+ * Reads the configuration file: up to 1 MiB of YAML or JSON, with flag names as keys. The keys of
+ * etcd 3.4 to 3.7 are accepted even if they have no effect here. Any other key is rejected, unless
+ * it only defines a YAML anchor.
  *
- * <p>The warning suggests a setting if the key differs from it by a typo, underscores, camel case
- * or wrong nesting. A key that only defines a YAML anchor produces just a note.
+ * <p>The error suggests a setting if the key differs from it by a typo, underscores, camel case or
+ * wrong nesting.
  */
 final class ConfigFile {
 
@@ -54,9 +56,7 @@ final class ConfigFile {
           "discovery-config.secure", "discovery-",
           "discovery-config.auth", "discovery-");
 
-  /**
-   * Exceptions to the naming rule of {@link #BLOCKS}. An empty name means that the key has no flag.
-   */
+  /** Exceptions to the naming rule of {@link #BLOCKS}. */
   private static final Map<String, String> IRREGULAR_KEYS =
       Map.of(
           "client-transport-security.allowed-cn", "client-cert-allowed-cn",
@@ -65,7 +65,17 @@ final class ConfigFile {
               "peer-skip-client-san-verification",
           "peer-transport-security.allowed-cn", "peer-cert-allowed-cn",
           "peer-transport-security.allowed-hostname", "peer-cert-allowed-hostname",
-          "discovery-config.client.auth.token", "");
+          // The sample file of etcd 3.3 has this spelling, and many files are copies of it.
+          "peer-transport-security.peer-client-cert-auth", "peer-client-cert-auth");
+
+  /** Keys of etcd's file format that have no flag, by their paths. */
+  private static final Set<String> UNSUPPORTED_KEYS =
+      Set.of(
+          "grpc-additional-server-options",
+          "discovery-config.client.max-request-bytes",
+          "discovery-config.client.max-recv-bytes",
+          "discovery-config.client.secure.server-name",
+          "discovery-config.client.auth.token");
 
   /**
    * Keys from earlier etcd releases. They are still common, especially in files copied from etcd's
@@ -83,6 +93,9 @@ final class ConfigFile {
           "proxy-read-timeout",
           "enable-v2",
           "enable-v2v3",
+          "enable-v2-discovery",
+          "next-cluster-version-compatible",
+          "wait-cluster-ready-timeout",
           "debug",
           "log-output",
           "log-package-levels");
@@ -175,11 +188,16 @@ final class ConfigFile {
     } else if (isObsolete(name) || (flag != null && flag.kind() == Flag.Kind.OPTIONAL)) {
       settings.note(name + " has no effect: etcd has removed the feature");
       misplacedSettings(key, value)
-          .forEach(settings::reportUnknown); // For example, under a "config" key.
+          .forEach(settings::rejectUnknown); // For example, under a "config" key.
     } else if (name.equals("config-file")) {
       warn("config-file is ignored: it cannot be set in a file");
+    } else if (UNSUPPORTED_KEYS.contains(key.toLowerCase(Locale.ROOT))) {
+      warn(key + " is ignored: Mooring does not have this feature");
+    } else if (entry.key().equals("ca-file") && YamlDocument.isNull(value)) {
+      // The sample file of etcd 3.3 lists this key without a value.
+      settings.note(key + " has no effect: etcd has replaced it with trusted-ca-file");
     } else if (flag == null) {
-      reportUnknown(block, entry);
+      rejectUnknown(block, entry);
     } else {
       String text =
           flag.kind() == Flag.Kind.PAIRS ? readPairs(key, value) : readValue(key, value, ",");
@@ -192,13 +210,15 @@ final class ConfigFile {
     }
   }
 
-  private void reportUnknown(String block, Entry entry) {
+  private void rejectUnknown(String block, Entry entry) {
     String key = qualifiedKey(block, entry.key());
     String suggestedName =
         entry.value() instanceof MappingNode
             ? Suggestions.closest(key, keysWithMappings())
             : suggestedKey(block, entry.key());
-    if (suggestedName == null && entry.definesAnchor()) {
+    // An anchor's key is chosen freely, so it may resemble a setting by chance, as "dir" does.
+    if (entry.definesAnchor()
+        && (suggestedName == null || Suggestions.nameDistance(key, suggestedName) > 1)) {
       settings.note(
           "key " + ConfigException.quote(key) + " is not a setting; it only defines a YAML anchor");
       return;
@@ -207,15 +227,14 @@ final class ConfigFile {
       // Omit the key: without a value, it may be the part of an unquoted password that follows a
       // comma.
       int line = entry.value().getStartMark().getLine() + 1;
-      String warning = "an unknown key on line " + line + " is ignored";
-      settings.reportUnknown(
-          new UnknownSetting(String.valueOf(invalid(warning).getMessage()), null));
+      String subject = String.valueOf(invalid("an unknown key on line " + line).getMessage());
+      settings.rejectUnknown(UnknownSetting.of(subject, null));
       return;
     }
     List<UnknownSetting> nestedSettings =
         suggestedName == null ? misplacedSettings(key, entry.value()) : List.of();
     (nestedSettings.isEmpty() ? List.of(unknown(key, suggestedName)) : nestedSettings)
-        .forEach(settings::reportUnknown);
+        .forEach(settings::rejectUnknown);
   }
 
   private static List<String> keysWithMappings() {
@@ -318,17 +337,18 @@ final class ConfigFile {
 
   private @Nullable Node parse(String text) {
     try {
-      return YamlDocument.parse(text, this::reportExtraDocument);
+      return YamlDocument.parse(text, this::rejectExtraDocument);
     } catch (YAMLException e) {
       throw invalid("invalid YAML: " + ParseFailure.describe(e) + PastedText.yamlHint(text));
     }
   }
 
-  private void reportExtraDocument() {
-    String text = "everything after the first YAML document is ignored; remove the --- separator";
-    settings.reportUnknown(
+  private void rejectExtraDocument() {
+    settings.rejectUnknown(
         new UnknownSetting(
-            String.valueOf(invalid(text).getMessage()), "one YAML document in config-file"));
+            String.valueOf(invalid("text after the first YAML document").getMessage()),
+            "; remove the --- separator",
+            "one YAML document in config-file"));
   }
 
   /**

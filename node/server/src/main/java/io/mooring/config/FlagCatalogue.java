@@ -84,6 +84,12 @@ public final class FlagCatalogue {
         "",
         "Path to a YAML or JSON configuration file. Flags and environment variables override it.");
     addFlag(
+        "allow-unknown-settings",
+        Kind.SWITCH,
+        "false",
+        "Start even if a configuration key, an option or an environment variable is unknown or"
+            + " misspelled. It is ignored with a warning, as in etcd.");
+    addFlag(
         "preset",
         Kind.TEXT,
         "",

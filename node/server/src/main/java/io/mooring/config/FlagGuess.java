@@ -35,8 +35,7 @@ record FlagGuess(String name, int distance) {
     for (String candidate : candidateNames(key)) {
       String name = Suggestions.closestFlag(candidate, validNames);
       if (name != null) {
-        int distance =
-            Suggestions.distance(Suggestions.normalize(candidate), Suggestions.normalize(name));
+        int distance = Suggestions.nameDistance(candidate, name);
         if (best == null || distance < best.distance) {
           best = new FlagGuess(name, distance);
         }

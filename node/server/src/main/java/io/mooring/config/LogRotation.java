@@ -43,8 +43,10 @@ public record LogRotation(
     Setting setting = settings.get("log-rotation-config-json");
     Map<String, Entry> json = parse(setting);
     for (String key : json.keySet()) {
-      if (!KEYS.contains(key)) {
-        settings.reportUnknown(setting.unknown("key", key, KEYS));
+      if (key.equals("filename")) {
+        setting.warn("filename is ignored, as in etcd; log-outputs names the file");
+      } else if (!KEYS.contains(key)) {
+        settings.rejectUnknown(setting.unknown("key", key, KEYS));
       }
     }
     int megabytes = number(setting, json, "maxsize");

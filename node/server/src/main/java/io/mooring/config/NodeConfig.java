@@ -77,29 +77,32 @@ public record NodeConfig(
     Urls urls = cluster.withPeerUrls(UrlSettings.read(settings));
     checkFeatureGates(settings.get("feature-gates"));
     List<DialectSettings> dialects = DialectSettings.read(settings);
-    return new NodeConfig(
-        name,
-        dataDir,
-        settings.get("storage-engine").oneOf(engines.stream().sorted().toList()),
-        urls,
-        cluster.read(urls),
-        Rules.read(settings),
-        Limits.read(settings),
-        Keepalive.read(settings),
-        Timing.read(settings),
-        Compaction.read(settings),
-        CatalogueSettings.read(settings),
-        Http.read(settings),
-        AuthSettings.read(settings),
-        LogSettings.read(settings),
-        Audit.read(settings),
-        TlsSettings.read(settings, dataDir, urls, dialects),
-        Disk.read(settings, engines),
-        DnsSettings.read(settings),
-        dialects,
-        // These must come last, because reading the other settings adds to them.
-        settings.warnings(),
-        settings.unknown());
+    NodeConfig config =
+        new NodeConfig(
+            name,
+            dataDir,
+            settings.get("storage-engine").oneOf(engines.stream().sorted().toList()),
+            urls,
+            cluster.read(urls),
+            Rules.read(settings),
+            Limits.read(settings),
+            Keepalive.read(settings),
+            Timing.read(settings),
+            Compaction.read(settings),
+            CatalogueSettings.read(settings),
+            Http.read(settings),
+            AuthSettings.read(settings),
+            LogSettings.read(settings),
+            Audit.read(settings),
+            TlsSettings.read(settings, dataDir, urls, dialects),
+            Disk.read(settings, engines),
+            DnsSettings.read(settings),
+            dialects,
+            // These must come last, because reading the other settings adds to them.
+            settings.warnings(),
+            settings.unknown());
+    settings.failIfRejected(); // Values such as auth-token contain names of their own.
+    return config;
   }
 
   private static String readName(Setting setting) {

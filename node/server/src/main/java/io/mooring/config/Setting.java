@@ -65,12 +65,12 @@ public record Setting(
   UnknownSetting unknown(String noun, String name, Collection<String> validNames) {
     String suggestion = Suggestions.closest(name, validNames);
     // Omit a name that resembles no known one: it may be the part of a secret that follows a comma.
-    String consequence =
+    String subject =
         suggestion == null
-            ? "an unknown " + noun + " is ignored"
-            : UnknownSetting.of("unknown " + noun, name, suggestion).warning();
-    return new UnknownSetting(
-        String.valueOf(describe(consequence).getMessage()),
+            ? "an unknown " + noun
+            : UnknownSetting.of("unknown " + noun, name, suggestion).subject();
+    return UnknownSetting.of(
+        String.valueOf(describe(subject).getMessage()),
         suggestion == null ? null : suggestion + " in " + flag.name());
   }
 

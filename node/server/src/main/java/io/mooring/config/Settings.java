@@ -41,6 +41,7 @@ public final class Settings {
   private final List<String> notes = new ArrayList<>();
   private final Set<String> warnings = new LinkedHashSet<>();
   private final Set<UnknownSetting> unknown = new LinkedHashSet<>();
+  private final List<UnknownSetting> rejected = new ArrayList<>();
   private final @Nullable String systemCaFile;
 
   private Settings(@Nullable String systemCaFile) {
@@ -57,15 +58,17 @@ public final class Settings {
   public static Settings resolve(Map<String, String> flags, Map<String, String> environment) {
     Settings settings = new Settings(environment.get("SSL_CERT_FILE"));
     flags.forEach((name, value) -> settings.put(name, value, Source.FLAG, "flag --" + name));
-    settings.addEnvironment(environment);
+    Map<String, String> otherVariables = settings.addEnvironment(environment);
     Path file = settings.configFile();
     if (file != null) {
       ConfigFile.read(file, settings)
           .forEach((name, value) -> settings.put(name, value, Source.FILE, file.toString()));
     }
+    otherVariables.forEach(settings::checkUnknownVariable);
     settings.addCertsDirectory();
     settings.addPreset();
     settings.reportIneffectiveSettings();
+    settings.failIfRejected();
     return settings;
   }
 
@@ -119,10 +122,26 @@ public final class Settings {
     notes.add(note);
   }
 
-  /** Reports a setting whose name is unknown. */
-  void reportUnknown(UnknownSetting setting) {
+  /** Warns about an unknown name that may be meant for another program. */
+  private void warnUnknown(UnknownSetting setting) {
     unknown.add(setting);
     warn(setting.warning());
+  }
+
+  /**
+   * Records an unknown name for {@link #failIfRejected}. Failing immediately would miss an {@code
+   * allow-unknown-settings} further down in the file.
+   */
+  void rejectUnknown(UnknownSetting setting) {
+    rejected.add(setting);
+    warnUnknown(setting);
+  }
+
+  /** Throws for the first rejected name, unless {@code allow-unknown-settings} is set. */
+  void failIfRejected() {
+    if (!rejected.isEmpty() && !get("allow-unknown-settings").isTrue()) {
+      throw rejected.getFirst().rejection();
+    }
   }
 
   /** Returns the settings that are ignored because their names are unknown. */
@@ -140,7 +159,8 @@ public final class Settings {
     return List.copyOf(warnings);
   }
 
-  private void addEnvironment(Map<String, String> environment) {
+  /** Adds the variables that are settings, and returns the others. */
+  private Map<String, String> addEnvironment(Map<String, String> environment) {
     Map<String, String> sorted = new TreeMap<>(environment);
     for (String prefix : PREFIXES) {
       for (Flag flag : FlagCatalogue.instance().all()) {
@@ -152,16 +172,26 @@ public final class Settings {
       }
     }
     LAUNCHER_VARIABLES.forEach(sorted::remove);
-    sorted.forEach(this::reportUnknownVariable);
+    return sorted;
   }
 
-  /** Other software uses these prefixes too, so this warns only if the name resembles a setting. */
-  private void reportUnknownVariable(String variable, String value) {
+  /**
+   * A process inherits its variables, and other software uses these prefixes too. A name that
+   * resembles a setting therefore gets only a warning, unless it {@linkplain #losesSetting loses a
+   * setting}.
+   */
+  private void checkUnknownVariable(String variable, String value) {
     for (String prefix : PREFIXES) {
       if (variable.regionMatches(true, 0, prefix, 0, prefix.length())) {
         String suggestion = value.isEmpty() ? null : suggestedVariable(prefix, variable);
         if (suggestion != null) {
-          reportUnknown(UnknownSetting.of("unknown environment variable", variable, suggestion));
+          UnknownSetting setting =
+              UnknownSetting.of("unknown environment variable", variable, suggestion);
+          if (losesSetting(prefix, variable, value, suggestion)) {
+            rejectUnknown(setting);
+          } else {
+            warnUnknown(setting);
+          }
         } else if (variable.startsWith(prefix)) {
           note("unknown environment variable " + Secrets.safePrefix(variable) + " is ignored");
         }
@@ -169,8 +199,30 @@ public final class Settings {
     }
   }
 
+  /**
+   * Returns whether a variable is certainly a misspelled setting, and the right spelling would have
+   * changed the setting's value. With etcd's prefix only case and underscores may differ, because
+   * its installers use names such as {@code ETCD_CERT_DIR}, which is one letter from a setting.
+   */
+  private boolean losesSetting(String prefix, String variable, String value, String suggestion) {
+    int maxEdits = prefix.equals("ETCD_") ? 0 : 1;
+    String name = flagName(prefix, suggestion);
+    if (FlagCatalogue.instance().find(name) == null
+        || Suggestions.nameDistance(variable, suggestion) > maxEdits) {
+      return false;
+    }
+    Setting actual = get(name);
+    return actual.source() != Source.FLAG
+        && actual.source() != Source.ENVIRONMENT
+        && !actual.value().equals(value);
+  }
+
+  private static String flagName(String prefix, String variable) {
+    return variable.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
   private static @Nullable String suggestedVariable(String prefix, String variable) {
-    String name = variable.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+    String name = flagName(prefix, variable);
     if (name.matches(ADDRESS_VARIABLE) || ConfigFile.isObsolete(name)) {
       return null;
     }
@@ -252,11 +304,13 @@ public final class Settings {
       Flag flag = setting.flag();
       setting.checkSyntax();
       if (flag.name().equals("config")) {
-        String suggestion = "config-file";
-        reportUnknown(
-            new UnknownSetting(
-                setting.origin() + " is ignored, as in etcd" + Suggestions.didYouMean(suggestion),
-                suggestion));
+        UnknownSetting mistake =
+            UnknownSetting.of("obsolete setting config (" + setting.origin() + ")", "config-file");
+        if (setting.source() == Source.FLAG) {
+          rejectUnknown(mistake);
+        } else {
+          warnUnknown(mistake);
+        }
       } else if (flag.treatment() == Treatment.IGNORED) {
         notes.add(flag.name() + " is accepted but has no effect: " + flag.help());
       } else {

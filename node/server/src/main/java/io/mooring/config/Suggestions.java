@@ -86,6 +86,11 @@ public final class Suggestions {
     return "; did you mean " + suggestion + "?";
   }
 
+  /** Returns the edit distance between two names, ignoring case and word separators. */
+  static int nameDistance(String written, String name) {
+    return distance(normalize(written), normalize(name));
+  }
+
   /** Returns {@code datadir} for {@code data-dir}, {@code DATA_DIR} and {@code dataDir}. */
   static String normalize(String word) {
     StringBuilder letters = new StringBuilder(word.length());
@@ -101,7 +106,7 @@ public final class Suggestions {
    * Returns the edit distance, counting insertions, deletions, substitutions and adjacent
    * transpositions.
    */
-  static int distance(String a, String b) {
+  private static int distance(String a, String b) {
     int[] beforeLast = new int[b.length() + 1];
     int[] last = new int[b.length() + 1];
     int[] row = new int[b.length() + 1];

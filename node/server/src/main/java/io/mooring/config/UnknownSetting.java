@@ -3,28 +3,38 @@ package io.mooring.config;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key, variable or option that is ignored because its name is unknown. The member starts, as etcd
- * would, but uses a default instead of the value that the operator wrote.
+ * A key, variable or option whose name is unknown. A member that ignores it uses a default instead
+ * of the value that the operator wrote.
  *
- * @param warning says where the name appears and which setting was probably intended
+ * @param subject says what is unknown and where it appears
+ * @param hint a suffix for messages that says what was probably intended; may be empty
  * @param suggestion the closest known name, which contains no user input; null if none is similar
  */
-public record UnknownSetting(String warning, @Nullable String suggestion) {
+public record UnknownSetting(String subject, String hint, @Nullable String suggestion) {
+
+  /** Creates an instance whose hint is the suggestion. */
+  static UnknownSetting of(String subject, @Nullable String suggestion) {
+    return new UnknownSetting(
+        subject, suggestion == null ? "" : Suggestions.didYouMean(suggestion), suggestion);
+  }
 
   /**
-   * Creates an instance with the standard warning.
+   * Creates an instance that quotes the name.
    *
-   * @param warningPrefix the beginning of the warning, such as {@code unknown key}
+   * @param noun the words before the name, such as {@code unknown key}
    */
-  static UnknownSetting of(String warningPrefix, String written, @Nullable String suggestion) {
-    String hint = suggestion == null ? "" : Suggestions.didYouMean(suggestion);
-    return new UnknownSetting(
-        warningPrefix
-            + " "
-            + ConfigException.quote(written)
-            + PastedText.hint(written)
-            + " is ignored"
-            + hint,
-        suggestion);
+  static UnknownSetting of(String noun, String written, @Nullable String suggestion) {
+    return of(noun + " " + ConfigException.quote(written) + PastedText.hint(written), suggestion);
+  }
+
+  /** Returns the message for a member that starts without the setting. */
+  public String warning() {
+    return subject + " is ignored" + hint;
+  }
+
+  /** Returns the error that stops startup. */
+  ConfigException rejection() {
+    return ConfigException.of(
+        subject + hint + " (correct or remove it, or set allow-unknown-settings)");
   }
 }

@@ -95,10 +95,8 @@ class PastedTextTest {
     assertThatThrownBy(() -> read("--data\u2011dir=x")).hasMessageContaining("typographic dash");
     assertThatThrownBy(() -> read(Map.of("ETCD_LOG_LEVEL", "\"info\"")))
         .hasMessageContaining("enclosing quotes");
-    assertThat(read("--config-file", file(directory, "\u00a0name: m1")).warnings())
-        .singleElement()
-        .asString()
-        .contains("non-breaking", "did you mean name?");
+    assertThatThrownBy(() -> read("--config-file", file(directory, "\u00a0name: m1")))
+        .hasMessageContainingAll("non-breaking", "did you mean name?");
   }
 
   @Test

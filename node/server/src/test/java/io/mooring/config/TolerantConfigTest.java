@@ -74,8 +74,9 @@ class TolerantConfigTest {
         "--metrics=all | --metrics=basic | using basic",
         "--name= | --name=default | using default",
         "--enable-log-rotation | --enable-log-rotation=false | without a file in log-outputs",
-        "--auth-token=jwt,sign-method=RS256,tll=1m | --auth-token=jwt,sign-method=RS256"
-            + " | unknown option \"tll\" is ignored; did you mean ttl?",
+        "--auth-token=jwt,sign-method=RS256,tll=1m --allow-unknown-settings"
+            + " | --auth-token=jwt,sign-method=RS256"
+            + " | unknown option \"tll\" (flag --auth-token) is ignored; did you mean ttl",
         "--auth-token=jwt,sign-method=RS256,ttl=-5m | --auth-token=jwt,sign-method=RS256,ttl=1s"
             + " | minimum of 1s",
         "--advertise-client-urls=http://a^b:2379 | --advertise-client-urls=http://localhost:2379"
@@ -112,9 +113,9 @@ class TolerantConfigTest {
 
   @Test
   @Covers("B63")
-  void unknownAndRepeatedKeysGetAWarning() throws Exception {
+  void allowedUnknownKeysAndRepeatedKeysGetAWarning() throws Exception {
     String text = "data-dirr: x\nname: a\nNAME: b\nclient-transport-security: {cert-fil: x}\n";
-    NodeConfig config = read("--config-file", file(directory, text));
+    NodeConfig config = read("--config-file", file(directory, text), "--allow-unknown-settings");
     assertThat(config.name()).isEqualTo("b");
     assertThat(String.join("\n", config.warnings()))
         .hasLineCount(3)
@@ -126,9 +127,9 @@ class TolerantConfigTest {
 
   /** A file may have a line of any length, for example if it is no configuration at all. */
   @Test
-  void aVeryLongKeyIsCutInItsWarning() throws Exception {
+  void aVeryLongKeyIsCutInItsError() throws Exception {
     String file = file(directory, "? " + "a".repeat(100_000) + "\n: b\n");
-    assertThat(read("--config-file", file).warnings().get(0)).hasSizeLessThan(400);
+    assertThatThrownBy(() -> read("--config-file", file)).message().hasSizeLessThan(400);
   }
 
   @Test
