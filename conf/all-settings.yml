@@ -234,7 +234,7 @@
 # CA certificates for verifying clients. If set, every TLS client must present a certificate.
 #trusted-ca-file:
 
-# Require client certificates, and use the common name as the user name. Without trusted-ca-file, every CA that the system trusts is accepted.
+# Require client certificates, and use the common name as the user name. Requires trusted-ca-file.
 #client-cert-auth: false
 
 # Accepted for compatibility with etcd. The certificate is validated but not used, because members do not connect to client URLs.
@@ -264,7 +264,7 @@
 # CA certificates for verifying other members. If set, every member must present a certificate.
 #peer-trusted-ca-file:
 
-# Require certificates from other members. peer-trusted-ca-file implies this; without that file, every CA that the system trusts is accepted.
+# Require certificates from other members. Requires peer-trusted-ca-file, which also implies this.
 #peer-client-cert-auth: false
 
 # Certificate to present when connecting to other members. Defaults to peer-cert-file.

@@ -179,6 +179,7 @@ class LayersTest {
             directory,
             """
             listen-metrics-urls: https://127.0.0.1:2381
+            listen-peer-urls: https://localhost:2380
             cipher-suites: [TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305]
             client-transport-security:
               cert-file: /c/crt

@@ -37,8 +37,7 @@ class UnusualSettingsTest {
             + " --warning-apply-duration=2562047h --warning-unary-request-duration=2562047h",
         "--name=a/b%c --max-concurrent-streams=0 --max-learners=0 --auth-token= --bcrypt-cost=0"
             + " --auth-token-ttl=0 --auto-compaction-retention=-1h --grpc-keepalive-interval=-1s"
-            + " --watch-progress-notify-interval=-1s --warning-apply-duration=-1s"
-            + " --client-cert-auth --cert-file=absent --peer-cert-allowed-cn=a",
+            + " --watch-progress-notify-interval=-1s --warning-apply-duration=-1s",
       })
   void aMemberServesAUser(String flags) throws IOException {
     try (TestNode node = TestNode.start(directory, "lmdb", flags.split(" "))) {

@@ -33,7 +33,7 @@ final class DataDirOptions {
       flags.put("data-dir", dataDir);
     }
     Settings settings = Settings.resolve(flags, invocation.environment());
-    NodeConfig config = NodeConfig.read(settings, ProgramInfo.engineNames());
+    NodeConfig config = NodeConfig.readOffline(settings, ProgramInfo.engineNames());
     invocation.warnAboutUnknownSettings(config);
     return config;
   }

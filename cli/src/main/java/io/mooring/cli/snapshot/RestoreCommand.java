@@ -242,7 +242,7 @@ final class RestoreCommand implements Command {
     // etcdutl ignores ETCD_ variables, and scripts rely on that on machines that set them.
     boolean useEnvironment = configFile != null || Settings.hasMooringVariable(environment);
     Settings settings = Settings.resolve(flags, useEnvironment ? environment : Map.of());
-    NodeConfig config = NodeConfig.read(settings, ProgramInfo.engineNames());
+    NodeConfig config = NodeConfig.readOffline(settings, ProgramInfo.engineNames());
     if (config.cluster().srv() != null || config.cluster().discovery() != null) {
       throw UsageException.invalid(
           "snapshot restore: member discovery is not supported; instead of the configuration"

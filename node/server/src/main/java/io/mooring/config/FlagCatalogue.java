@@ -575,8 +575,8 @@ public final class FlagCatalogue {
         "client-cert-auth",
         Kind.SWITCH,
         "false",
-        "Require client certificates, and use the common name as the user name. Without"
-            + " trusted-ca-file, every CA that the system trusts is accepted.");
+        "Require client certificates, and use the common name as the user name. Requires"
+            + " trusted-ca-file.");
     addFlag(
         "client-cert-file",
         Kind.FILE,
@@ -621,8 +621,8 @@ public final class FlagCatalogue {
         "peer-client-cert-auth",
         Kind.SWITCH,
         "false",
-        "Require certificates from other members. peer-trusted-ca-file implies this; without that"
-            + " file, every CA that the system trusts is accepted.");
+        "Require certificates from other members. Requires peer-trusted-ca-file, which also"
+            + " implies this.");
     addFlag(
         "peer-client-cert-file",
         Kind.FILE,

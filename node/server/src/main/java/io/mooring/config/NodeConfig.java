@@ -71,11 +71,25 @@ public record NodeConfig(
    *     problem
    */
   public static NodeConfig read(Settings settings, Set<String> engines) {
+    return read(settings, engines, /* withTls= */ true);
+  }
+
+  /**
+   * Like {@link #read}, but without TLS, for a command that only works on the data directory. Such
+   * a command may see the member's certificates, in a file or in variables, but not the flags with
+   * its URLs.
+   */
+  public static NodeConfig readOffline(Settings settings, Set<String> engines) {
+    return read(settings, engines, /* withTls= */ false);
+  }
+
+  private static NodeConfig read(Settings settings, Set<String> engines, boolean withTls) {
     String name = readName(settings.get("name"));
     Path dataDir = readDataDir(settings.get("data-dir"), name);
     ClusterSettings cluster = new ClusterSettings(settings, name, dataDir);
     Urls urls = cluster.withPeerUrls(UrlSettings.read(settings));
     checkFeatureGates(settings.get("feature-gates"));
+    Cluster initialCluster = cluster.read(urls);
     List<DialectSettings> dialects = DialectSettings.read(settings);
     NodeConfig config =
         new NodeConfig(
@@ -83,7 +97,7 @@ public record NodeConfig(
             dataDir,
             settings.get("storage-engine").oneOf(engines.stream().sorted().toList()),
             urls,
-            cluster.read(urls),
+            initialCluster,
             Rules.read(settings),
             Limits.read(settings),
             Keepalive.read(settings),
@@ -94,7 +108,9 @@ public record NodeConfig(
             AuthSettings.read(settings),
             LogSettings.read(settings),
             Audit.read(settings),
-            TlsSettings.read(settings, dataDir, urls, dialects),
+            withTls
+                ? TlsSettings.read(settings, dataDir, urls, initialCluster, dialects)
+                : TlsSettings.NONE,
             Disk.read(settings, engines),
             DnsSettings.read(settings),
             dialects,

@@ -5,6 +5,7 @@ import io.mooring.config.Flag.Treatment;
 import io.mooring.config.Setting.Source;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -42,11 +43,9 @@ public final class Settings {
   private final Set<String> warnings = new LinkedHashSet<>();
   private final Set<UnknownSetting> unknown = new LinkedHashSet<>();
   private final List<UnknownSetting> rejected = new ArrayList<>();
-  private final @Nullable String systemCaFile;
+  private final Set<String> fromCertsDirectory = new HashSet<>();
 
-  private Settings(@Nullable String systemCaFile) {
-    this.systemCaFile = systemCaFile;
-  }
+  private Settings() {}
 
   /**
    * Resolves all layers.
@@ -56,7 +55,7 @@ public final class Settings {
    * @throws ConfigException if the configuration file cannot be read, or a key or value is invalid
    */
   public static Settings resolve(Map<String, String> flags, Map<String, String> environment) {
-    Settings settings = new Settings(environment.get("SSL_CERT_FILE"));
+    Settings settings = new Settings();
     flags.forEach((name, value) -> settings.put(name, value, Source.FLAG, "flag --" + name));
     Map<String, String> otherVariables = settings.addEnvironment(environment);
     Path file = settings.configFile();
@@ -84,14 +83,6 @@ public final class Settings {
     return file.path(file.value());
   }
 
-  /**
-   * Returns {@code SSL_CERT_FILE}, which replaces the system CAs as it does in Go, or null if it is
-   * unset.
-   */
-  @Nullable String systemCaFile() {
-    return systemCaFile;
-  }
-
   /** Returns the effective setting of a flag. */
   public Setting get(String name) {
     Setting setting = byName.get(name);
@@ -108,6 +99,11 @@ public final class Settings {
   /** Returns whether any layer sets the flag, even to its default value. */
   boolean isSet(String name) {
     return byName.containsKey(name);
+  }
+
+  /** Returns whether the flag is set only because {@code certs-dir} implies it. */
+  boolean isFromCertsDirectory(String name) {
+    return fromCertsDirectory.contains(name);
   }
 
   /**
@@ -246,6 +242,7 @@ public final class Settings {
         .forEach((name, value) -> {
           if (!isSet(name)) {
             put(name, value, directory.source(), origin);
+            fromCertsDirectory.add(name);
           }
         });
   }

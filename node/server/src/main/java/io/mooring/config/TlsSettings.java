@@ -9,7 +9,6 @@ import io.mooring.net.tls.TlsConfig.SelfSigned;
 import io.mooring.net.tls.TlsConfig.Trust;
 import io.mooring.net.tls.TlsProvider;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,20 +22,46 @@ import org.jspecify.annotations.Nullable;
  * A member's TLS settings. As in etcd, there is a client side and a peer side, and the peer side's
  * flags have the prefix {@code peer-}. The files are not read until the member starts.
  *
+ * <p>A certificate or a restriction that would have no effect is rejected, because its author
+ * believes that the member is protected. Versions and cipher suites are exempt: they promise no
+ * protection by themselves, and etcd's sample file sets them without TLS.
+ *
  * @param clients the configuration for client and metrics URLs
  * @param peers the configuration for peer URLs and for connections to other members
  */
 public record TlsSettings(TlsConfig clients, TlsConfig peers) {
 
+  static final TlsSettings NONE = new TlsSettings(TlsConfig.NONE, TlsConfig.NONE);
+
   private static final int MAX_YEARS = 100;
 
-  /** The locations of the system CA bundle on Linux distributions and BSD. */
-  private static final List<String> SYSTEM_CA_FILES =
+  /** The flags that have no effect unless a client URL uses TLS. */
+  private static final List<String> CLIENT_FLAGS =
       List.of(
-          "/etc/ssl/certs/ca-certificates.crt",
-          "/etc/pki/tls/certs/ca-bundle.crt",
-          "/etc/ssl/ca-bundle.pem",
-          "/etc/ssl/cert.pem");
+          "cert-file",
+          "key-file",
+          "auto-tls",
+          "trusted-ca-file",
+          "client-cert-auth",
+          "client-cert-file",
+          "client-key-file",
+          "client-crl-file",
+          "client-cert-allowed-cn",
+          "client-cert-allowed-hostname");
+
+  /** The flags that have no effect unless a peer URL uses TLS. */
+  private static final List<String> PEER_FLAGS =
+      List.of(
+          "peer-cert-file",
+          "peer-key-file",
+          "peer-auto-tls",
+          "peer-trusted-ca-file",
+          "peer-client-cert-auth",
+          "peer-client-cert-file",
+          "peer-client-key-file",
+          "peer-crl-file",
+          "peer-cert-allowed-cn",
+          "peer-cert-allowed-hostname");
 
   /** Maps the cipher suite aliases that etcd accepts to their Java names. */
   private static final Map<String, String> SUITE_ALIASES =
@@ -72,7 +97,11 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
           "TLS_RSA_WITH_3DES_EDE_CBC_SHA");
 
   static TlsSettings read(
-      Settings settings, Path dataDir, NodeConfig.Urls urls, List<DialectSettings> dialects) {
+      Settings settings,
+      Path dataDir,
+      NodeConfig.Urls urls,
+      NodeConfig.Cluster cluster,
+      List<DialectSettings> dialects) {
     List<URI> dialectUrls = dialects.stream().map(DialectSettings::listen).toList();
     Protocols protocols = readProtocols(settings);
     Side clients = new Side(settings, "", "client-");
@@ -88,7 +117,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
                     protocols,
                     dataDir.resolve("fixtures/client"),
                     hosts(urls.listenClient(), urls.listenHttp(), urls.advertiseClient()))
-                : withoutClientTls(settings),
+                : TlsConfig.NONE,
             peers.read(
                 protocols,
                 dataDir.resolve("fixtures/peer"),
@@ -99,6 +128,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     dialects.forEach(
         dialect -> clients.checkUrls(dialect.flag(), List.of(dialect.listen()), tls.clients));
     peers.checkUrls("listen-peer-urls", urls.listenPeer(), tls.peers);
+    rejectUnused(settings, secureClients, mayHaveSecurePeers(urls, cluster));
     return tls;
   }
 
@@ -126,33 +156,56 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     return flags;
   }
 
-  /**
-   * As in etcd, files that no URL needs are not opened, because templates set these flags
-   * unconditionally.
-   */
-  private static TlsConfig withoutClientTls(Settings settings) {
-    for (String name :
-        List.of(
-            "cert-file",
-            "key-file",
-            "auto-tls",
-            "trusted-ca-file",
-            "client-cert-auth",
-            "client-cert-file",
-            "client-key-file",
-            "client-crl-file",
-            "client-cert-allowed-cn",
-            "client-cert-allowed-hostname")) {
-      warnIgnored(settings.get(name), "no client URL uses TLS");
-    }
-    return TlsConfig.NONE;
+  /** A read replica has no peer URLs, and learns the members' current ones only at run time. */
+  private static boolean mayHaveSecurePeers(NodeConfig.Urls urls, NodeConfig.Cluster cluster) {
+    return cluster.isReadReplica()
+        || Stream.concat(
+                Stream.of(urls.listenPeer(), urls.advertisePeer()),
+                cluster.members().values().stream())
+            .flatMap(List::stream)
+            .anyMatch(MemberUrl::isSecure);
   }
 
-  /** Warns that a setting has no effect, if it is enabled or has a value. */
-  private static void warnIgnored(Setting setting, String reason) {
-    if (setting.flag().kind() == Flag.Kind.SWITCH ? setting.isTrue() : !setting.text().isEmpty()) {
-      setting.warn("has no effect: " + reason);
+  /** Rejects the flags of a side that has no TLS URL. {@code certs-dir} may serve just one side. */
+  private static void rejectUnused(Settings settings, boolean secureClients, boolean securePeers) {
+    Setting certsDir = settings.get("certs-dir");
+    if (!secureClients && !securePeers) {
+      rejectIfEnabled(certsDir, "has no effect: no URL uses TLS; use https URLs, or remove it");
     }
+    if (!secureClients) {
+      rejectSide(settings, CLIENT_FLAGS, "client");
+      if (isEnabled(certsDir)) {
+        certsDir.warn("does not protect client traffic: no client URL uses TLS");
+      }
+    }
+    if (!securePeers) {
+      rejectSide(settings, PEER_FLAGS, "peer");
+    }
+  }
+
+  private static void rejectSide(Settings settings, List<String> flags, String side) {
+    String rule =
+        "has no effect: no %s URL uses TLS; use https in listen-%s-urls, or remove it"
+            .formatted(side, side);
+    for (String flag : flags) {
+      if (!settings.isFromCertsDirectory(flag)) {
+        rejectIfEnabled(settings.get(flag), rule);
+      }
+    }
+  }
+
+  private static void rejectIfEnabled(Setting setting, String rule) {
+    if (isEnabled(setting)) {
+      throw setting.invalid(rule);
+    }
+  }
+
+  private static boolean isEnabled(Setting setting) {
+    return switch (setting.flag().kind()) {
+      case SWITCH -> setting.isTrue();
+      case LIST -> !setting.list().isEmpty();
+      default -> !setting.text().isEmpty();
+    };
   }
 
   @SafeVarargs
@@ -239,28 +292,14 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       return new TlsConfig(
           listener,
           selfSigned ? new SelfSigned(fixtures, hosts, validityYears()) : null,
-          outgoingKeyFiles(listener != null || selfSigned),
+          // The client side makes no connections, but its files are validated, as in etcd.
+          keyFiles(prefix + "client-cert-file", prefix + "client-key-file"),
           readTrust(listener != null, selfSigned),
           protocols);
     }
 
     private int validityYears() {
       return (int) Math.max(1, settings.get("self-signed-cert-validity").capped(0, MAX_YEARS));
-    }
-
-    /**
-     * Returns the key pair for outgoing connections. The client side makes no such connections, but
-     * its files are still validated, as in etcd.
-     */
-    private @Nullable KeyFiles outgoingKeyFiles(boolean hasCertificate) {
-      Setting certificate = settings.get(prefix + "client-cert-file");
-      Setting key = settings.get(prefix + "client-key-file");
-      if (!hasCertificate && certificate.value().isEmpty() != key.value().isEmpty()) {
-        warnIgnored(certificate, "it requires " + key.flag().name());
-        warnIgnored(key, "it requires " + certificate.flag().name());
-        return null;
-      }
-      return keyFiles(certificate.flag().name(), key.flag().name());
     }
 
     private Trust readTrust(boolean hasKeyFiles, boolean selfSigned) {
@@ -270,13 +309,11 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       Setting revoked = settings.get(remotePrefix + "crl-file");
       Setting caFile = settings.get(prefix + "trusted-ca-file");
       PemFile authorities = file(caFile);
-      if (authorities == null && hasKeyFiles && clientAuth.isTrue()) {
-        authorities = systemCas(clientAuth);
-      }
       if (authorities == null) {
-        for (Setting ignored : List.of(clientAuth, names, hosts, revoked)) {
-          warnIgnored(
-              ignored, "without " + caFile.flag().name() + ", certificates are not required");
+        // etcd ignores these flags, or accepts a certificate from any CA that the system trusts.
+        for (Setting restriction : List.of(clientAuth, names, hosts, revoked)) {
+          rejectIfEnabled(
+              restriction, "requires " + caFile.flag().name() + " to verify certificates");
         }
         return TlsConfig.NONE.trust();
       }
@@ -295,22 +332,6 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
           names.list(),
           hosts.list(),
           clientAuth.isTrue() && remotePrefix.equals("client-"));
-    }
-
-    /**
-     * Returns the system CAs, which etcd uses if certificates are required but no CA is configured.
-     */
-    private PemFile systemCas(Setting clientAuth) {
-      String flag = prefix + "trusted-ca-file";
-      Path bundle =
-          Stream.concat(Stream.ofNullable(settings.systemCaFile()), SYSTEM_CA_FILES.stream())
-              .map(Path::of)
-              .filter(Files::isRegularFile)
-              .findFirst()
-              .orElseThrow(() -> clientAuth.invalid("requires " + flag));
-      clientAuth.warn(
-          "without " + flag + ", certificates signed by any CA in " + bundle + " are accepted");
-      return new PemFile(flag, bundle);
     }
 
     private @Nullable KeyFiles keyFiles(String certificateFlag, String keyFlag) {

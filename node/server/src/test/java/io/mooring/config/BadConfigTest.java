@@ -131,6 +131,17 @@ class BadConfigTest {
         "--peer-cert-file c --peer-key-file k --peer-trusted-ca-file /x"
             + " --peer-cert-allowed-cn a --peer-cert-allowed-hostname b"
             + " | cannot be combined with peer-cert-allowed-hostname",
+        "--cert-file c --key-file k | cert-file: \"c\": has no effect: no client URL uses TLS",
+        "--client-cert-auth --trusted-ca-file a | use https in listen-client-urls",
+        "--peer-cert-file c --peer-key-file k | use https in listen-peer-urls",
+        "--certs-dir d | certs-dir: \"d\": has no effect: no URL uses TLS",
+        "--certs-dir d --listen-peer-urls https://127.0.0.1:1 --client-cert-auth | no client URL",
+        "--listen-metrics-urls https://127.0.0.1:1 --cert-file c --key-file k --client-cert-auth"
+            + " | client-cert-auth: \"true\": requires trusted-ca-file",
+        "--listen-metrics-urls https://127.0.0.1:1 --auto-tls --client-crl-file r"
+            + " | requires trusted-ca-file",
+        "--listen-peer-urls https://127.0.0.1:1 --peer-auto-tls --peer-cert-allowed-cn a"
+            + " | requires peer-trusted-ca-file",
         "--tls-min-version TLS1.1 | must be one of",
         "--tls-min-version TLS1.3 --tls-max-version TLS1.2 | must not be greater than",
         "--tls-min-version TLS1.3 --cipher-suites TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"

@@ -30,7 +30,6 @@ class EtcdVerdictsTest {
   @BeforeEach
   void createFiles() throws IOException {
     Files.createDirectories(directory.resolve("used/member"));
-    Files.createFile(directory.resolve("system-cas.pem"));
   }
 
   @Test
@@ -89,7 +88,6 @@ class EtcdVerdictsTest {
 
   private Settings settings(Row row) throws IOException {
     Map<String, String> environment = new HashMap<>();
-    environment.put("SSL_CERT_FILE", directory.resolve("system-cas.pem").toString());
     List<String> args = new ArrayList<>();
     if (row.isFile) {
       args.add("--config-file=" + Files.write(directory.resolve("c.yml"), bytes(row.input)));

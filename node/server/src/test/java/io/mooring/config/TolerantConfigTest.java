@@ -23,6 +23,7 @@ class TolerantConfigTest {
 
   private static final String HTTPS =
       "--listen-client-urls=https://127.0.0.1:1 --advertise-client-urls=https://a:1 ";
+  private static final String PEER_TLS = "--listen-peer-urls=https://127.0.0.1:2 --peer-auto-tls ";
 
   @TempDir Path directory;
 
@@ -52,7 +53,7 @@ class TolerantConfigTest {
         "--grpc-keepalive-interval=-1s | --grpc-keepalive-interval=0",
         "--storage-engine= | --name=default",
         "--auth-token= | --auth-token=simple",
-        "--peer-auto-tls --tls-min-version=tlsv1.3 | --peer-auto-tls --tls-min-version=TLS1.3",
+        PEER_TLS + "--tls-min-version=tlsv1.3 | " + PEER_TLS + "--tls-min-version=TLS1.3",
         "--discovery-endpoints=a:1, --discovery-token=t --discovery-insecure-skip-tls-verify=1"
             + " | --discovery-endpoints=a:1 --discovery-token=t"
             + " --discovery-insecure-skip-tls-verify=true",
@@ -81,10 +82,6 @@ class TolerantConfigTest {
             + " | minimum of 1s",
         "--advertise-client-urls=http://a^b:2379 | --advertise-client-urls=http://localhost:2379"
             + " | is not advertised",
-        "--cert-file=absent | --cert-file= | cert-file: \"absent\": has no effect: no client URL",
-        "--client-cert-auth | --client-cert-auth=false | has no effect: no client URL uses TLS",
-        "--peer-auto-tls --peer-client-cert-auth | --peer-auto-tls | are not required",
-        "--peer-cert-allowed-cn=a | --peer-cert-allowed-cn= | without peer-trusted-ca-file",
         "--cipher-suites=TLS_RSA_WITH_RC4_128_SHA,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
             + " | --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 | is insecure",
       })
@@ -190,15 +187,27 @@ class TolerantConfigTest {
     assertThat(DefaultHost.defaultInterface(List.of(head, half))).isNull();
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        HTTPS + "--cert-file=c --key-file=k --client-cert-auth --trusted-ca-file=a",
+        HTTPS + "--certs-dir=d",
+        PEER_TLS + "--client-cert-auth=false --cert-file=",
+        "--listen-peer-urls=https://127.0.0.1:2 --certs-dir=d",
+        "--initial-cluster=default=http://a:2,b=https://b:2 --peer-trusted-ca-file=a",
+        "--read-replica --initial-cluster=a=http://a:2 --peer-trusted-ca-file=a"
+      })
+  void tlsMayProtectOnlyOneSide(String line) {
+    TlsSettings tls = of(line).tls();
+    assertThat(List.of(tls.clients(), tls.peers()))
+        .anyMatch(side -> side.hasCertificate() || side.trust().authorities() != null);
+  }
+
   @Test
-  void clientCertAuthWithoutACaDemandsCertificatesOfTheMachinesCas() throws Exception {
-    String bundle = file(directory, "");
-    String line = HTTPS + "--cert-file=c --key-file=k --client-cert-auth";
-    NodeConfig config = read(Map.of("SSL_CERT_FILE", bundle), line.split(" "));
-    TlsConfig.Trust trust = config.tls().clients().trust();
-    assertThat(trust.authorities().path()).isEqualTo(Path.of(bundle));
-    assertThat(trust.identifiesUsers()).isTrue();
-    assertThat(config.warnings()).singleElement().asString().contains("any CA in " + bundle);
+  void anOfflineCommandIgnoresCertificatesWithoutTheirUrls() {
+    Settings settings = ConfigTestKit.settings(Map.of("ETCD_CERT_FILE", "c"));
+    assertThat(NodeConfig.readOffline(settings, ConfigTestKit.ENGINES).tls().clients())
+        .isEqualTo(TlsConfig.NONE);
   }
 
   @Test

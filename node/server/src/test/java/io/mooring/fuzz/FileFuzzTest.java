@@ -46,9 +46,9 @@ class FileFuzzTest {
       """
       name: m1
       data-dir: /tmp/m1.mooring
-      "listen-client-urls": "http://127.0.0.1:2379,http://[::1]:2379"
+      "listen-client-urls": "http://127.0.0.1:2379,https://[::1]:2379"
       advertise-client-urls: http://localhost:2379
-      initial-cluster: m1=http://localhost:2380
+      initial-cluster: m1=https://localhost:2380
       initial-cluster-state: 'new'
       heartbeat-interval: 50
       election-timeout: 1000
@@ -61,6 +61,7 @@ class FileFuzzTest {
       experimental-peer: &a {b: *a}
       peer-transport-security:
         auto-tls: true
+        trusted-ca-file: /a
         allowed-cn: [a, b]
       client-transport-security: {cert-file: /c, key-file: /k, trusted-ca-file: /a}
       cors: "*"

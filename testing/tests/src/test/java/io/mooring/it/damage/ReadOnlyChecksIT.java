@@ -94,6 +94,7 @@ class ReadOnlyChecksIT {
         "--data-dir=" + data,
         "--wal-dir=" + disk.resolve("wal"),
         "--auto-tls",
+        "--listen-metrics-urls=https://127.0.0.1:0",
         "--log-outputs=" + disk.resolve("logs/member.log"));
   }
 
