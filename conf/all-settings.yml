@@ -303,8 +303,11 @@
 # Origins whose web pages may call this member, such as https://console.example. * allows all origins. By default, none are allowed.
 #cors:
 
-# Host names accepted in HTTP requests without TLS, as protection against DNS rebinding. * allows all names.
+# Host names accepted from any client in HTTP requests without TLS. * allows all names, but browsers are still limited by browser-hosts.
 #host-whitelist: '*'
+
+# Host names that browsers may use without TLS, as protection against DNS rebinding. IP addresses, localhost and the names in advertise-client-urls and host-whitelist are always allowed. * allows all names.
+#browser-hosts:
 
 # Authentication token type: simple, or jwt followed by the options sign-method, pub-key, priv-key and ttl, as in jwt,sign-method=RS256,priv-key=FILE. For HS256, HS384 and HS512, the secret is every byte of the priv-key file.
 #auth-token: simple

@@ -56,6 +56,7 @@ import io.mooring.net.http.BrowserGuard;
 import io.mooring.net.http.ClientHandlers;
 import io.mooring.net.http.HttpRouter;
 import io.mooring.net.http.PrometheusPage;
+import io.mooring.net.http.RebindingGuard;
 import io.mooring.net.http.StatusPages;
 import io.mooring.peer.PeerMethod;
 import io.mooring.raft.RaftDriver;
@@ -253,7 +254,11 @@ final class ClientApi {
 
   private Router addBrowserGuard(Router router) {
     NodeConfig.Http http = opened.config.http();
-    router.route().handler(new BrowserGuard(http.origins(), http.hosts()));
+    router
+        .route()
+        .handler(
+            new BrowserGuard(
+                http.origins(), http.hosts(), new RebindingGuard(http.browserHosts())));
     return router;
   }
 

@@ -190,7 +190,7 @@ final class OpenedMember {
   static InternalListeners startMetricsListeners(
       VertxLoop loop, NodeConfig config, MemberTls tls, Handler<HttpServerRequest> pages) {
     return BlockingFutures.await(
-        InternalListeners.start(loop, config.urls().listenMetrics(), tls.clients(), pages),
+        InternalListeners.startMetrics(loop, config, tls.clients(), pages),
         "starting the metrics listeners");
   }
 

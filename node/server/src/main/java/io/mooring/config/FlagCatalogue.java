@@ -687,8 +687,15 @@ public final class FlagCatalogue {
         "host-whitelist",
         Kind.LIST,
         "*",
-        "Host names accepted in HTTP requests without TLS, as protection against DNS rebinding. *"
-            + " allows all names.");
+        "Host names accepted from any client in HTTP requests without TLS. * allows all names, but"
+            + " browsers are still limited by browser-hosts.");
+    addFlag(
+        "browser-hosts",
+        Kind.LIST,
+        "",
+        "Host names that browsers may use without TLS, as protection against DNS rebinding. IP"
+            + " addresses, localhost and the names in advertise-client-urls and host-whitelist are"
+            + " always allowed. * allows all names.");
     addFlag(
         "auth-token",
         Kind.TEXT,

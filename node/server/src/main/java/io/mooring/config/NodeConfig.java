@@ -1,6 +1,7 @@
 package io.mooring.config;
 
 import io.mooring.base.Check;
+import io.mooring.base.MemberUrl;
 import io.mooring.outage.GuardedPrefix;
 import java.net.URI;
 import java.nio.file.Path;
@@ -104,7 +105,7 @@ public record NodeConfig(
             Timing.read(settings),
             Compaction.read(settings),
             CatalogueSettings.read(settings),
-            Http.read(settings),
+            Http.read(settings, urls),
             AuthSettings.read(settings),
             LogSettings.read(settings),
             Audit.read(settings),
@@ -528,17 +529,42 @@ public record NodeConfig(
    * @param origins the origins whose pages may call this server, such as {@code
    *     https://console.example}; {@code *} for all
    * @param hosts the host names accepted in requests without TLS; {@code *} for all
+   * @param browserHosts the host names that browsers may use without TLS; {@code *} for all
    */
-  public record Http(boolean gateway, boolean console, Set<String> origins, Set<String> hosts) {
+  public record Http(
+      boolean gateway,
+      boolean console,
+      Set<String> origins,
+      Set<String> hosts,
+      Set<String> browserHosts) {
 
-    private static Http read(Settings settings) {
+    private static Http read(Settings settings, Urls urls) {
       Set<String> hosts = Set.copyOf(settings.get("host-whitelist").list());
       boolean gateway = settings.get("enable-grpc-gateway").isTrue();
       return new Http(
           gateway,
           settings.get("console").isTrue() && gateway,
           readOrigins(settings.get("cors")),
-          hosts.isEmpty() ? Set.of("*") : hosts);
+          hosts.isEmpty() ? Set.of("*") : hosts,
+          readBrowserHosts(settings.get("browser-hosts"), hosts, urls));
+    }
+
+    /** Adds the names that other settings already declare to be this member's. */
+    private static Set<String> readBrowserHosts(Setting setting, Set<String> whitelist, Urls urls) {
+      Set<String> names = new HashSet<>(whitelist);
+      names.remove("*");
+      for (URI url : urls.advertiseClient()) {
+        if (MemberUrl.socketPath(url) == null) {
+          names.add(MemberUrl.host(url));
+        }
+      }
+      for (String name : setting.list()) {
+        if (!name.matches("\\*|[\\w.-]+")) {
+          throw setting.invalid("must be * or a list of host names, without schemes or ports");
+        }
+        names.add(name);
+      }
+      return Set.copyOf(names);
     }
 
     private static Set<String> readOrigins(Setting setting) {

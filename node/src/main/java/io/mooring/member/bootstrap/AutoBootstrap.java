@@ -30,7 +30,6 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpServerRequest;
 import java.io.IOException;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -184,9 +183,14 @@ public final class AutoBootstrap {
     List<InternalListeners> listeners = new ArrayList<>();
     try {
       listeners.add(
-          listen(config.urls().listenPeer(), peerTls, request -> servePeer(request, endpoint)));
+          bound(
+              InternalListeners.start(
+                  loop,
+                  config.urls().listenPeer(),
+                  peerTls,
+                  request -> servePeer(request, endpoint))));
       StartupProbes probes = new StartupProbes("membership", search::waitingFor);
-      listeners.add(listen(config.urls().listenMetrics(), clientTls, probes));
+      listeners.add(bound(InternalListeners.startMetrics(loop, config, clientTls, probes)));
       Future<Step> found = search.start();
       loop.execute(() -> checkClosing(search, found));
       return BlockingFutures.awaitWithoutTimeout(found, "discovering the cluster");
@@ -232,9 +236,8 @@ public final class AutoBootstrap {
     };
   }
 
-  private InternalListeners listen(
-      List<URI> urls, TlsSupport tls, Handler<HttpServerRequest> handler) {
-    return BlockingFutures.await(InternalListeners.start(loop, urls, tls, handler), "listening");
+  private static InternalListeners bound(Future<InternalListeners> listening) {
+    return BlockingFutures.await(listening, "listening");
   }
 
   private static void servePeer(HttpServerRequest request, Handler<HttpServerRequest> endpoint) {

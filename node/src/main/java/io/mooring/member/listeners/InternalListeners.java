@@ -3,7 +3,9 @@ package io.mooring.member.listeners;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.ParseFailure;
 import io.mooring.base.StartupException;
+import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.net.http.RebindingGuard;
 import io.mooring.net.tls.TlsSupport;
 import io.mooring.peer.ResetCodes;
 import io.vertx.core.Future;
@@ -40,7 +42,7 @@ public final class InternalListeners {
   }
 
   /**
-   * Listens on every URL.
+   * Listens on every peer URL. Browsers can reach these only by an IP address or as localhost.
    *
    * @param loop runs the handler
    * @param tls used for {@code https} URLs
@@ -48,7 +50,15 @@ public final class InternalListeners {
    */
   public static Future<InternalListeners> start(
       VertxLoop loop, List<URI> urls, TlsSupport tls, Handler<HttpServerRequest> handler) {
-    return start(loop, urls, tls, IDLE_TIMEOUT_SECONDS, handler);
+    return start(loop, urls, tls, IDLE_TIMEOUT_SECONDS, RebindingGuard.NO_NAMES.protect(handler));
+  }
+
+  /** Listens on every metrics URL, where browsers may use the same names as on client URLs. */
+  public static Future<InternalListeners> startMetrics(
+      VertxLoop loop, NodeConfig config, TlsSupport tls, Handler<HttpServerRequest> handler) {
+    RebindingGuard guard = new RebindingGuard(config.http().browserHosts());
+    return start(
+        loop, config.urls().listenMetrics(), tls, IDLE_TIMEOUT_SECONDS, guard.protect(handler));
   }
 
   public static Future<InternalListeners> start(

@@ -1,5 +1,7 @@
 package io.mooring.net.http;
 
+import static io.mooring.net.http.RebindingGuard.hostName;
+
 import io.mooring.api.error.Secrets;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpHeaders;
@@ -11,7 +13,6 @@ import io.vertx.core.net.HostAndPort;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Locale;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,13 +29,12 @@ import org.slf4j.LoggerFactory;
  *   <li>Another site may read responses only if it is listed in {@code --cors}.
  *   <li>Only this server's own pages may open a WebSocket with cookies, regardless of {@code
  *       --cors}. The gateway accepts a token in a cookie, and browsers attach cookies for any page.
- *   <li>Without TLS, a request's host name must be listed in {@code --host-whitelist}. Otherwise a
- *       site could point its own name at this server and so appear to be same-origin (DNS
- *       rebinding).
+ *   <li>A browser must use a host name that the {@link RebindingGuard} allows, unless {@code
+ *       --cors} lets its page call this server anyway.
  * </ul>
  *
- * <p>Clients other than browsers do not report an origin. The host name rule still applies to their
- * requests.
+ * <p>Clients other than browsers do not report an origin. Without TLS, {@code --host-whitelist}
+ * restricts the host names of all clients, as in etcd.
  *
  * <p>This is the first route of each client event loop's {@link HttpRouter}. The {@code
  * CorsHandler} of vertx-web cannot replace it: that handler rejects every request from an unlisted
@@ -56,21 +56,21 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   /** The routing context key that marks a cross-site request. */
   private static final String CROSS_SITE = "other-site";
 
-  /** IP addresses and localhost, which no website can point at a server of its choice. */
-  private static final Pattern IP_OR_LOCALHOST = Pattern.compile("[0-9.]+|.*:.*|localhost");
-
   private final Set<String> origins;
   private final Set<String> hosts;
+  private final RebindingGuard rebinding;
 
   /**
    * Creates the guard for one event loop.
    *
    * @param origins allowed origins such as {@code https://console.example}, or {@code *} for all
    * @param hosts allowed host names without ports, or {@code *} for all
+   * @param rebinding decides which of those names browsers may use
    */
-  public BrowserGuard(Set<String> origins, Set<String> hosts) {
+  public BrowserGuard(Set<String> origins, Set<String> hosts, RebindingGuard rebinding) {
     this.origins = origins.stream().map(BrowserGuard::normalizeOrigin).collect(Collectors.toSet());
     this.hosts = hosts;
+    this.rebinding = rebinding;
   }
 
   @Override
@@ -78,16 +78,20 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     HttpServerRequest request = context.request();
     String host = hostName(request.authority());
     if (!request.isSSL() && !hosts.contains(ANY) && !hosts.contains(host)) {
-      rejectHost(request, host);
+      RebindingGuard.reject(request, "--host-whitelist");
       return;
     }
     String origin = request.getHeader(HttpHeaders.ORIGIN);
     boolean allowed =
         origins.contains(ANY) || (origin != null && origins.contains(normalizeOrigin(origin)));
+    boolean crossSite = detectCrossSite(request);
+    if (!(allowed && crossSite) && !rebinding.allows(request)) {
+      RebindingGuard.reject(request, "--browser-hosts");
+      return;
+    }
     if (allowed) {
       addCorsHeaders(request.response(), origins.contains(ANY) ? ANY : String.valueOf(origin));
     }
-    boolean crossSite = detectCrossSite(request);
     if (crossSite) {
       context.put(CROSS_SITE, true);
     }
@@ -114,12 +118,6 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     boolean secure =
         request.isSSL() || "https".equalsIgnoreCase(request.getHeader("X-Forwarded-Proto"));
     return origin != null && (!secure || normalizeOrigin(origin).startsWith("https:"));
-  }
-
-  /** Returns the host, without the brackets around an IPv6 address. */
-  private static String hostName(@Nullable HostAndPort authority) {
-    String host = authority == null ? "" : authority.host();
-    return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
   }
 
   /** Adds the CORS headers that let an origin's pages send requests and read the responses. */
@@ -169,7 +167,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   /**
    * Returns whether the origin's host denotes this server. A site that points its own name at a
    * proxy can also send {@link #CONSOLE_HEADER}. If the proxy rewrites {@code Host}, the host check
-   * never sees that name, so this method requires the name to be in the whitelist.
+   * never sees that name, so this method requires the name to be listed.
    */
   private boolean isOwnHost(String origin, HttpServerRequest request) {
     int start = origin.indexOf("://");
@@ -179,9 +177,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
       return false;
     }
     String name = hostName(page);
-    return name.equalsIgnoreCase(hostName(request.authority()))
-        || hosts.contains(name)
-        || IP_OR_LOCALHOST.matcher(name).matches();
+    return name.equalsIgnoreCase(hostName(request.authority())) || rebinding.isOwnName(name);
   }
 
   /** Returns the origin in lowercase, without its scheme's default port. */
@@ -189,23 +185,6 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     String lower = origin.toLowerCase(Locale.ROOT);
     String port = lower.startsWith("https:") ? ":443" : ":80";
     return lower.endsWith(port) ? lower.substring(0, lower.length() - port.length()) : lower;
-  }
-
-  private void rejectHost(HttpServerRequest request, String host) {
-    LOG.warn("rejected a request for host {}; see --host-whitelist", Secrets.safePrefix(host));
-    request
-        .response()
-        .setStatusCode(421)
-        .putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
-        .putHeader("X-Content-Type-Options", "nosniff")
-        .end(
-            """
-            The host name "%s" is not allowed.
-
-            Add the name to --host-whitelist, or use TLS. The check protects against web sites that
-            point their own name to this server (DNS rebinding, CVE-2018-5702).
-            """
-                .formatted(Secrets.safePrefix(host)));
   }
 
   private void rejectOrigin(HttpServerRequest request, String origin) {
@@ -223,7 +202,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
                         + Secrets.safePrefix(origin)
                         + " are not allowed; see --cors. If this is a proxy's address, make the"
                         + " proxy forward the Host header with its port, or add its name to"
-                        + " --host-whitelist")
+                        + " --browser-hosts")
                 .toBuffer());
   }
 }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -30,6 +31,13 @@ class BrowserGuardTest {
   }
 
   private void serve(Set<String> origins, Set<String> hosts) {
+    Set<String> browserHosts = new HashSet<>(hosts);
+    browserHosts.remove("*");
+    browserHosts.add("kv.example");
+    serve(origins, hosts, browserHosts);
+  }
+
+  private void serve(Set<String> origins, Set<String> hosts, Set<String> browserHosts) {
     HttpServer server =
         vertx
             .createHttpServer()
@@ -39,7 +47,8 @@ class BrowserGuardTest {
                     router ->
                         router
                             .route()
-                            .handler(new BrowserGuard(origins, hosts))
+                            .handler(
+                                new BrowserGuard(origins, hosts, new RebindingGuard(browserHosts)))
                             .handler(context ->
                                 context.end(
                                     Objects.toString(context.request().getHeader("Cookie"), "")
@@ -153,6 +162,49 @@ class BrowserGuardTest {
       for (String own : List.of("proxy.example:8080", "10.0.0.1", "[fd00::1]:8080")) {
         assertThat(send("POST", HOST, "Origin: http://" + own, console)).as(own).endsWith("passed");
       }
+    }
+  }
+
+  @Test
+  @Covers("X16")
+  void browsersMayUseOnlyKnownHostNames() {
+    String language = "Accept-Language: en";
+    for (Set<String> cors : List.of(Set.<String>of(), Set.of("*"))) {
+      serve(cors, Set.of("*"), Set.of("KV.example"));
+      for (String page :
+          List.of(
+              "Origin: http://evil.example",
+              "User-Agent: Mozilla/5.0\r\nReferer: http://evil.example/",
+              "User-Agent: Mozilla/5.0\r\nUpgrade: websocket\r\nOrigin: http://evil.example",
+              "User-Agent: node\r\nAccept-Language: *",
+              "Accept-Language:",
+              language + "\r\nX-Forwarded-Proto: https\r\nMooring-Console: 1")) {
+        assertThat(send("GET", "Host: evil.example", page))
+            .as(page)
+            .startsWith("http/1.1 421 ")
+            .contains("--browser-hosts");
+      }
+    }
+    for (String own : List.of("kv.example:2379", "localhost", "10.0.0.1", "[::1]:2379")) {
+      assertThat(send("GET", "Host: " + own, language)).as(own).endsWith("passed");
+    }
+    serve(Set.of(), Set.of("*"), Set.of("*"));
+    assertThat(send("GET", "Host: any.example", language)).endsWith("passed");
+  }
+
+  @Test
+  void otherClientsAndSecurePagesMayUseAnyHostName() {
+    serve(Set.of("http://app.example"), Set.of("*"), Set.of());
+    for (String client :
+        List.of(
+            "User-Agent: curl/8",
+            "User-Agent: Mozilla/5.0 PowerShell/7.5",
+            "User-Agent: node\r\nAccept-Language: *\r\nSec-Fetch-Mode: cors",
+            "Upgrade: websocket\r\nOrigin: http://kv.example:2379",
+            "Accept-Language: en\r\nSec-Fetch-Site: same-origin",
+            "Accept-Language: en\r\nUpgrade: websocket\r\nOrigin: https://kv.example:2379",
+            "Accept-Language: en\r\nOrigin: http://app.example")) {
+      assertThat(send("GET", HOST, client)).as(client).endsWith("passed");
     }
   }
 

@@ -34,7 +34,9 @@ final class ConsoleCluster implements AutoCloseable {
   /** Starts one to three members, and waits until all serve. */
   static ConsoleCluster start(int size, String... flags) {
     String[] all =
-        Stream.concat(Stream.of("--bcrypt-cost=4"), Stream.of(flags)).toArray(String[]::new);
+        Stream.concat(
+                Stream.of("--bcrypt-cost=4", "--browser-hosts=" + Browser.SITE), Stream.of(flags))
+            .toArray(String[]::new);
     try {
       return new ConsoleCluster(
           TemporaryDirectory.create("console"), Program.mixed(all).subList(0, size));
