@@ -63,8 +63,11 @@ public final class Main {
   private static int run(boolean startsMember, String[] args) {
     try {
       if (Boolean.getBoolean("mooring.lockHelper")) {
-        LauncherJob.runHelper(List.of(args), OUT);
+        LauncherJob.runHelper(List.of(args), System.in, OUT);
         return 0;
+      }
+      if (System.getenv(LauncherJob.DIRECTORY_VARIABLE) != null) {
+        LauncherJob.checkThreadLimit();
       }
       return startsMember ? runMember(args) : runCommand(args);
     } catch (UsageException e) {

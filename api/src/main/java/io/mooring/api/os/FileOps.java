@@ -3,6 +3,11 @@ package io.mooring.api.os;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
 import java.nio.channels.FileChannel;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileSystemException;
@@ -119,6 +124,25 @@ public final class FileOps {
       return false;
     } finally {
       delete(probe);
+    }
+  }
+
+  /** Creates a named pipe that only this user can open. Windows has no such files. */
+  @SuppressWarnings("restricted") // the jar's manifest and the launcher enable native access
+  public static void createFifo(Path path) throws IOException {
+    Linker linker = Linker.nativeLinker();
+    MethodHandle mkfifo =
+        linker.downcallHandle(
+            linker.defaultLookup().findOrThrow("mkfifo"),
+            FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT));
+    int result;
+    try (Arena arena = Arena.ofConfined()) {
+      result = (int) mkfifo.invokeExact(arena.allocateFrom(path.toString()), 0600);
+    } catch (Throwable e) {
+      throw new LinkageError("cannot call mkfifo(3)", e);
+    }
+    if (result != 0) {
+      throw new FileSystemException(path.toString(), null, "cannot create a named pipe");
     }
   }
 

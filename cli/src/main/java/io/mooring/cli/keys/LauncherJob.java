@@ -8,10 +8,14 @@ import io.mooring.api.os.Signals;
 import io.mooring.base.StartupException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,28 +25,29 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Has the launcher's shell run the command. This is the JVM's side of {@code lock.sh}, which
- * describes the processes involved. They communicate through files in a private directory, because
- * a shell cannot create a FIFO without other programs.
+ * describes the processes involved. They communicate through files in a private directory.
  */
 public final class LauncherJob implements LockedJob {
 
   /** The variable in which the launcher names the directory. */
-  static final String DIRECTORY_VARIABLE = "MOORING_LOCK_DIRECTORY";
+  public static final String DIRECTORY_VARIABLE = "MOORING_LOCK_DIRECTORY";
 
   private static final long POLL_INTERVAL_MS = 50;
 
-  /** The number of polls between attempts to wake the launcher. */
-  private static final int WAKE_POLLS = 10;
+  /** The threads and processes that the holder and the launcher start before the command runs. */
+  private static final int TASKS_NEEDED = 10;
 
   /** How far apart the launcher and the witness may report a signal that was sent to both. */
   private static final long BROADCAST_WINDOW_MS = 250;
 
   private final Path directory;
   private final InputStream events;
+  private final OutputStream fifo;
   private final SignalListener listener;
   private final int trailingWords;
   private final ProcessHandle launcher = ProcessHandle.current().parent().orElseThrow();
@@ -55,16 +60,39 @@ public final class LauncherJob implements LockedJob {
   private final Map<String, Long> lastBroadcastNs = new HashMap<>();
   private String incompleteLine = "";
   private String key = "";
-  private long startPolls;
   private boolean launcherExited;
   private boolean closed;
 
-  private LauncherJob(Path directory, int trailingWords, SignalListener listener)
-      throws IOException {
+  private LauncherJob(
+      Path directory,
+      InputStream events,
+      OutputStream fifo,
+      int trailingWords,
+      SignalListener listener) {
     this.directory = directory;
     this.trailingWords = trailingWords;
     this.listener = listener;
-    events = Files.newInputStream(directory.resolve("events"));
+    this.events = events;
+    this.fifo = fifo;
+  }
+
+  /**
+   * Fails if the inherited limits leave no room for the client's threads. They start on demand, and
+   * a call whose thread cannot start never completes.
+   */
+  public static void checkThreadLimit() {
+    Semaphore exit = new Semaphore(0);
+    try {
+      for (int i = 0; i < TASKS_NEEDED; i++) {
+        Thread.ofPlatform().daemon().start(exit::acquireUninterruptibly);
+      }
+    } catch (OutOfMemoryError e) {
+      throw new StartupException(
+          "lock: cannot start enough threads; raise the limit on processes (ulimit -u) or virtual"
+              + " memory (ulimit -v)");
+    } finally {
+      exit.release(TASKS_NEEDED);
+    }
   }
 
   /**
@@ -75,7 +103,10 @@ public final class LauncherJob implements LockedJob {
    */
   static LauncherJob open(Path directory, int trailingWords, SignalListener listener) {
     try {
-      LauncherJob job = new LauncherJob(directory, trailingWords, listener);
+      InputStream events = Files.newInputStream(directory.resolve("events"));
+      OutputStream fifo =
+          Files.newOutputStream(directory.resolve("holder"), StandardOpenOption.WRITE);
+      LauncherJob job = new LauncherJob(directory, events, fifo, trailingWords, listener);
       Files.createFile(directory.resolve("listening"));
       job.poller.execute(Signals::prepareToSend); // while the lock is being acquired
       var _ =
@@ -88,9 +119,10 @@ public final class LauncherJob implements LockedJob {
 
   /**
    * Serves the launcher in a JVM of its own. Without arguments, creates the directory and prints
-   * {@code lock.sh}. Given the directory of a holder that has died, kills its command.
+   * {@code lock.sh}. Given the directory of a holder that has died, and its events as input, kills
+   * its command.
    */
-  public static void runHelper(List<String> args, PrintStream out) {
+  public static void runHelper(List<String> args, InputStream in, PrintStream out) {
     try {
       if (args.isEmpty()) {
         try (InputStream script = LauncherJob.class.getResourceAsStream("lock.sh")) {
@@ -98,10 +130,15 @@ public final class LauncherJob implements LockedJob {
           Objects.requireNonNull(script).transferTo(out);
         }
       } else {
-        try (LauncherJob job = new LauncherJob(Path.of(args.get(0)), 0, (name, forward) -> {})) {
-          job.key = Files.readString(job.directory.resolve("key"));
-          job.abort();
-        }
+        LauncherJob job =
+            new LauncherJob(
+                Path.of(args.getFirst()),
+                in,
+                OutputStream.nullOutputStream(),
+                0,
+                (name, forward) -> {});
+        job.abort();
+        job.deleteDirectory();
       }
     } catch (IOException e) {
       throw failure(e);
@@ -110,6 +147,7 @@ public final class LauncherJob implements LockedJob {
 
   /** Falls back to other file systems, so that a job can run when one is full or read-only. */
   private static String createDirectory() {
+    String cause = "";
     for (String parent : List.of(System.getenv().getOrDefault("TMPDIR", ""), "/tmp", "/dev/shm")) {
       try {
         if (parent.startsWith("/")) {
@@ -117,16 +155,19 @@ public final class LauncherJob implements LockedJob {
           try {
             // The first byte allocates a block, so that events fit even if the disk fills up.
             Files.writeString(directory.resolve("events"), "\n");
+            FileOps.createFifo(directory.resolve("holder"));
             return directory.toString();
           } catch (IOException e) {
             FileOps.deleteTree(directory);
+            throw e;
           }
         }
       } catch (IOException | InvalidPathException e) {
-        // Try the next one.
+        cause = cause.isEmpty() ? e.toString() : cause;
       }
     }
-    throw new StartupException("lock: cannot write to /tmp; set TMPDIR to a writable directory");
+    throw new StartupException(
+        "lock: cannot create temporary files (" + cause + "); set TMPDIR to a writable directory");
   }
 
   @Override
@@ -144,8 +185,10 @@ public final class LauncherJob implements LockedJob {
     }
     key = Objects.requireNonNull(variables.get(KEY_VARIABLE));
     try {
-      Files.writeString(directory.resolve("key"), key);
-      Files.move(Files.write(directory.resolve("start.new"), script), directory.resolve("start"));
+      String keyEvent = "key " + URLEncoder.encode(key, UTF_8) + "\n";
+      Files.writeString(directory.resolve("events"), keyEvent, StandardOpenOption.APPEND);
+      Files.write(directory.resolve("start"), script);
+      fifo.write('\n');
     } catch (IOException e) {
       throw failure(e);
     }
@@ -192,13 +235,6 @@ public final class LauncherJob implements LockedJob {
       launcherExited = true;
       report("KILL", false);
     }
-    if (!key.isEmpty()
-        && !started.isDone()
-        && processes.isEmpty()
-        && startPolls++ % WAKE_POLLS == 0) {
-      // Repeated, because a shell misses a signal that arrives just before it starts to wait.
-      Signals.send("URG", List.of(launcher));
-    }
   }
 
   private void readEvents() {
@@ -228,7 +264,16 @@ public final class LauncherJob implements LockedJob {
           commandProcesses().terminateOutsideGroupOf(ProcessHandle.current());
         }
       }
-      case "exit" -> exitCode.complete(Integer.parseInt(value));
+      case "key" -> key = URLDecoder.decode(value, UTF_8);
+      case "launch" -> {
+        if (!processes.containsKey("runner")) {
+          failUnlessStarted();
+        }
+      }
+      case "exit" -> {
+        failUnlessStarted();
+        exitCode.complete(Integer.parseInt(value));
+      }
       default -> {
         // Unlike a process ID, a handle never refers to a later process.
         processes.put(type, ProcessHandle.of(Long.parseLong(value)));
@@ -237,6 +282,14 @@ public final class LauncherJob implements LockedJob {
         }
       }
     }
+  }
+
+  /** Reports a shell that has given up, which it does if it cannot fork or open a file. */
+  private void failUnlessStarted() {
+    started.completeExceptionally(
+        new StartupException(
+            "lock: the shell could not start the command; check the limits on processes and open"
+                + " files (ulimit -a)"));
   }
 
   private void onLauncherSignal(String name) {
@@ -284,13 +337,22 @@ public final class LauncherJob implements LockedJob {
   @Override
   public synchronized void close() {
     closed = true;
-    try (events) {
-      process("witness").ifPresent(witness -> new ProcessTree(witness, null).kill());
+    try (events;
+        fifo) {
+      fifo.write('\n'); // dismisses the witness
+    } catch (IOException e) {
+      // The witness then kills any daemon that the command has left.
+    } finally {
+      deleteDirectory();
+      poller.shutdown();
+    }
+  }
+
+  private void deleteDirectory() {
+    try {
       FileOps.deleteTree(directory);
     } catch (IOException e) {
       // The launcher removes what is left.
-    } finally {
-      poller.shutdown();
     }
   }
 

@@ -32,6 +32,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code lock} through the launcher, in a session of its own as under cron. */
 @Tag("gate")
@@ -245,6 +247,42 @@ class LockLauncherTest {
     assertThat(lock.waitFor()).isEqualTo(1);
     assertThat(read("out")).contains("the JVM that held the lock has died");
     until(() -> !ProcessTree.isRunning(orphan));
+  }
+
+  @Test
+  void theCommandDoesNotOutliveAKillOfTheProcessTree() throws Exception {
+    runLocked("rm -r \"$TMPDIR\"/mooring-lock-*; echo $$ >command\n" + ORPHAN + "sleep 600");
+    ProcessHandle orphan = awaitOrphan();
+    ProcessHandle command = ProcessHandle.of(Long.parseLong(read("command"))).orElseThrow();
+    Stream.concat(Stream.of(lock.toHandle()), lock.descendants())
+        .toList()
+        .forEach(ProcessHandle::destroyForcibly);
+    until(() -> !ProcessTree.isRunning(command) && !ProcessTree.isRunning(orphan));
+    assertThat(queue()).as("the lease has not expired yet").hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sh", "bash --posix"})
+  void inheritedLimitsOptionsAndSignalSettingsDoNoHarm(String shell) throws Exception {
+    String options = "allexport:errexit:keyword:monitor:noclobber:noglob:nounset:pipefail";
+    call(
+        """
+        shift; ulimit -v 2000000
+        export MALLOC_ARENA_MAX=2 MOORING_JAVA_OPTS='-Xmx64m -XX:CompressedClassSpaceSize=64m'
+        exec env --block-signal --ignore-signal=URG,CHLD SHELLOPTS=%s \\
+          %s "$@" awk 'BEGIN { print ENVIRON["SHELLOPTS"]; exit 7 }'
+        """
+            .formatted(options, shell));
+    until(() -> !lock.isAlive());
+    assertThat(read("out").split(":", -1)).contains(options.split(":", -1));
+    assertThat(lock.exitValue()).isEqualTo(7);
+  }
+
+  @Test
+  void aJvmThatCannotStartSaysWhy() throws Exception {
+    call("ulimit -c 0; ulimit -v 200000; exec \"$@\" true");
+    assertThat(lock.waitFor()).isEqualTo(1);
+    assertThat(read("out")).isNotEmpty();
   }
 
   @Test
