@@ -41,6 +41,18 @@ public final class Terminal {
     signalHandler.accept(name);
   }
 
+  /** Presses Ctrl-C as soon as a command that stops gracefully listens for it. */
+  public Terminal stoppingImmediately() {
+    host =
+        new Invocation.Host() {
+          @Override
+          public void onStopSignal(Runnable action) {
+            action.run();
+          }
+        };
+    return this;
+  }
+
   /** Lets the commands see a screen, rather than a pipe. */
   public Terminal interactive() {
     host =

@@ -53,8 +53,9 @@ import picocli.CommandLine.Option;
       rollback.
 
       If an endpoint fails, the command tries the next one, and it keeps retrying while a \
-      cluster is unreachable. Changes to users, roles and members are not replicated. With \
-      authentication enabled, it requires the root role on both clusters.
+      cluster is unreachable. Changes to users, roles and members are not replicated, and \
+      the cutover fails if users or roles differ. With authentication enabled, the command \
+      requires the root role on both clusters.
 
       Exit codes: 0 stores identical, 1 import failed or invalid option value, 2 unknown option, \
       130 aborted.\
@@ -120,6 +121,12 @@ public final class ImportCommand implements Command {
       description = "Client private key file for the target")
   private @Nullable String key;
 
+  @Option(
+      names = "--allow-auth-differences",
+      order = 206,
+      description = "Complete the cutover even if the clusters have different users or roles")
+  private boolean allowAuthDifferences;
+
   @Override
   public int run(Invocation invocation) {
     AtomicBoolean cutoverRequested = new AtomicBoolean();
@@ -167,12 +174,12 @@ public final class ImportCommand implements Command {
    * Replicates the source until the cutover. Reconnects after each interruption, and prints each
    * distinct reason once per interruption.
    */
-  private static void replicate(
+  private void replicate(
       RemoteCluster source,
       RemoteCluster target,
       BooleanSupplier cutoverRequested,
       PrintStream out) {
-    StoreReplicator replicator = new StoreReplicator(source, target, out);
+    StoreReplicator replicator = new StoreReplicator(source, target, allowAuthDifferences, out);
     Set<String> reasons = new HashSet<>();
     while (true) {
       try {

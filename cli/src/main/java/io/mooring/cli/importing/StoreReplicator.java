@@ -39,6 +39,7 @@ final class StoreReplicator {
   private final ImportedLeases leases;
   private final StoreComparison comparison;
   private final WritePipeline pipeline;
+  private final boolean allowAuthDifferences;
   private final PrintStream out;
 
   /** The last revision confirmed on the target, or -1 before the first comparison. */
@@ -50,12 +51,14 @@ final class StoreReplicator {
    */
   private long lastSentRevision;
 
-  StoreReplicator(RemoteCluster source, RemoteCluster target, PrintStream out) {
+  StoreReplicator(
+      RemoteCluster source, RemoteCluster target, boolean allowAuthDifferences, PrintStream out) {
     this.source = source;
     this.target = target;
     this.leases = new ImportedLeases(source, target);
     this.comparison = new StoreComparison(source, target);
     this.pipeline = new WritePipeline(target);
+    this.allowAuthDifferences = allowAuthDifferences;
     this.out = out;
   }
 
@@ -136,13 +139,10 @@ final class StoreReplicator {
         leases.reconcile();
         String hash = comparison.check(confirmedRevision);
         if (currentRevision(source) == confirmedRevision) {
+          checkAuth();
           out.printf(
               "in sync at revision %s, HashKV %s: start the clients with the new endpoints%n",
               confirmedRevision, hash);
-          String advice = comparison.compareAuthState();
-          if (!advice.isEmpty()) {
-            out.println(advice);
-          }
           return;
         }
         out.println("the source is still receiving writes; stop its clients");
@@ -166,6 +166,22 @@ final class StoreReplicator {
         lastReportNs = nowNs;
       }
     }
+  }
+
+  private void checkAuth() {
+    List<String> differences = comparison.authDifferences(out);
+    if (differences.isEmpty()) {
+      return;
+    }
+    String problem = "users or roles differ (" + String.join("; ", differences) + ")";
+    if (!allowAuthDifferences) {
+      throw new StartupException(
+          problem
+              + ". The keys are in sync, but changes to users and roles are not imported. Run this"
+              + " command again immediately to keep the target's leases alive, and apply those"
+              + " changes to the target before the cutover, or add --allow-auth-differences");
+    }
+    out.println(problem);
   }
 
   /** Replays a revision on the target, which must assign it the same revision number. */
