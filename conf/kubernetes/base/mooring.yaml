@@ -76,9 +76,10 @@ spec:
       containers:
         - name: mooring
           image: mooring
-          # MOORING_INITIAL_CLUSTER_TOKEN, which admits new members; see docs/operate/kubernetes.md.
+          # MOORING_INITIAL_CLUSTER_TOKEN, which admits new members. Pods wait for this Secret;
+          # see docs/operate/kubernetes.md.
           envFrom:
-            - secretRef: {name: mooring-token, optional: true}
+            - secretRef: {name: mooring-token}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

@@ -45,7 +45,7 @@ spec:
         - name: mooring
           image: mooring
           envFrom:
-            - secretRef: {name: mooring-token, optional: true}
+            - secretRef: {name: mooring-token}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.net.vertx.NettyChannel;
 import io.mooring.net.vertx.VertxContext;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.netty.buffer.ByteBuf;
@@ -156,6 +157,11 @@ final class FrameChannel {
     } else {
       closeWithError(new PeerUnavailableException(CLOSED_MESSAGE));
     }
+  }
+
+  /** Returns whether the other end is on this host. */
+  boolean isLocal() {
+    return NettyChannel.isLocal(channel);
   }
 
   /** Returns the TLS session, or null for a plaintext connection. */

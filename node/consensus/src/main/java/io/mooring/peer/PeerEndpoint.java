@@ -142,7 +142,8 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
 
   private <Q extends MessageLite, A extends MessageLite> Future<ByteString> handleFromStream(
       PeerMethod<Q, A> method, RenewalRequest request, @Nullable SSLSession tls) {
-    PeerMethod.Call call = new PeerMethod.Call(loop.nowNs() + request.getTimeoutNs(), tls);
+    PeerMethod.Call call =
+        new PeerMethod.Call(loop.nowNs() + request.getTimeoutNs(), tls, /* isLocal= */ false);
     return PeerGrpc.parse(method.request(), request.getPayload())
         .compose(parsed -> handler(method).handle(parsed, call))
         .map(MessageLite::toByteString);
@@ -230,8 +231,12 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
             : Future.succeededFuture(rejection.apply(welcome));
       }
     }
+    Channel channel = NettyChannel.of(call.connection());
+    boolean isLocal = channel != null && NettyChannel.isLocal(channel);
     return handler(method)
-        .handle(request, new PeerMethod.Call(deadlineNs(call), call.connection().sslSession()));
+        .handle(
+            request,
+            new PeerMethod.Call(deadlineNs(call), call.connection().sslSession(), isLocal));
   }
 
   @SuppressWarnings("unchecked") // PeerNetwork.serve requires the method's types

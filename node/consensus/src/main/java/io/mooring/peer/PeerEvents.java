@@ -52,8 +52,10 @@ public interface PeerEvents {
    * Returns why this member does not accept a read replica, or null if it does.
    *
    * @param tls null for a connection without TLS
+   * @param isLocal whether the replica connects from this host
    */
-  default @Nullable String checkReplica(ReplicaCredentials replica, @Nullable SSLSession tls) {
+  default @Nullable String checkReplica(
+      ReplicaCredentials replica, @Nullable SSLSession tls, boolean isLocal) {
     return "this member does not accept read replicas";
   }
 

@@ -76,8 +76,9 @@ public record PeerMethod<Q extends MessageLite, A extends MessageLite>(
    *
    * @param deadlineNs when the caller stops waiting, on the peer loop's clock
    * @param tls null for a connection without TLS
+   * @param isLocal whether the caller is known to run on this host
    */
-  public record Call(long deadlineNs, @Nullable SSLSession tls) {}
+  public record Call(long deadlineNs, @Nullable SSLSession tls, boolean isLocal) {}
 
   /** Handles the calls that pass the access check. Runs on the peer loop and never blocks. */
   @FunctionalInterface

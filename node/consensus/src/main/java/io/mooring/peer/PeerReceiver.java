@@ -171,6 +171,11 @@ final class PeerReceiver implements FrameChannel.Listener {
     return channel.tlsSession();
   }
 
+  /** See {@link FrameChannel#isLocal}. */
+  boolean isLocal() {
+    return channel.isLocal();
+  }
+
   /** Drops the response if the sender has not read the earlier ones. */
   private void respond(PeerFrame.Builder response) {
     if (!channel.isFull()) {

@@ -102,7 +102,9 @@ final class PeerSessions {
     String reason =
         isCurrent(greeting.getFrom(), greeting.getProcess())
             ? null // it is only switching connections
-            : network.events().checkReplica(greeting.getReplica(), stream.tlsSession());
+            : network
+                .events()
+                .checkReplica(greeting.getReplica(), stream.tlsSession(), stream.isLocal());
     if (reason == null
         && !DirectoryGuard.isSameHistory(greeting.getDirectories(), network.directoryIds())) {
       reason = "the read replica's data is from before a recovery, or from another cluster";

@@ -235,7 +235,8 @@ public final class PeerCluster implements AutoCloseable {
     }
 
     @Override
-    public @Nullable String checkReplica(ReplicaCredentials replica, @Nullable SSLSession session) {
+    public @Nullable String checkReplica(
+        ReplicaCredentials replica, @Nullable SSLSession session, boolean isLocal) {
       return null;
     }
 

@@ -5,6 +5,7 @@ import io.mooring.config.Flag.Disclosure;
 import io.mooring.config.Flag.Group;
 import io.mooring.config.Flag.Kind;
 import io.mooring.config.Flag.Treatment;
+import io.mooring.membership.ReplicaAdmission;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -222,10 +223,11 @@ public final class FlagCatalogue {
     addFlag(
         "initial-cluster-token",
         Kind.SECRET,
-        "etcd-cluster",
+        ReplicaAdmission.DEFAULT_TOKEN,
         "Token from which the cluster and member IDs are derived. With initial-cluster-state join"
             + " or auto it also admits new members. It always admits read replicas, so keep it"
-            + " secret.");
+            + " secret. The default admits only those on the same host or with a peer"
+            + " certificate.");
     addFlag(
         "read-replica",
         Kind.SWITCH,

@@ -50,6 +50,10 @@ class ManifestsTest {
     }
     assertThat(services).contains(map(set, "spec").get("serviceName"));
 
+    assertThat(map(list(container, "envFrom").get(0), "secretRef"))
+        .as("without the Secret, the pods would use the public token")
+        .isEqualTo(Map.of("name", "mooring-token"));
+
     for (String probe : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
       Map<String, Object> get = map(container, probe, "httpGet");
       assertThat(ports).containsKey(get.get("port"));

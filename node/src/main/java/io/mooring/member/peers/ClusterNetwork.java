@@ -36,6 +36,7 @@ import io.mooring.peer.PeerConfig;
 import io.mooring.peer.PeerEndpoint;
 import io.mooring.peer.PeerEvents;
 import io.mooring.peer.PeerIdentity;
+import io.mooring.peer.PeerMethod;
 import io.mooring.peer.PeerNetwork;
 import io.mooring.peer.SnapshotSink;
 import io.mooring.peer.SnapshotSource;
@@ -314,19 +315,20 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
 
   /** Thread-safe. */
   @Override
-  public @Nullable String checkReplica(ReplicaCredentials replica, @Nullable SSLSession tls) {
+  public @Nullable String checkReplica(
+      ReplicaCredentials replica, @Nullable SSLSession tls, boolean isLocal) {
     return new ReplicaAdmission(
             self.config().cluster().token(),
             self.appliedView().get().auth().enabled()
                 || self.config().tls().clients().trust().authorities() != null,
             MemoryUse.REVISION.heapBytesFor(self.capacity().maxRevisionHeapBytes()),
             network.acceptedReplicaCount())
-        .check(replica, JoiningMemberNetwork.hasCertificate(tls));
+        .check(replica, JoiningMemberNetwork.hasCertificate(tls), isLocal);
   }
 
   /** Runs on the peer event loop. */
-  private ReplicaVerdict replicaVerdict(ReplicaCredentials replica, @Nullable SSLSession tls) {
-    String rejection = checkReplica(replica, tls);
+  private ReplicaVerdict replicaVerdict(ReplicaCredentials replica, PeerMethod.Call call) {
+    String rejection = checkReplica(replica, call.tls(), call.isLocal());
     ReplicaVerdict.Builder verdict = ReplicaVerdict.newBuilder();
     return (rejection == null
             ? verdict.setDirectories(network.directoryIds())

@@ -50,7 +50,7 @@ public final class LeaderRequestHandler {
   private final Loop loop;
   private final MemberInfo member;
   private final Supplier<View> view;
-  private final BiFunction<ReplicaCredentials, @Nullable SSLSession, ReplicaVerdict> replicaCheck;
+  private final BiFunction<ReplicaCredentials, PeerMethod.Call, ReplicaVerdict> replicaCheck;
 
   /** Null until this member is serving. */
   private volatile @Nullable Services services;
@@ -62,7 +62,7 @@ public final class LeaderRequestHandler {
       Loop loop,
       MemberInfo member,
       Supplier<View> view,
-      BiFunction<ReplicaCredentials, @Nullable SSLSession, ReplicaVerdict> replicaCheck) {
+      BiFunction<ReplicaCredentials, PeerMethod.Call, ReplicaVerdict> replicaCheck) {
     this.replicaCheck = replicaCheck;
     this.loop = loop;
     this.member = member;
@@ -87,7 +87,7 @@ public final class LeaderRequestHandler {
     View current = view.get();
     ClusterDescription.Builder description = ClusterDescription.newBuilder();
     if (request.hasReplica()) {
-      description.setReplicaVerdict(replicaCheck.apply(request.getReplica(), call.tls()));
+      description.setReplicaVerdict(replicaCheck.apply(request.getReplica(), call));
     }
     return description
         .setClusterId(member.clusterId())

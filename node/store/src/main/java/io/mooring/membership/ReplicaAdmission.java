@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record ReplicaAdmission(
     String token, boolean clientsAuthenticate, long smallestHeapBytes, int replicaCount) {
+  /** The default of initial-cluster-token, which is public and so proves nothing. */
+  public static final String DEFAULT_TOKEN = "etcd-cluster";
+
   /** A shorter token is more likely a cluster's name than a secret. */
   private static final int MIN_SECRET_LENGTH = 32;
 
@@ -30,8 +33,13 @@ public record ReplicaAdmission(
         .build();
   }
 
-  /** Returns why the replica is rejected, for its operator, or null if it is accepted. */
-  public @Nullable String check(ReplicaCredentials replica, boolean hasPeerCertificate) {
+  /**
+   * Returns why the replica is rejected, for its operator, or null if it is accepted.
+   *
+   * @param isLocal whether the replica connects from this member's host
+   */
+  public @Nullable String check(
+      ReplicaCredentials replica, boolean hasPeerCertificate, boolean isLocal) {
     if (!MessageDigest.isEqual(
         replica.getTokenDigest().toByteArray(), JoiningMember.tokenDigest(token).toByteArray())) {
       return "the members have a different initial-cluster-token";
@@ -40,6 +48,11 @@ public record ReplicaAdmission(
       return ("clients must authenticate, so a read replica needs a peer certificate"
               + " (peer-client-cert-auth), or an initial-cluster-token of at least %s characters")
           .formatted(MIN_SECRET_LENGTH);
+    }
+    if (!isLocal && !hasPeerCertificate && (token.isBlank() || token.equals(DEFAULT_TOKEN))) {
+      return "the default initial-cluster-token is public, so it admits no read replica from"
+          + " another host; set a secret token on the members and replicas, or use peer"
+          + " certificates";
     }
     if (replica.getHeapBytes() < HEAP_TOLERANCE * smallestHeapBytes) {
       return ("its usable heap of %s MiB is too small to apply the largest delete that the"

@@ -12,6 +12,8 @@ import io.vertx.core.http.HttpVersion;
 import io.vertx.core.http.impl.UnpooledHttpClientConnection;
 import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.core.net.impl.ShutdownEvent;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,5 +90,19 @@ public final class NettyChannel {
   /** Returns whether a pipeline user event signals the start of server shutdown. */
   public static boolean isShutdown(Object event) {
     return event instanceof ShutdownEvent;
+  }
+
+  /**
+   * Returns whether the other end is on this host: it uses a Unix socket, a loopback address, or
+   * the address that it connected to.
+   */
+  public static boolean isLocal(Channel channel) {
+    if (channel.remoteAddress() instanceof InetSocketAddress remote
+        && channel.localAddress() instanceof InetSocketAddress local) {
+      return remote.getAddress().isLoopbackAddress()
+          || remote.getAddress().equals(local.getAddress());
+    }
+    SocketAddress local = channel.localAddress();
+    return local != null && !(local instanceof InetSocketAddress);
   }
 }
