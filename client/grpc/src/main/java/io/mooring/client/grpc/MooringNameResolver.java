@@ -30,8 +30,12 @@ import org.jspecify.annotations.Nullable;
  * context. Host names are resolved on the channel's offload executor, one instance list at a time.
  */
 final class MooringNameResolver extends NameResolver {
+  private static final SocketAddress NOWHERE =
+      InetSocketAddress.createUnresolved("no-instances.invalid", 0);
+
   private final Registry registry;
   private final String service;
+  private final boolean keepsLastInstances;
   private final SynchronizationContext context;
   private final Executor offload;
 
@@ -41,9 +45,13 @@ final class MooringNameResolver extends NameResolver {
   private boolean resolving;
   private boolean changedWhileResolving;
 
-  MooringNameResolver(Registry registry, String service, Args args) {
+  /** The addresses that the channel may be calling. */
+  private List<EquivalentAddressGroup> inUse = List.of();
+
+  MooringNameResolver(Registry registry, String service, boolean keepsLastInstances, Args args) {
     this.registry = registry;
     this.service = service;
+    this.keepsLastInstances = keepsLastInstances;
     context = args.getSynchronizationContext();
     offload = requireNonNull(args.getOffloadExecutor(), "the channel has no offload executor");
   }
@@ -126,12 +134,41 @@ final class MooringNameResolver extends NameResolver {
       StatusOr<List<EquivalentAddressGroup>> groups = lookUp(list);
       context.execute(() -> {
         resolving = false;
+        if (groups.hasValue()) {
+          inUse = groups.getValue();
+        } else if (!keepsLastInstances) {
+          withdrawAllExcept(list);
+        }
         report(groups);
         if (changedWhileResolving) {
           resolve();
         }
       });
     });
+  }
+
+  /**
+   * Stops the calls to instances that are no longer listed, when there are no addresses to replace
+   * theirs. A connected {@code round_robin} policy ignores both an error and an empty list, so it
+   * is given an unresolved address, to which no transport connects.
+   */
+  private void withdrawAllExcept(List<ServiceInstance> listed) {
+    List<EquivalentAddressGroup> remaining =
+        inUse.stream().filter(group -> isListed(group, listed)).toList();
+    if (remaining.size() == inUse.size()) {
+      return;
+    }
+    // Custom policies expect every group to have an instance.
+    EquivalentAddressGroup nowhere =
+        new EquivalentAddressGroup(NOWHERE, inUse.getFirst().getAttributes());
+    inUse = remaining;
+    report(StatusOr.fromValue(remaining.isEmpty() ? List.of(nowhere) : remaining));
+  }
+
+  private static boolean isListed(EquivalentAddressGroup group, List<ServiceInstance> listed) {
+    ServiceInstance used =
+        requireNonNull(group.getAttributes().get(MooringNameResolverProvider.INSTANCE));
+    return listed.stream().anyMatch(instance -> instance.endpoints().equals(used.endpoints()));
   }
 
   /**

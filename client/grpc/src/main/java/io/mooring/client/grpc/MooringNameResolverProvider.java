@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>For each instance, the resolver uses the {@code grpc} or {@code grpcs} endpoint, or the main
  * endpoint if there is neither. The channel's authority, which TLS verifies, is the service name.
- * Changes are pushed to the channel, which keeps the last list while Mooring is unavailable.
- * Thread-safe.
+ * Changes are pushed to the channel, which keeps the last list while Mooring is unavailable. While
+ * the service has no instance that is up, calls fail with {@code UNAVAILABLE}. Thread-safe.
  */
 public final class MooringNameResolverProvider extends NameResolverProvider {
   /**
@@ -37,14 +37,24 @@ public final class MooringNameResolverProvider extends NameResolverProvider {
   private static final String SCHEME = "mooring";
 
   private final Registry registry;
+  private final boolean keepsLastInstances;
 
-  private MooringNameResolverProvider(Registry registry) {
+  private MooringNameResolverProvider(Registry registry, boolean keepsLastInstances) {
+    this.keepsLastInstances = keepsLastInstances;
     this.registry = Objects.requireNonNull(registry, "registry");
   }
 
   /** Returns a provider that resolves the services in {@code registry}. */
   public static MooringNameResolverProvider create(Registry registry) {
-    return new MooringNameResolverProvider(registry);
+    return new MooringNameResolverProvider(registry, false);
+  }
+
+  /**
+   * Returns a provider whose {@code round_robin} channels keep calling a service's last instances
+   * after they have been drained or removed, until another instance is up.
+   */
+  public MooringNameResolverProvider keepingLastInstances() {
+    return new MooringNameResolverProvider(registry, true);
   }
 
   /**
@@ -67,7 +77,7 @@ public final class MooringNameResolverProvider extends NameResolverProvider {
       throw new IllegalArgumentException(
           "invalid target: expected mooring:///service, with three slashes");
     }
-    return new MooringNameResolver(registry, path.substring(1), args);
+    return new MooringNameResolver(registry, path.substring(1), keepsLastInstances, args);
   }
 
   @Override

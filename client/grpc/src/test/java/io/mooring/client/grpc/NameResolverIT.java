@@ -107,6 +107,44 @@ class NameResolverIT {
     awaitAnswers("b", "c");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"round_robin", "pick_first"})
+  void aDrainedLastInstanceGetsNoCalls(String policy) throws IOException {
+    channel.shutdownNow();
+    channel =
+        Grpc.newChannelBuilder("mooring:///pay", InsecureChannelCredentials.create())
+            .defaultLoadBalancingPolicy(policy)
+            .build();
+    Registration a = register(ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("a")));
+    awaitAnswers("a");
+
+    a.setStatus(ServiceInstance.Status.DRAINED).join();
+    soon()
+        .untilAsserted(() ->
+            assertThatThrownBy(this::answers)
+                .hasMessage("UNAVAILABLE: service pay has no healthy instances"));
+
+    a.setStatus(ServiceInstance.Status.UP).join();
+    awaitAnswers("a");
+  }
+
+  @Test
+  void aChannelCanKeepItsLastInstances() throws IOException {
+    channel.shutdownNow();
+    NameResolverRegistry.getDefaultRegistry().deregister(provider);
+    provider = MooringNameResolverProvider.create(mooring.registry()).keepingLastInstances();
+    NameResolverRegistry.getDefaultRegistry().register(provider);
+    channel =
+        Grpc.newChannelBuilder("mooring:///pay", InsecureChannelCredentials.create())
+            .defaultLoadBalancingPolicy("round_robin")
+            .build();
+    Registration a = register(ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("a")));
+    awaitAnswers("a");
+
+    a.setStatus(ServiceInstance.Status.DRAINED).join();
+    soon().during(Duration.ofMillis(200)).until(this::answers, Set.of("a")::equals);
+  }
+
   @Test
   void aClosedClientFailsTheCall() {
     mooring.close();

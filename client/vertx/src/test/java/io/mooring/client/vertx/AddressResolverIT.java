@@ -62,7 +62,7 @@ class AddressResolverIT {
   void requestsFollowTheInstancesAndOutlastMooring(MooringCluster cluster) {
     assertThatThrownBy(() -> ask().await()).hasMessageContaining("service pay");
     Registration first = register(ServiceInstance.builder("pay", httpServer("a")));
-    register(ServiceInstance.builder("pay", httpServer("b")));
+    Registration last = register(ServiceInstance.builder("pay", httpServer("b")));
     soon().ignoreExceptions().until(() -> answers(4), Set.of("a", "b")::equals);
 
     first.setStatus(ServiceInstance.Status.DRAINED).join();
@@ -72,6 +72,11 @@ class AddressResolverIT {
     http = vertx.httpClientBuilder().withAddressResolver(resolver).build();
     assertThat(answers(2)).containsExactly("b");
     cluster.member(0).resume();
+
+    last.setStatus(ServiceInstance.Status.DRAINED).join();
+    soon()
+        .untilAsserted(
+            () -> assertThatThrownBy(() -> ask().await()).hasMessageContaining("service pay"));
   }
 
   @Test
