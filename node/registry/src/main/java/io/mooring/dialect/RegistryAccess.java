@@ -124,6 +124,10 @@ public final class RegistryAccess {
       return reader.user();
     }
 
+    public Registrants registrants() {
+      return new Registrants(reader.view().auth());
+    }
+
     /** Returns a cache key that identifies the caller's permissions. */
     public Permissions permissions() {
       return new Permissions(reader.view().auth().revision(), reader.user());
@@ -252,6 +256,11 @@ public final class RegistryAccess {
    */
   public long sinceOutageNs(long minLengthNs) {
     return member.outages.sinceClientsBackNs(minLengthNs);
+  }
+
+  /** Returns who may register what, as far as this member knows. */
+  public Registrants registrants() {
+    return new Registrants(member.consensus.view().auth());
   }
 
   public List<Member> members() {

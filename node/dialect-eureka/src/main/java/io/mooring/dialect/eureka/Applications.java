@@ -9,7 +9,9 @@ import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.CatalogReading;
 import io.mooring.dialect.RegistryAccess.NamedInstance;
+import io.mooring.dialect.RegistryAccess.Version;
 import io.mooring.dialect.eureka.ResponseFormat.EncodedApplication;
+import io.mooring.dialect.eureka.Vips.VipField;
 import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
@@ -41,27 +43,6 @@ final class Applications {
   /** The {@code versions__delta} of a VIP list, which indicates that it has no deltas. */
   private static final long VIP_LIST_VERSION = -1;
 
-  /** Estimated heap overhead of a string and its set entry, excluding its characters. */
-  private static final int VIP_OVERHEAD_BYTES = 96;
-
-  /** The document fields that contain comma-separated virtual addresses (VIPs). */
-  enum VipField {
-    PLAIN("vipAddress"),
-    SECURE("secureVipAddress");
-
-    private final String name;
-
-    VipField(String name) {
-      this.name = name;
-    }
-
-    /** Returns the document's VIPs in lowercase. */
-    private Stream<String> addressesIn(JsonObject document) {
-      String addresses = FoldedNames.fold(document.getString(name, ""));
-      return Stream.of(addresses.split(",")).map(String::strip);
-    }
-  }
-
   /** A lowercase virtual address. */
   private record Vip(VipField field, String address) {
     boolean isIn(JsonObject document) {
@@ -78,21 +59,21 @@ final class Applications {
 
   private record VipsKey(VipField field, String service) {}
 
+  private record ApplicationVersion(Version services, Set<String> withheldVips) {}
+
   private final Namespace namespace;
+  private final Vips vips;
   private final FoldedNames names = new FoldedNames();
   private final EncodingCache<HttpReply> lists;
   private final EncodingCache<EncodedApplication> applications;
   private final EncodingCache<Set<String>> vipsOfApplications;
 
-  Applications(Namespace namespace, HttpMemory budget) {
+  Applications(Namespace namespace, Vips vips, HttpMemory budget) {
+    this.vips = vips;
     this.namespace = namespace;
     this.lists = new EncodingCache<>(budget, HttpReply::sizeBytes);
     this.applications = new EncodingCache<>(budget, EncodedApplication::sizeBytes);
-    this.vipsOfApplications = new EncodingCache<>(budget, Applications::sizeBytes);
-  }
-
-  private static long sizeBytes(Set<String> vips) {
-    return vips.stream().mapToLong(vip -> VIP_OVERHEAD_BYTES + 2L * vip.length()).sum();
+    this.vipsOfApplications = new EncodingCache<>(budget, Vips::sizeBytes);
   }
 
   // Lists. All of a user's requests for the same catalog state share one response.
@@ -118,7 +99,7 @@ final class Applications {
   Future<HttpReply> listByVip(
       DialectLoop loop, ListRequest request, VipField field, String address) {
     CatalogReading reading = request.reading();
-    Vip vip = new Vip(field, FoldedNames.fold(address));
+    Vip vip = new Vip(field, Vips.fold(address));
     ListKey key = new ListKey(request.format(), reading.userName(), vip);
     return lists.get(loop, key, reading.versionOfAll(), () -> encodeByVip(request, vip));
   }
@@ -134,10 +115,14 @@ final class Applications {
   }
 
   private Set<String> vipsOf(CatalogReading reading, List<Service> services, VipField field) {
+    Set<String> withheld = vips.withheldFrom(reading, services);
     return vipsOfApplications.get(
         new VipsKey(field, services.get(0).name()),
-        reading.versionOf(services),
-        () -> documents(reading, services).flatMap(field::addressesIn).collect(Collectors.toSet()));
+        new ApplicationVersion(reading.versionOf(services), withheld),
+        () ->
+            documents(reading, services, withheld)
+                .flatMap(field::addressesIn)
+                .collect(Collectors.toSet()));
   }
 
   private static HttpReply listReply(
@@ -176,7 +161,11 @@ final class Applications {
         for (Instance instance : service.withId(storedId)) {
           if (request.reading().filter().matches(instance)) {
             JsonObject document =
-                InstanceDocuments.of(new NamedInstance(service.fullName(), instance));
+                vips.restrict(
+                    InstanceDocuments.of(new NamedInstance(service.fullName(), instance)),
+                    service.fullName(),
+                    request.reading().registrants(),
+                    request.reading().view());
             WeightMode weights =
                 WeightMode.of(names.named(request.reading().view(), namespace, service.name()));
             return request.format().instanceReply(200, weights.applyTo(document, instance));
@@ -204,19 +193,22 @@ final class Applications {
   private EncodedApplication encode(
       ListRequest request, List<Service> services, @Nullable Vip vip) {
     String app = nameOf(services);
+    Set<String> withheld = vips.withheldFrom(request.reading(), services);
     return applications.get(
         new ApplicationKey(request.format(), services.get(0).name(), vip),
-        request.reading().versionOf(services),
+        new ApplicationVersion(request.reading().versionOf(services), withheld),
         () ->
             request.encode(
                 app,
-                documents(request.reading(), services)
+                documents(request.reading(), services, withheld)
                     .filter(document -> vip == null || vip.isIn(document))));
   }
 
-  private static Stream<JsonObject> documents(CatalogReading reading, List<Service> services) {
+  private static Stream<JsonObject> documents(
+      CatalogReading reading, List<Service> services, Set<String> withheldVips) {
     WeightMode weights = WeightMode.of(services);
     return reading.instances(services).stream()
-        .map(named -> weights.applyTo(InstanceDocuments.of(named), named.instance()));
+        .map(named -> weights.applyTo(InstanceDocuments.of(named), named.instance()))
+        .map(document -> Vips.without(document, withheldVips));
   }
 }

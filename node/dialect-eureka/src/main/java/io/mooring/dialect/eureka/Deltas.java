@@ -71,14 +71,19 @@ final class Deltas {
    *     callers share an encoding
    */
   private record ApplicationVersion(
-      long newestPosition, int changeCount, @Nullable Permissions permissions) {}
+      long newestPosition,
+      int changeCount,
+      @Nullable Permissions permissions,
+      Set<String> withheldVips) {}
 
   private final Namespace namespace;
+  private final Vips vips;
   private final FoldedNames names = new FoldedNames();
   private final EncodingCache<HttpReply> replies;
   private final EncodingCache<EncodedApplication> applications;
 
-  Deltas(Namespace namespace, HttpMemory budget) {
+  Deltas(Namespace namespace, Vips vips, HttpMemory budget) {
+    this.vips = vips;
     this.namespace = namespace;
     this.replies = new EncodingCache<>(budget, HttpReply::sizeBytes);
     this.applications = new EncodingCache<>(budget, EncodedApplication::sizeBytes);
@@ -140,11 +145,13 @@ final class Deltas {
     List<Service> services = names.named(reading.view(), namespace, service);
     boolean sameForAllCallers =
         changes.allVisible && reading.versionOf(services).permissions() == null;
+    Set<String> withheld = vips.withheldFrom(reading, services);
     ApplicationVersion version =
         new ApplicationVersion(
             changes.newestPosition,
             changes.all.size(),
-            sameForAllCallers ? null : reading.permissions());
+            sameForAllCallers ? null : reading.permissions(),
+            withheld);
     return applications.get(
         new ApplicationKey(request.format(), app),
         version,
@@ -154,7 +161,8 @@ final class Deltas {
             addUnchanged(entries, reading.instances(services));
           }
           WeightMode weights = WeightMode.of(services);
-          return request.encode(app, entries.stream().map(entry -> entry.document(weights)));
+          return request.encode(
+              app, entries.stream().map(entry -> Vips.without(entry.document(weights), withheld)));
         });
   }
 

@@ -22,6 +22,9 @@ final class ErrorResponses {
     if (error == EtcdError.AUTH_FAILED || error == EtcdError.USER_EMPTY) {
       return HttpReply.empty(401).with("WWW-Authenticate", "Basic realm=\"Mooring\"");
     }
+    if (InstanceOperations.VIP_TAKEN.equals(error)) {
+      return HttpReply.text(403, error.text() + "\n");
+    }
     if (error.code() == Code.PERMISSION_DENIED) {
       return HttpReply.empty(403);
     }

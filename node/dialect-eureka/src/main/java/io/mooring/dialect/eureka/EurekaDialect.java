@@ -43,20 +43,21 @@ public final class EurekaDialect implements Dialect {
     InitialSync initialSync =
         new InitialSync(
             namespace, peers.isEmpty() ? InitialSync.State.DONE : InitialSync.State.UNDER_WAY);
+    Vips vips = new Vips(namespace, settings.memory());
     ReadRoutes.Shared sharedReadState =
         new ReadRoutes.Shared(
-            new Applications(namespace, settings.memory()),
-            new Deltas(namespace, settings.memory()),
+            new Applications(namespace, vips, settings.memory()),
+            new Deltas(namespace, vips, settings.memory()),
             new DeltaCoverage(),
             initialSync);
     return (registry, loop) -> {
-      InstanceOperations instances = new InstanceOperations(registry, namespace);
+      InstanceOperations instances = new InstanceOperations(registry, loop, namespace, vips);
       PeerRejectionLog rejections = new PeerRejectionLog(loop);
       if (loop.isFirst()) {
         sharedReadState.coverage().completeSinceMs(registry.view().history(), registry.unixMs());
       }
       if (loop.isFirst() && !peers.isEmpty()) {
-        peers.forEach(address -> startReplicator(registry, loop, namespace, address));
+        peers.forEach(address -> startReplicator(registry, loop, namespace, vips, address));
         // The syncer gets its own HTTP clients, so that replication batches never wait for a
         // connection during a sync.
         List<PeerClient> servers =
@@ -71,10 +72,24 @@ public final class EurekaDialect implements Dialect {
   }
 
   private static void startReplicator(
-      RegistryAccess registry, DialectLoop loop, Namespace namespace, PeerClient.Address address) {
+      RegistryAccess registry,
+      DialectLoop loop,
+      Namespace namespace,
+      Vips vips,
+      PeerClient.Address address) {
     CatalogueCursor cursor = loop.cursor();
     PeerReplicator replicator =
-        new PeerReplicator(namespace, cursor, new PeerClient(loop, address), registry::unixMs);
+        new PeerReplicator(
+            namespace,
+            cursor,
+            new PeerClient(loop, address),
+            registry::unixMs,
+            named ->
+                vips.restrict(
+                    InstanceDocuments.of(named),
+                    named.service(),
+                    registry.registrants(),
+                    registry.view()));
     loop.onChange(cursor, COALESCE_NS, replicator::onCatalogueChanged);
     loop.scheduleLeaderTask(PeerReplicator.TICK_NS, replicator);
   }

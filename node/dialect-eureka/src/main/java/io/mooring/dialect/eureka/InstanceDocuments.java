@@ -6,6 +6,7 @@ import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.Status;
+import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.vertx.core.json.JsonObject;
 import java.util.Locale;
@@ -119,6 +120,9 @@ final class InstanceDocuments {
   private static JsonObject registeredFields(NamedInstance named, InstanceDetails details) {
     try {
       JsonObject fields = EurekaRegistration.parse(details.fields()).fields();
+      if (!FoldedNames.fold(fields.getString("app")).equalsIgnoreCase(named.service().name())) {
+        return derivedFields(named); // clients file a delta's instances under their own app field
+      }
       if (ABSENT_SIDS.contains(fields.getString("sid", ""))) {
         fields.remove("sid");
       }

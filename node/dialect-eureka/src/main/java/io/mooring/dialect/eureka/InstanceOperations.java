@@ -1,6 +1,8 @@
 package io.mooring.dialect.eureka;
 
 import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
@@ -12,6 +14,7 @@ import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.control.OverrideWriter.UndrainResult;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.InstanceAccess;
 import io.mooring.dialect.RegistryAccess;
@@ -43,6 +46,12 @@ import org.jspecify.annotations.Nullable;
  * the peer confirms it, and {@link PeerQueue} sends it to the peer.
  */
 final class InstanceOperations {
+
+  static final WireError VIP_TAKEN =
+      new TransportError(
+          Code.PERMISSION_DENIED,
+          "vipAddress or secureVipAddress belongs to another service: change it, or run `mooring"
+              + " auth service VIP --grant USER` for every user who can register this service");
 
   /** The result of an operation that did not fail with an error. */
   enum Outcome {
@@ -117,9 +126,13 @@ final class InstanceOperations {
 
   private final RegistryAccess registry;
   private final InstanceAccess access;
+  private final DialectLoop loop;
   private final Namespace namespace;
+  private final Vips vips;
 
-  InstanceOperations(RegistryAccess registry, Namespace namespace) {
+  InstanceOperations(RegistryAccess registry, DialectLoop loop, Namespace namespace, Vips vips) {
+    this.loop = loop;
+    this.vips = vips;
     this.registry = registry;
     this.access = registry.instances();
     this.namespace = namespace;
@@ -156,17 +169,38 @@ final class InstanceOperations {
                 .map(reading -> document(reading, storedName)));
   }
 
-  private static Optional<JsonObject> document(CatalogReading reading, InstanceName name) {
+  private Optional<JsonObject> document(CatalogReading reading, InstanceName name) {
     return Optional.ofNullable(reading.view().instance(name))
         .filter(reading.filter()::matches)
-        .map(instance -> InstanceDocuments.of(new NamedInstance(name.service(), instance)));
+        .map(instance -> InstanceDocuments.of(new NamedInstance(name.service(), instance)))
+        .map(it -> vips.restrict(it, name.service(), reading.registrants(), reading.view()));
   }
 
   // Registrations.
 
   /** Adds or replaces an instance, and renews its lease. */
   Future<Outcome> register(Requester requester, EurekaRegistration sent, Sender sender) {
-    return register(requester, sent, sender, 0);
+    InstanceName name = nameOf(sent.app(), sent.id());
+    if (!registry.registrants().areRestricted()
+        || Vips.aliasesIn(sent.fields(), name.service()).findAny().isEmpty()) {
+      return register(requester, sent, sender, 0);
+    }
+    return access
+        .resolve(requester, name)
+        .compose(storedName -> requireOwnVips(requester, storedName, sent, sender))
+        .compose(allowed -> register(requester, sent, sender, 0));
+  }
+
+  private Future<?> requireOwnVips(
+      Requester requester, InstanceName name, EurekaRegistration sent, Sender sender) {
+    return access
+        .requireWrite(requester, name)
+        .compose(allowed -> registry.read(requester, Consistency.LINEARIZABLE))
+        .compose(reading ->
+            loop.offLoop(
+                () -> vips.takesAnothersVip(reading, name.service(), sent.fields(), sender)))
+        .compose(
+            taken -> taken ? Future.failedFuture(VIP_TAKEN.exception()) : Future.succeededFuture());
   }
 
   /**

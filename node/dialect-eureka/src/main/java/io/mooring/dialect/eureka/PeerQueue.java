@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,8 +74,8 @@ final class PeerQueue implements CatalogueCursor.ChangeConsumer {
   /** A batch item, with the instance's state at the time it was queued. */
   record Item(Action action, NamedInstance named) {
 
-    JsonObject toJson() {
-      JsonObject document = InstanceDocuments.of(named);
+    JsonObject toJson(Function<NamedInstance, JsonObject> documents) {
+      JsonObject document = documents.apply(named);
       JsonObject json =
           new JsonObject()
               .put("appName", document.getString("app"))

@@ -3,12 +3,15 @@ package io.mooring.dialect.eureka;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Namespace;
+import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.mooring.dialect.eureka.PeerQueue.Item;
 import io.mooring.registry.leader.LeaderTask;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +69,7 @@ final class PeerReplicator implements LeaderTask.Job {
   private final CatalogueCursor cursor;
   private final Server server;
   private final LongSupplier unixMs;
+  private final Function<NamedInstance, JsonObject> documents;
 
   private State state = State.STANDING_BY;
 
@@ -81,7 +85,13 @@ final class PeerReplicator implements LeaderTask.Job {
    * Creates a replicator in standby. The owner must call {@link #onCatalogueChanged} when the
    * cursor has new changes.
    */
-  PeerReplicator(Namespace namespace, CatalogueCursor cursor, Server server, LongSupplier unixMs) {
+  PeerReplicator(
+      Namespace namespace,
+      CatalogueCursor cursor,
+      Server server,
+      LongSupplier unixMs,
+      Function<NamedInstance, JsonObject> documents) {
+    this.documents = documents;
     this.namespace = namespace;
     this.cursor = cursor;
     this.server = server;
@@ -147,7 +157,7 @@ final class PeerReplicator implements LeaderTask.Job {
     state = inFlightState;
     int generationAtSend = generation;
     server
-        .post(new JsonArray(batch.stream().map(Item::toJson).toList()))
+        .post(new JsonArray(batch.stream().map(item -> item.toJson(documents)).toList()))
         .onComplete(done -> {
           if (generationAtSend != generation) {
             return;

@@ -26,7 +26,12 @@ class PeerReplicatorTest implements PeerReplicator.Server {
   private final Deque<Batch> underWay = new ArrayDeque<>();
   private long nowMs = 3_000_000;
   private final PeerReplicator peer =
-      new PeerReplicator(Namespace.DEFAULT, new CatalogueCursor(catalogue), this, () -> nowMs);
+      new PeerReplicator(
+          Namespace.DEFAULT,
+          new CatalogueCursor(catalogue),
+          this,
+          () -> nowMs,
+          InstanceDocuments::of);
 
   @Override
   public String name() {

@@ -25,6 +25,7 @@ import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -547,7 +548,9 @@ class EurekaIT {
                 "p:1",
                 root + "/services/pay/",
                 root + "/mooring/registry/standby/pay/",
-                root + "/mooring/registry/control/pay/")
+                root + "/mooring/registry/control/pay/",
+                root + "/services/granted/")
+            .user("reserver", "r", root + "/services/reserved/")
             .start()) {
       EurekaClient anybody = EurekaClient.of(secured.member(0));
       EurekaClient pay = anybody.as("pay:p:1");
@@ -578,7 +581,37 @@ class EurekaIT {
       }
       assertThat(anybody.code("GET apps")).isEqualTo(401);
       assertThat(anybody.as("pay:wrong").code("GET apps")).isEqualTo(401);
+
+      assertVipsAreProtected(anybody.as("root:r"), pay);
     }
+  }
+
+  private static void assertVipsAreProtected(EurekaClient root, EurekaClient pay) {
+    assertThat(root.register(instance("bank", "b").put("vipAddress", "money"))).isEqualTo(204);
+    for (String field : List.of("vipAddress", "secureVipAddress")) {
+      for (String vip : List.of("bank", "pay, BANK", "money", "reserved", "reſerved")) {
+        JsonObject sent = JsonObject.of("instance", instance("pay", "a").put(field, vip));
+        assertThat(pay.post("apps/pay", sent))
+            .as(vip)
+            .returns(403, HttpResponse::statusCode)
+            .matches(reply -> reply.body().contains("belongs to another service"));
+      }
+    }
+
+    JsonObject aliases = instance("pay", "a").put("vipAddress", "payments,granted,shop");
+    assertThat(pay.register(aliases.put("secureVipAddress", "shop"))).isEqualTo(204);
+    for (String list : List.of("apps", "apps/delta", "vips/shop", "svips/shop")) {
+      assertThat(root.each(list, "vipAddress")).contains("a payments,granted,shop");
+    }
+
+    // A stored instance loses a VIP too, so writing its key directly gains nothing.
+    assertThat(root.register(instance("shop", "s"))).isEqualTo(204);
+    for (String list : List.of("apps", "apps/delta", "vips/payments", "vips/granted")) {
+      assertThat(root.each(list, "vipAddress")).contains("a payments,granted");
+    }
+    assertThat(root.each("vips/shop", "app")).containsExactly("s SHOP");
+    assertThat(root.each("svips/shop", "app")).isEmpty();
+    assertThat(root.get("instances/a").encode()).doesNotContain("shop");
   }
 
   @Test
