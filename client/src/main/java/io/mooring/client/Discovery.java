@@ -202,9 +202,11 @@ public final class Discovery implements AutoCloseable {
   }
 
   private void publish() {
+    boolean hasConsulWeights =
+        entries.values().stream().anyMatch(entry -> entry.stored().isUpWithConsulWeights());
     List<ServiceInstance> upInstances =
         entries.values().stream()
-            .map(Entry::effective)
+            .map(entry -> entry.stored().withConsulDefault(entry.effective(), hasConsulWeights))
             .filter(instance -> instance.status() == ServiceInstance.Status.UP)
             .toList();
     if (!upInstances.equals(instances)) {

@@ -148,8 +148,11 @@ public final class Registry {
     for (KeyValue override : overrides) {
       byKey.put(override.key().toString(), OverrideValue.parseOrNone(override.value().toString()));
     }
+    boolean hasConsulWeights = found.stream().anyMatch(StoredInstance::isUpWithConsulWeights);
     return found.stream()
-        .map(stored -> stored.withOverride(byKey.get(prefix + stored.instance().id())))
+        .map(stored ->
+            stored.withConsulDefault(
+                stored.withOverride(byKey.get(prefix + stored.instance().id())), hasConsulWeights))
         .sorted(Comparator.comparing(ServiceInstance::id))
         .toList();
   }

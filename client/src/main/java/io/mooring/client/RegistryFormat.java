@@ -1,5 +1,6 @@
 package io.mooring.client;
 
+import io.mooring.api.registry.ConsulWeight;
 import io.mooring.api.registry.InstanceRecord;
 import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.api.registry.OverrideValue;
@@ -85,7 +86,20 @@ final class RegistryFormat {
    * @param foreign the record if another framework wrote it, or else null. Such a record does not
    *     include overrides.
    */
-  record StoredInstance(ServiceInstance instance, @Nullable InstanceRecord foreign) {
+  record StoredInstance(
+      ServiceInstance instance, @Nullable InstanceRecord foreign, ConsulWeight consulWeight) {
+
+    /** Returns whether the instance changes its service's default; see {@link ConsulWeight}. */
+    boolean isUpWithConsulWeights() {
+      return consulWeight == ConsulWeight.STATED && instance.status() == Status.UP;
+    }
+
+    /** Applies the default weight that {@link ConsulWeight} describes to this key's instance. */
+    ServiceInstance withConsulDefault(ServiceInstance effective, boolean statedByUpInstance) {
+      return statedByUpInstance && consulWeight == ConsulWeight.OMITTED && foreign == null
+          ? effective.toBuilder().weight(ConsulWeight.ofOmitted(true)).build()
+          : effective;
+    }
 
     /** Returns the instance as callers should see it, with the override applied. */
     ServiceInstance withOverride(@Nullable OverrideValue override) {
@@ -124,7 +138,8 @@ final class RegistryFormat {
     InstanceRecord record = InstanceRecord.parse(value, serving);
     return new StoredInstance(
         toInstance(name, key.substring(slash + 1), record),
-        record.hasClientLayout() ? null : record);
+        record.hasClientLayout() ? null : record,
+        record.consulWeight());
   }
 
   /**

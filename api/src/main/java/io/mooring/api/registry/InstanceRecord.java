@@ -251,6 +251,20 @@ public final class InstanceRecord {
     return this;
   }
 
+  public ConsulWeight consulWeight() {
+    if (!via().equals("consul")) {
+      return ConsulWeight.NOT_APPLICABLE;
+    }
+    if (json.getValue(DETAILS) instanceof JsonObject details
+        && details.getValue("weights") instanceof JsonObject weights
+        && weights.containsKey("Passing")) {
+      return ConsulWeight.STATED;
+    }
+    return OverrideValue.parseWeight(metadata().getOrDefault(WEIGHT, "")) == 0
+        ? ConsulWeight.OMITTED
+        : ConsulWeight.NOT_APPLICABLE;
+  }
+
   /** Returns the registering API's own data as UTF-8 JSON, or an empty array if there is none. */
   public byte[] encodeDetails() {
     return json.getValue(DETAILS) instanceof JsonObject details

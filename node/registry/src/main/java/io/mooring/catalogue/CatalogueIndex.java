@@ -2,19 +2,23 @@ package io.mooring.catalogue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.api.registry.ConsulWeight;
 import io.mooring.api.registry.InstanceRecord;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
 import io.mooring.api.storage.tree.TreeReader;
 import io.mooring.apply.DeleteCause;
+import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Instance.Decoded;
 import io.mooring.config.catalogue.Source;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -60,6 +64,15 @@ public final class CatalogueIndex {
    * turn out to be moves.
    */
   private final List<Change> unloggedDepartures = new ArrayList<>();
+
+  /**
+   * The services whose {@linkplain ConsulWeight default Consul weight} may have changed at {@link
+   * #reweighRevision}. Their instances are updated when that revision is complete, because an
+   * instance has two keys or none while it moves.
+   */
+  private final Set<ServiceName> toReweigh = new LinkedHashSet<>();
+
+  private long reweighRevision;
 
   private CatalogueView published = CatalogueView.NOT_LOADED;
   private long instanceCount;
@@ -278,6 +291,7 @@ public final class CatalogueIndex {
       @Nullable Instance next,
       long revision,
       @Nullable Deletion deletion) {
+    reweighBefore(revision);
     Instance before = instance(service, key);
     Instance after = next == null ? null : next.withOverride(overrideOf(service, next));
     if (after != null && !fits(service, before, after)) {
@@ -337,6 +351,7 @@ public final class CatalogueIndex {
    */
   private void setOverride(
       ServiceName service, byte[] key, @Nullable InstanceOverride next, long revision) {
+    reweighBefore(revision);
     InstanceName name = new InstanceName(service, KeyNames.lastSegment(key));
     List<Instance> instances = withId(name);
     InstanceOverride override = next;
@@ -355,6 +370,24 @@ public final class CatalogueIndex {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // an unaffected instance is returned as it is
+  private void reweighBefore(long revision) {
+    if (toReweigh.isEmpty() || revision <= reweighRevision) {
+      return;
+    }
+    for (ServiceName service : toReweigh) {
+      ServiceEditor editor = Check.present(edited.get(service), "the service has no editor");
+      List<Instance> outdated = new ArrayList<>();
+      for (var all = editor.instances().cursor(new byte[0], null); all.next(); ) {
+        if (all.value().withConsulDefault(editor.hasConsulWeights()) != all.value()) {
+          outdated.add(all.value());
+        }
+      }
+      outdated.forEach(instance -> replace(service, instance, instance, reweighRevision, null));
+    }
+    toReweigh.clear();
+  }
+
   ReconcileQueue reconcileQueue() {
     return reconcileQueue;
   }
@@ -362,15 +395,17 @@ public final class CatalogueIndex {
   private void replace(
       ServiceName service,
       @Nullable Instance before,
-      @Nullable Instance after,
+      @Nullable Instance next,
       long revision,
       @Nullable Deletion deletion) {
-    if (before == null && after == null) {
+    if (before == null && next == null) {
       return;
     }
-    shares.add(service.namespace(), growthBytes(service, before, after));
+    shares.add(service.namespace(), growthBytes(service, before, next));
     ServiceEditor editor =
         edited.computeIfAbsent(service, name -> new ServiceEditor(name, published.service(name)));
+    boolean hadConsulWeights = editor.hasConsulWeights();
+    Instance after = next == null ? null : next.withConsulDefault(hadConsulWeights);
     int countDelta = service.containsNodes() ? 0 : 1;
     if (before != null) {
       editor.remove(before);
@@ -379,6 +414,10 @@ public final class CatalogueIndex {
     if (after != null) {
       editor.add(after);
       instanceCount += countDelta;
+    }
+    if (editor.hasConsulWeights() != hadConsulWeights) {
+      toReweigh.add(service);
+      reweighRevision = revision;
     }
     if (before != null && after != null && before.sameAs(after)) {
       return;
@@ -460,6 +499,7 @@ public final class CatalogueIndex {
 
   /** Returns an immutable view of all puts and deletes so far. */
   public CatalogueView publish(long revision) {
+    reweighBefore(Long.MAX_VALUE);
     TreeEditor<Service> services = published.services().edit();
     TreeEditor<Service> nodes = published.nodes().services().edit();
     TreeEditor<ServiceName> spellings = published.spellings().edit();

@@ -1,5 +1,6 @@
 package io.mooring.catalogue;
 
+import io.mooring.api.registry.ConsulWeight;
 import io.mooring.api.registry.InstanceRecord;
 import io.mooring.base.Check;
 import io.mooring.config.catalogue.Layout;
@@ -118,6 +119,7 @@ public final class Instance {
 
   private Instance(
       Instance registered,
+      int weight,
       @Nullable InstanceOverride override,
       List<HealthCheck> checks,
       InstanceOrigin origin) {
@@ -130,7 +132,7 @@ public final class Instance {
     this.ip = registered.ip;
     this.port = registered.port;
     this.priority = registered.priority;
-    this.weight = registered.weight;
+    this.weight = weight;
     this.status = registered.status;
     this.override = override;
     this.checks = checks;
@@ -139,7 +141,17 @@ public final class Instance {
 
   /** Returns this instance with a different override, or with none. */
   Instance withOverride(@Nullable InstanceOverride other) {
-    return other == null && override == null ? this : new Instance(this, other, checks, origin);
+    return other == null && override == null
+        ? this
+        : new Instance(this, weight, other, checks, origin);
+  }
+
+  /** Returns this instance with the default weight that applies; see {@link ConsulWeight}. */
+  Instance withConsulDefault(boolean statedByUpInstance) {
+    int omitted = ConsulWeight.ofOmitted(statedByUpInstance);
+    return origin.consulWeight() != ConsulWeight.OMITTED || weight == omitted
+        ? this
+        : new Instance(this, omitted, override, checks, origin);
   }
 
   /**
@@ -148,7 +160,7 @@ public final class Instance {
    */
   Instance summary() {
     List<HealthCheck> harmless = checks.stream().map(HealthCheck::withoutSecrets).toList();
-    return new Instance(this, null, harmless, origin.withoutDetails());
+    return new Instance(this, weight, null, harmless, origin.withoutDetails());
   }
 
   /** Returns the instance's key in the store. */

@@ -1,5 +1,6 @@
 package io.mooring.catalogue;
 
+import io.mooring.api.registry.ConsulWeight;
 import io.mooring.config.catalogue.Layout;
 import java.util.Arrays;
 import java.util.List;
@@ -13,29 +14,37 @@ public final class InstanceCounts {
 
   private final int[] byStatus;
   private final int[] byLayout;
+  private int upWithConsulWeights;
 
   InstanceCounts() {
-    this(new int[Status.values().length], new int[LAYOUTS.size()]);
-  }
-
-  private InstanceCounts(int[] byStatus, int[] byLayout) {
-    this.byStatus = byStatus;
-    this.byLayout = byLayout;
+    byStatus = new int[Status.values().length];
+    byLayout = new int[LAYOUTS.size()];
   }
 
   InstanceCounts copy() {
-    return new InstanceCounts(byStatus.clone(), byLayout.clone());
+    InstanceCounts copy = new InstanceCounts();
+    copy.addAll(this);
+    return copy;
   }
 
   @SuppressWarnings("EnumOrdinal") // ordinals are never persisted
   void add(Instance instance, int count) {
     byStatus[instance.status().ordinal()] += count;
     byLayout[instance.layout().ordinal()] += count;
+    if (instance.status() == Status.UP && instance.origin().consulWeight() == ConsulWeight.STATED) {
+      upWithConsulWeights += count;
+    }
   }
 
   void addAll(InstanceCounts other) {
     Arrays.setAll(byStatus, i -> byStatus[i] + other.byStatus[i]);
     Arrays.setAll(byLayout, i -> byLayout[i] + other.byLayout[i]);
+    upWithConsulWeights += other.upWithConsulWeights;
+  }
+
+  /** Returns whether an instance that is up states Consul weights; see {@link ConsulWeight}. */
+  boolean hasConsulWeights() {
+    return upWithConsulWeights > 0;
   }
 
   public int total() {

@@ -2,6 +2,7 @@ package io.mooring.catalogue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.api.registry.ConsulWeight;
 import io.mooring.api.registry.InstanceRecord;
 import io.mooring.api.registry.JsonText;
 import io.vertx.core.json.JsonObject;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 public final class InstanceOrigin {
 
   /** The origin of an instance that wrote its own key. */
-  static final InstanceOrigin NONE = new InstanceOrigin("", new byte[0]);
+  static final InstanceOrigin NONE =
+      new InstanceOrigin("", new byte[0], ConsulWeight.NOT_APPLICABLE);
 
   private static final int SUMMARY_BYTES = 32;
   private static final Pattern API_NAME = Pattern.compile("[a-z]{1,16}");
@@ -27,11 +29,14 @@ public final class InstanceOrigin {
   /** A UTF-8 JSON object that only the registering API understands; may be empty. */
   private final byte[] json;
 
+  private final ConsulWeight consulWeight;
+
   private volatile @Nullable Object summary;
 
-  private InstanceOrigin(String via, byte[] json) {
+  private InstanceOrigin(String via, byte[] json, ConsulWeight consulWeight) {
     this.via = via;
     this.json = json;
+    this.consulWeight = consulWeight;
   }
 
   static InstanceOrigin of(InstanceRecord record) {
@@ -40,16 +45,21 @@ public final class InstanceOrigin {
       return NONE;
     }
     byte[] details = record.encodeDetails();
-    return new InstanceOrigin(via.intern(), details.length == 0 ? NONE.json : details);
+    return new InstanceOrigin(
+        via.intern(), details.length == 0 ? NONE.json : details, record.consulWeight());
   }
 
   InstanceOrigin withoutDetails() {
-    return json.length == 0 ? this : new InstanceOrigin(via, NONE.json);
+    return json.length == 0 ? this : new InstanceOrigin(via, NONE.json, consulWeight);
   }
 
   /** Returns the name of the API, such as {@code api} for the JSON API. */
   public String via() {
     return via;
+  }
+
+  public ConsulWeight consulWeight() {
+    return consulWeight;
   }
 
   /** Returns the API-specific details. They are parsed on every call. */

@@ -40,6 +40,11 @@ final class ServiceEditor {
     return instances;
   }
 
+  /** See {@link InstanceCounts#hasConsulWeights}. */
+  boolean hasConsulWeights() {
+    return counts.hasConsulWeights();
+  }
+
   void setRevision(long newRevision) {
     revision = newRevision;
   }

@@ -14,6 +14,7 @@ import io.mooring.config.catalogue.Source;
 import io.mooring.machine.mvcc.KeyRange;
 import java.lang.management.ManagementFactory;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -72,6 +73,29 @@ class CatalogueIndexTest {
     assertThat(keys.view().service(ServiceName.of("pay")).upInstances())
         .extracting(Instance::weight)
         .containsExactly(100, 100, 100);
+  }
+
+  @Test
+  void anOmittedConsulWeightIsOneWhileAnUpInstanceStatesWeights() {
+    String consul = "{'endpoints':['http://h:1'],'Addr':'h:1','via':'consul'%s}";
+    String stated = ",'metadata':{'weight':'10'},'details':{'weights':{'Passing':10}}";
+    Keys keys = new Keys().put("/services/pay/a", consul.formatted("")).register("pay", "h:1");
+    assertThat(weights(keys)).containsExactly(100, 100);
+
+    keys.put("/services/pay/b", consul.formatted(stated));
+    long statedAt = keys.revision;
+    keys.put("/services/pay/c", consul.formatted(""));
+    assertThat(weights(keys)).containsExactly(1, 10, 1, 100);
+    assertThat(changes(keys.view())).endsWith("b >UP", "a UP>UP", "c >UP");
+    ChangeHistory history = keys.view().history();
+    assertThat(history.get(history.end() - 2).revision()).isEqualTo(statedAt);
+
+    keys.put(Keys.control("pay", "b"), DRAIN);
+    assertThat(weights(keys)).containsExactly(100, 100, 100);
+  }
+
+  private static Stream<Integer> weights(Keys keys) {
+    return keys.view().service(ServiceName.of("pay")).upInstances().stream().map(Instance::weight);
   }
 
   @Test

@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.client.Delete;
+import io.mooring.client.Discovery;
 import io.mooring.client.Get;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Put;
+import io.mooring.client.ServiceInstance;
 import io.mooring.it.cluster.Leaders;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
@@ -109,9 +111,18 @@ class ConsulGuaranteesIT {
     operate("weight", "{'service':'pay','id':'a@127.0.0.1','weight':10}");
     assertThat(weights("pay")).containsExactly(10, 100);
 
-    consul.put(REGISTER, "{'Name':'mail','ID':'c','Weights':{'Passing':100}}");
-    consul.put(REGISTER, "{'Name':'mail','ID':'d'}");
-    assertThat(weights("mail")).containsExactly(100, 100);
+    consul.put(REGISTER, "{'Name':'mail','ID':'c','Port':1,'Weights':{'Passing':100}}");
+    consul.put(REGISTER, "{'Name':'mail','ID':'d','Port':2}");
+    assertThat(weights("mail")).containsExactly(100, 1);
+    assertThat(etcd.registry().instances("mail").join())
+        .extracting(ServiceInstance::weight)
+        .containsExactly(100, 1);
+    try (Discovery mail = etcd.registry().discover("mail")) {
+      assertThat(mail.ready().join()).extracting(ServiceInstance::weight).containsExactly(100, 1);
+    }
+
+    consul.put("agent/service/maintenance/c?enable=true", "");
+    assertThat(weights("mail")).containsExactly(100, 1);
   }
 
   @Test

@@ -328,7 +328,7 @@ class ConsulIT {
   @Test
   void aTagFilterDoesNotChangeTheWeights() {
     consul.put(REGISTER, "{'Name':'pay','ID':'a','Tags':['v1']}");
-    consul.put(REGISTER, "{'Name':'pay','ID':'b','Weights':{'Passing':10}}");
+    consul.put(REGISTER, "{'Name':'pay','ID':'b','Meta':{'weight':'10'}}");
     assertThat(consul.get("health/service/pay")).contains("\"Passing\":100,");
     assertThat(consul.get("health/service/pay?tag=v1"))
         .contains("\"Passing\":100,")

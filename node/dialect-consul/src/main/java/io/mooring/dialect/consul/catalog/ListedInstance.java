@@ -1,6 +1,8 @@
 package io.mooring.dialect.consul.catalog;
 
+import io.mooring.api.registry.ConsulWeight;
 import io.mooring.catalogue.Service;
+import io.mooring.catalogue.Status;
 import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.RegistryAccess.CatalogReading;
 import io.mooring.dialect.RegistryAccess.NamedInstance;
@@ -31,8 +33,8 @@ record ListedInstance(NamedInstance named, String node, String id, int weight) {
   /**
    * Lists the instances that the caller may see across services whose names differ only in case.
    * Uses the registered weights if their ratios match those of the catalog's weights, and the
-   * catalog's weights otherwise. The ratios can differ because the default weight is 1 in Consul
-   * and 100 in the catalog.
+   * catalog's weights otherwise. The ratios can differ because an instance without weights may have
+   * 100 in the catalog; see {@link ConsulWeight}.
    *
    * @param tags the tags that a listed instance must have; the others still affect the choice of
    *     weights
@@ -45,8 +47,10 @@ record ListedInstance(NamedInstance named, String node, String id, int weight) {
     for (NamedInstance named : reading.instances(services)) {
       Summary summary = Summary.of(named);
       ListedInstance item = of(named, summary);
-      first = first == null ? item : first;
-      sameScale &= item.hasSameWeightRatio(first);
+      if (item.affectsScale()) {
+        first = first == null ? item : first;
+        sameScale &= item.hasSameWeightRatio(first);
+      }
       if (summary.hasTags(tags)) {
         listed.add(item);
       }
@@ -73,6 +77,12 @@ record ListedInstance(NamedInstance named, String node, String id, int weight) {
 
   private static ListedInstance of(NamedInstance named, Summary summary) {
     return new ListedInstance(named, summary.node(), summary.id(), summary.weight());
+  }
+
+  /** Stated weights count only while their instance is up, as in the catalog. */
+  private boolean affectsScale() {
+    return named.instance().status() == Status.UP
+        || named.instance().origin().consulWeight() != ConsulWeight.STATED;
   }
 
   private int catalogueWeight() {

@@ -232,12 +232,6 @@ enum ConsulDifference implements KnownDifferences.Difference {
       "A check shows the current name and tags of its service",
       ConsulDifference::followsFromOutdatedCheck),
 
-  DEFAULT_WEIGHT(
-      "All protocols must see the same ratios, and the default of the others is 100",
-      "an instance without `Weights` shows 100",
-      it ->
-          it.at("Passing") && it.consul().text().equals("1") && it.mooring().text().equals("100")),
-
   MAINTENANCE_STAYS(
       "It is a drain, which a restart of the instance must not end",
       "`replace-existing-checks` does not end maintenance",

@@ -50,6 +50,10 @@ record Instance(Kind kind, String service, int port, int weight) {
     return kind.door == Door.CONSUL && door != Door.CONSUL ? id() + "@" + HOST : id();
   }
 
+  boolean statesConsulWeights() {
+    return kind.door == Door.CONSUL && weight != DEFAULT_WEIGHT;
+  }
+
   String endpoint() {
     return "http://" + HOST + ":" + port;
   }

@@ -46,7 +46,10 @@ final class Model {
   private static final class Expected {
     boolean healthy = true;
     boolean everFailed;
+
+    /** The operator's weight, or 0. */
     int weight;
+
     final Set<Door> drainedThrough = EnumSet.noneOf(Door.class);
 
     /** The statuses from before the last change of health, which are right for some more ticks. */
@@ -84,7 +87,6 @@ final class Model {
 
   void registered(Instance instance) {
     Expected expected = new Expected();
-    expected.weight = instance.weight();
     instances.put(instance, expected);
     if (instance.kind().isProbed()) {
       allowForAWhile(instance, Status.STARTING);
@@ -154,7 +156,7 @@ final class Model {
 
   /** Checks a list that has every acknowledged write. */
   void check(Listing listing) {
-    instances.forEach((instance, expected) -> check(instance, expected, listing.find(instance)));
+    instances.forEach((instance, expected) -> check(instance, expected, listing));
     for (Entry entry : listing.entries()) {
       if (instances.keySet().stream().noneMatch(instance -> instance.port() == entry.port())) {
         throw Breach.ifLasting("G1", "%s is listed, but was deregistered or refused", entry);
@@ -166,7 +168,22 @@ final class Model {
             instance -> mayBeGone(instance) && listing.find(instance).status() == Status.ABSENT);
   }
 
-  private static void check(Instance instance, Expected expected, Entry listed) {
+  private int weightOf(Instance instance, Listing listing) {
+    if (instances.get(instance).weight != 0) {
+      return instances.get(instance).weight;
+    }
+    boolean hasConsulDefault =
+        instance.kind().door == Door.CONSUL
+            && !instance.statesConsulWeights()
+            && instances.keySet().stream()
+                .filter(other -> other.service().equals(instance.service()))
+                .anyMatch(other ->
+                    other.statesConsulWeights() && listing.find(other).status() == Status.UP);
+    return hasConsulDefault ? 1 : instance.weight();
+  }
+
+  private void check(Instance instance, Expected expected, Listing listing) {
+    Entry listed = listing.find(instance);
     Set<Status> allowed = allowed(instance, expected);
     Status status = listed.status();
     if (!allowed.contains(status)) {
@@ -180,9 +197,10 @@ final class Model {
       }
       throw Breach.ifLasting(isOut(status) ? "G2" : "G1", "%s", problem);
     }
-    if (status != Status.ABSENT && listed.weight() != expected.weight) {
+    int weight = weightOf(instance, listing);
+    if (status != Status.ABSENT && listed.weight() != weight) {
       throw Breach.ifLasting(
-          "G1", "%s has the weight %s, not %s", instance, listed.weight(), expected.weight);
+          "G1", "%s has the weight %s, not %s", instance, listed.weight(), weight);
     }
   }
 

@@ -65,7 +65,7 @@ record Registrations(Targets targets) {
             .put("Address", Instance.HOST)
             .put("Port", instance.port())
             .put("Check", check);
-    if (instance.weight() != Instance.DEFAULT_WEIGHT) {
+    if (instance.statesConsulWeights()) {
       service.put("Weights", JsonObject.of("Passing", instance.weight(), "Warning", 1));
     }
     return service;
