@@ -195,6 +195,45 @@ class KeysIT {
   }
 
   @Test
+  void keysAndLeasesStayInTheSelectedNamespace(Browser browser, ConsoleCluster cluster) {
+    String key = "/config/scoped/a.txt";
+    String root = "/namespaces/keys-only";
+    long lease = cluster.grant(600);
+    cluster.put(key, "of default", lease);
+    cluster.put(root + key, "of the team", lease);
+    cluster.put("/config/scoped/unrelated", "", cluster.grant(600));
+    browser.open(cluster.url(0), "keys?namespace=keys-only&key=" + key);
+    browser.awaitText("pre.value", "of the team");
+    browser.press("Edit");
+    browser.type("textarea", "edited");
+    save(browser);
+    browser.press("New key");
+    browser.type("[name=key]", "/scoped-new");
+    browser.awaitText(".editor-name", "Stored as " + root + "/scoped-new");
+    browser.checkAccessibility();
+    browser.press("Create");
+    browser.awaitText(TREE, "config/", "scoped-new");
+    assertThat(browser.text(TREE)).doesNotContain("namespaces/", "unrelated");
+    assertThat(cluster.get(root + key)).isEqualTo("edited");
+    assertThat(cluster.get("/scoped-new")).isNull();
+
+    browser.press("Leases");
+    browser.awaitText(".stats", "With keys in this namespace");
+    assertThat(browser.count(".lease-lists tbody tr")).isOne();
+    browser.press(Long.toHexString(lease));
+    browser.press(key);
+    browser.awaitText("pre.value", "of default");
+    browser.press("/");
+    browser.press("Delete all");
+    browser.awaitText("dialog", "This includes every other namespace");
+    browser.press("Cancel");
+
+    browser.press("Overview");
+    browser.click(".namespaces option[value=keys-only]");
+    browser.awaitText("main", "No services yet", "Healthy");
+  }
+
+  @Test
   void aKeyThatKeepsChangingCanBeInspectedAndDeleted(Browser browser, ConsoleCluster cluster) {
     put(cluster, "busy", "inspected");
     put(cluster, "busy", "second");

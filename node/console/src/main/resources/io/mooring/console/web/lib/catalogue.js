@@ -1,7 +1,7 @@
 // The catalogue's JSON API, within the namespace that the link of the page names.
 
 import { post, request } from './api.js';
-import { namespace, query } from './router.js';
+import { NAMESPACES, namespace, query } from './router.js';
 
 export const API = '/catalogue/v1/';
 
@@ -52,5 +52,5 @@ export function create(body) {
 
 /** Returns what the keys of the namespace begin with. */
 export function root() {
-  return namespace() === 'default' ? '' : `/namespaces/${namespace()}`;
+  return namespace() === 'default' ? '' : NAMESPACES + namespace();
 }

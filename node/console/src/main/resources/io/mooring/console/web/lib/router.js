@@ -3,6 +3,9 @@
 
 /** @typedef {URLSearchParams | Record<string, string | number | null | undefined>} Params */
 
+/** The folder that contains all namespaces except the default one. */
+export const NAMESPACES = '/namespaces/';
+
 /**
  * Returns parameters without those that are null or undefined.
  *
@@ -48,7 +51,7 @@ export function current() {
   return { page: page || 'overview', params: new URLSearchParams(rest.join('?')) };
 }
 
-/** Returns the namespace of the registry that the present link names. */
+/** Returns the namespace that the present link names. */
 export function namespace() {
   return current().params.get('namespace') || 'default';
 }

@@ -3,13 +3,13 @@ import { keyed } from 'lit/directives/keyed.js';
 import { post } from '../lib/api.js';
 import { Page } from '../lib/element.js';
 import { Query } from '../lib/query.js';
-import { href, navigate } from '../lib/router.js';
+import { href, namespace, navigate } from '../lib/router.js';
 import { icon } from '../ui/icons.js';
 import { card, loading, pageHeader, searchBox } from '../ui/parts.js';
 import { staleNotice } from '../ui/stale.js';
 import './keys/folder.js';
 import './keys/key.js';
-import { breadcrumbs, folderOf, fromTyped, placeOf } from './keys/names.js';
+import { breadcrumbs, folderOf, fromTyped, placeOf, resolve, rootFolder } from './keys/names.js';
 import './keys/tree.js';
 
 /** How long the choice of a revision must rest before the page follows. */
@@ -43,7 +43,7 @@ class KeysPage extends Page {
   get #selection() {
     /** @type {'key' | 'prefix'} */
     const kind = this.#param('key') ? 'key' : 'prefix';
-    const name = fromTyped(this.#param(kind));
+    const name = resolve(this.#param(kind));
     return { kind, name, folder: kind === 'key' ? folderOf(name) : name };
   }
 
@@ -112,18 +112,19 @@ class KeysPage extends Page {
             ${icon('history')} Earlier revisions
           </button>
           <button class="primary" @click=${() => navigate('keys', { ...placeOf('prefix', folder), new: '1' })}>${icon('plus')} New key</button>`;
+    const top = rootFolder();
     const detailFirst = kind === 'key' || this.#param('new');
     return html`${pageHeader('Keys', this.span ? `Current revision: ${this.span.newest}` : 'Browse, search and edit', actions)}
       ${staleNotice(this.#feed)} ${revision ? this.#revisionBar(revision) : nothing}
       <div class="keys ${detailFirst ? 'detail-first' : this.#param('q') ? 'searching' : ''}">
         <section class="card keys-side" aria-label="Find a key">
           <div class="keys-search">
-            ${searchBox(kind === 'prefix' && name ? 'Search this prefix' : 'Search all keys', this.#param('q'), (q) =>
+            ${searchBox(kind === 'prefix' && name !== top ? 'Search this prefix' : `Search ${top ? 'this namespace' : 'all keys'}`, this.#param('q'), (q) =>
               this.#go({ q, key: '', tab: '', new: '' }),
             )}
           </div>
-          <a class="keys-root" href=${href('keys', placeOf('prefix', '', revision))} aria-current=${name ? nothing : 'true'}>
-            ${icon('key')} All keys
+          <a class="keys-root" href=${href('keys', placeOf('prefix', '', revision))} aria-current=${name === top ? 'true' : nothing}>
+            ${icon('key')} All keys${top ? ` in ${namespace()}` : ''}
           </a>
           <mc-key-tree .revision=${revision} .kind=${kind} .selected=${name}></mc-key-tree>
         </section>
@@ -154,7 +155,7 @@ class KeysPage extends Page {
       <header class="place">
         <h2 id="search-title">Search ${prefix ? html`in <span class="mono path">${breadcrumbs(prefix, revision)}</span>` : 'in all keys'}</h2>
         <div class="row place-actions">
-          ${prefix ? html`<button class="small" @click=${() => this.#go({ prefix: '' })}>Search all keys</button>` : nothing}
+          ${prefix !== rootFolder() ? html`<button class="small" @click=${() => this.#go({ prefix: '' })}>Search all keys</button>` : nothing}
           <label class="row check">
             <input type="checkbox" .checked=${inValues} @change=${() => this.#go({ values: inValues ? '' : '1' })} /> Include values
           </label>

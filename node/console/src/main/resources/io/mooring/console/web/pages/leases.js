@@ -3,7 +3,7 @@ import { keyed } from 'lit/directives/keyed.js';
 import { Page } from '../lib/element.js';
 import { href, navigate } from '../lib/router.js';
 import { pageHeader, searchBox } from '../ui/parts.js';
-import { fromTyped } from './keys/names.js';
+import { resolve } from './keys/names.js';
 import './leases/lease.js';
 import './leases/lists.js';
 
@@ -28,7 +28,7 @@ class LeasesPage extends Page {
     if (lock) {
       const permits = Math.max(1, parseInt(this.params.get('permits') ?? '') || 1);
       const change = (/** @type {CustomEvent<string>} */ event) => this.#go({ permits: event.detail });
-      return html`${back}${keyed(lock, html`<mc-queue .name=${fromTyped(lock)} .permits=${permits} @permits=${change}></mc-queue>`)}`;
+      return html`${back}${keyed(lock, html`<mc-queue .name=${resolve(lock)} .permits=${permits} @permits=${change}></mc-queue>`)}`;
     }
     const typed = this.params.get('prefix') ?? '';
     const numbered = this.params.get('numbers') !== 'names';
@@ -37,7 +37,7 @@ class LeasesPage extends Page {
       ${/^[\da-f]{1,16}$/i.test(typed)
         ? html`<p class="lease-offer"><a href=${href('leases', { lease: typed })}>Open lease <span class="mono">${typed}</span></a></p>`
         : nothing}
-      <mc-lease-lists .start=${fromTyped(typed)} .numbered=${numbered} @numbered=${() => this.#go({ numbers: numbered ? 'names' : '' })}></mc-lease-lists>`;
+      <mc-lease-lists .start=${resolve(typed)} .numbered=${numbered} @numbered=${() => this.#go({ numbers: numbered ? 'names' : '' })}></mc-lease-lists>`;
   }
 }
 

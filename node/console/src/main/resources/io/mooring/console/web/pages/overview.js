@@ -12,6 +12,7 @@ import { badge, card, empty, failure, loading, meter, notice, pageHeader, stat, 
 import { show, staleNotice } from '../ui/stale.js';
 import { lagOf } from './cluster/model.js';
 import { replicasCard } from './cluster/replicas.js';
+import { rootFolder } from './keys/names.js';
 import { LAGGING, findings, nameOf } from './overview/health.js';
 import './overview/quotas.js';
 import { History } from './overview/traffic.js';
@@ -22,7 +23,7 @@ import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
 /** @typedef {import('./overview/health.js').Cluster} Cluster */
 /** @typedef {import('../lib/catalogue.js').Problems} Problems */
 /** @typedef {{name: string, instances: number, up: number, drained: number}} Service */
-/** @typedef {{services: Service[], total: number, totalInstances: number, incomplete: boolean}} Catalogue */
+/** @typedef {{services: Service[], total: number, totalInstances: number, incomplete: boolean, unused: boolean}} Catalogue */
 
 const REFRESH_MS = 1000;
 const SERVICES_MS = 2000;
@@ -92,9 +93,7 @@ class OverviewPage extends Page {
     if (catalogue?.incomplete) {
       return 'The health of some services is unknown, because the catalog is incomplete.';
     }
-    return catalogue?.total === 0 && !catalogue.unhealthy.total && namespace() !== 'default'
-      ? `No services were found in the namespace “${namespace()}”. Check its name.`
-      : '';
+    return catalogue?.unused ? `No services or keys were found in the namespace “${namespace()}”. Check its name.` : '';
   }
 
   /** @param {Cluster} cluster */
@@ -134,7 +133,9 @@ async function readCatalogue(signal) {
       list('services', { limit: SHOWN_SERVICES }, signal),
       list('problems', { limit: PROBLEMS_LIMIT }, signal),
     ]);
-    return { ...services, unhealthy };
+    const prefix = btoa(rootFolder());
+    const unused = Boolean(prefix) && services.total + unhealthy.total === 0 && (await post('keys/summary', { prefix }, { signal })).count === 0;
+    return { ...services, unhealthy, unused };
   } catch (error) {
     if (error instanceof ApiError && error.message.includes('the catalog is disabled')) return null;
     throw error;

@@ -1,10 +1,11 @@
 import { html, nothing } from 'lit';
 import { live } from 'lit/directives/live.js';
-import { request } from '../lib/api.js';
+import { repeat } from 'lit/directives/repeat.js';
+import { post, request } from '../lib/api.js';
 import { API } from '../lib/catalogue.js';
 import { Element } from '../lib/element.js';
 import { plural } from '../lib/format.js';
-import { current, namespace, navigate } from '../lib/router.js';
+import { NAMESPACES, current, namespace, navigate } from '../lib/router.js';
 import { session } from '../lib/session.js';
 import { ask } from '../ui/dialog.js';
 
@@ -13,14 +14,18 @@ const REFRESH_MS = 3000;
 /** No name of a namespace has such a character. */
 const OTHER = '+';
 
-/** The switch between the namespaces of the registry. */
+const NAME = '(?!-)[a-z0-9\\-]{1,63}(?<!-)';
+
+/** The switch between the namespaces that have services or keys. */
 class Namespaces extends Element {
-  static properties = { known: { state: true } };
+  static properties = { known: { state: true }, withKeys: { state: true } };
 
   constructor() {
     super();
     /** @type {{name: string, problems: number}[] | null} null without a catalogue */
     this.known = null;
+    /** @type {string[]} */
+    this.withKeys = [];
   }
 
   connectedCallback() {
@@ -36,18 +41,23 @@ class Namespaces extends Element {
       this.known = answer?.namespaces ??
         this.known?.map(({ name }) => ({ name, problems: 0 })) ?? null;
     });
+    this.poll(REFRESH_MS, async () => {
+      this.withKeys = await namespacesWithKeys(signal).catch(() => this.withKeys);
+    });
   }
 
   render() {
-    if (!this.known) {
+    const problems = new Map(this.known?.map((each) => [each.name, each.problems]));
+    const names = [...new Set(['default', ...[...problems.keys(), ...this.withKeys, namespace()].sort()])];
+    if (!this.known && names.length === 1) {
       return nothing;
     }
-    const problems = new Map(this.known.map((each) => [each.name, each.problems]));
-    const names = [...new Set(['default', ...problems.keys(), namespace()])];
     return html`<label class="namespaces">
       <span>Namespace</span>
       <select @change=${this.#choose}>
-        ${names.map(
+        ${repeat(
+          names,
+          (name) => name,
           (name) =>
             html`<option value=${name} .selected=${live(name === namespace())}>
               ${name}${problems.get(name) ? ` (${plural(problems.get(name) ?? 0, 'problem')})` : ''}
@@ -69,8 +79,8 @@ class Namespaces extends Element {
     }
     await ask({
       title: 'Open a namespace',
-      body: 'A namespace is created automatically when the first instance registers in it.',
-      fields: [{ name: 'name', label: 'Name', required: true, pattern: '(?!-)[a-z0-9\\-]{1,63}(?<!-)', hint: 'Lowercase letters, digits and hyphens' }],
+      body: 'A namespace is created automatically when the first instance or key is stored in it.',
+      fields: [{ name: 'name', label: 'Name', required: true, pattern: NAME, hint: 'Lowercase letters, digits and hyphens' }],
       action: 'Open',
     }, ({ name }) => open(name));
     this.requestUpdate();
@@ -78,13 +88,27 @@ class Namespaces extends Element {
 }
 
 /**
+ * Lists the namespaces in which the user can read a key, as far as one page of the tree reaches.
+ *
+ * @param {AbortSignal} signal
+ */
+async function namespacesWithKeys(signal) {
+  /** @type {{rows: {key: string}[]}} */
+  const { rows } = await post('keys/tree', { prefix: btoa(NAMESPACES) }, { signal });
+  const folder = new RegExp(`^${NAMESPACES}(${NAME})/$`);
+  return rows.flatMap(({ key }) => folder.exec(atob(key))?.[1] ?? []);
+}
+
+/**
  * Opens the first namespace of a user who sees nothing in the default one, which would look healthy.
+ * A link to a key or lock stays, because it would name a different one there.
  *
  * @param {{name: string}[]} visible
  */
 function leaveForeignDefault(visible) {
   const { page, params } = current();
-  if (!session.root && !params.has('namespace') && visible.length > 0 && visible.every(({ name }) => name !== 'default')) {
+  const pinned = params.has('namespace') || (['keys', 'leases'].includes(page) && params.size > 0);
+  if (!session.root && !pinned && visible.length > 0 && visible.every(({ name }) => name !== 'default')) {
     params.set('namespace', visible[0].name);
     navigate(page, params, { replace: true });
   }

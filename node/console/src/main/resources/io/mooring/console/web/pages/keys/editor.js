@@ -4,13 +4,14 @@ import { explain, post, rpc } from '../../lib/api.js';
 import { toBase64 } from '../../lib/bytes.js';
 import { drafts } from '../../lib/drafts.js';
 import { Element } from '../../lib/element.js';
+import { namespace } from '../../lib/router.js';
 import { ask } from '../../ui/dialog.js';
 import { notice, segmented } from '../../ui/parts.js';
 import { warning, write } from '../../ui/write.js';
 import { diff } from './diff.js';
 import { checkDocument } from './documents.js';
 import { FORMATS, bytesOfEdited, editable, formatOf, indent, jsonProblem } from './formats.js';
-import { fromTyped, keyView, typed } from './names.js';
+import { keyView, resolve, rootFolder, typed } from './names.js';
 import { save } from './store.js';
 
 /** @typedef {import('./store.js').Entry} Entry */
@@ -18,7 +19,7 @@ import { save } from './store.js';
 /** @typedef {import('./formats.js').Editable & {name: string, base: Entry | null}} Draft */
 
 /** @param {string} key empty for a new key @param {string} [folder] where a new key was started */
-const draftId = (key, folder = '') => JSON.stringify([key, folder]);
+const draftId = (key, folder = '') => JSON.stringify(key ? [key] : [namespace(), folder]);
 
 /** @param {string} key */
 export const hasDraft = (key) => drafts.has(draftId(key));
@@ -87,6 +88,7 @@ class Editor extends Element {
             Key
             <input name="key" class="mono" required autocomplete="off" autocapitalize="off" spellcheck="false" .value=${live(name)}
               ?readonly=${this.busy} @input=${this.#typeName} />
+            ${rootFolder() ? html`<span class="muted">Stored as ${keyView(resolve(name), 200)}</span>` : nothing}
             <span class="muted">Enter an arbitrary byte as \\xNN, and a backslash as \\\\.</span>
           </label>`}
       <div class="spread">
@@ -168,6 +170,7 @@ class Editor extends Element {
   #typeName(event) {
     this.#edit({ name: /** @type {HTMLInputElement} */ (event.target).value });
     this.conflict = null;
+    this.requestUpdate();
   }
 
   /** @param {Format} format */
@@ -225,7 +228,7 @@ class Editor extends Element {
     const { format, text, name } = this.#draft;
     const problem = format === 'json' && jsonProblem(text);
     if (problem) throw new Error(`Invalid JSON: ${problem}. To save it anyway, switch to Text.`);
-    const key = this.key || fromTyped(name);
+    const key = this.key || resolve(name);
     const value = bytesOfEdited(this.#draft);
     await checkDocument(key, value);
     const may = this.key ? null : await post('keys/summary', { key: btoa(key) });

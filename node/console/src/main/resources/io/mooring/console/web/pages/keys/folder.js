@@ -3,11 +3,12 @@ import { post } from '../../lib/api.js';
 import { Element } from '../../lib/element.js';
 import { plural } from '../../lib/format.js';
 import { Query } from '../../lib/query.js';
+import { NAMESPACES } from '../../lib/router.js';
 import { icon } from '../../ui/icons.js';
 import { write } from '../../ui/write.js';
 import './changes.js';
 import './list.js';
-import { breadcrumbs, keyView } from './names.js';
+import { breadcrumbs, keyView, rootFolder } from './names.js';
 import { removeAll } from './store.js';
 import './usage.js';
 
@@ -44,7 +45,7 @@ class Folder extends Element {
   render() {
     const { folder: prefix, revision } = this;
     const summary = this.#summary.error ? undefined : this.#summary.value;
-    const deletable = prefix && !revision && summary?.writable && (summary.count > 0 || !summary.readable);
+    const deletable = prefix !== rootFolder() && !revision && summary?.writable && (summary.count > 0 || !summary.readable);
     return html`<div class="stack">
       <section class="card" aria-labelledby="folder-name">
         <header class="place">
@@ -63,8 +64,12 @@ class Folder extends Element {
   #delete() {
     write('Not deleted', async () => {
       const { count, readable, revision } = await this.#summarize(this.signal);
+      const foreign = NAMESPACES.startsWith(this.folder)
+        ? (await post('keys/summary', { prefix: btoa(NAMESPACES), revision }, { signal: this.signal })).count
+        : 0;
       const body = html`This will delete all keys with the prefix ${keyView(this.folder, 200)}: currently
-        ${plural(count, 'key')}${readable ? '' : ', plus any that you do not have permission to read'}.`;
+        ${plural(count, 'key')}${readable ? '' : ', plus any that you do not have permission to read'}.
+        ${foreign ? html`<strong>This includes every other namespace (${plural(foreign, 'key')}).</strong>` : nothing}`;
       const action = readable ? `Delete ${plural(count, 'key')}` : 'Delete all';
       return {
         question: { title: 'Delete this prefix?', body, action, danger: true },

@@ -3,6 +3,7 @@
 
 import { html } from 'lit';
 import { escape, fromBase64, toBase64, unescape } from '../../lib/bytes.js';
+import { root } from '../../lib/catalogue.js';
 import { href } from '../../lib/router.js';
 import { bytesView } from '../../ui/parts.js';
 
@@ -18,10 +19,26 @@ export const fromTyped = (text) => atob(toBase64(unescape(text)));
 /** Shows a key, or a part of one. @param {string} key @param {number} [max] */
 export const keyView = (key, max) => bytesView(bytesOf(key), max);
 
-/** The folders that lead to a key or prefix, from the root `''` on. @param {string} key */
+/** The folder of the selected namespace. It is empty for the default one, which shows the whole store. */
+export const rootFolder = () => root() && fromTyped(`${root()}/`);
+
+/**
+ * The stored name of a key or prefix from a link or a field. It is always in the selected namespace:
+ * a name without the namespace's prefix gets it, as with `mooring get -n`.
+ * @param {string} text
+ */
+export function resolve(text) {
+  const [name, top] = [fromTyped(text), rootFolder()];
+  return name.startsWith(top) ? name : top + name.replace(/^\//, '');
+}
+
+/** The parameter that makes a link leave the selected namespace, if a stored key is outside it. @param {string} key */
+export const namespaceFor = (key) => /** @type {Record<string, string>} */ (key.startsWith(rootFolder()) ? {} : { namespace: 'default' });
+
+/** The folders that lead to a key or prefix, from the namespace's folder on. @param {string} key */
 export function foldersOf(key) {
-  const folders = [''];
-  for (let at = key.indexOf('/'); at >= 0; at = key.indexOf('/', at + 1)) {
+  const folders = [rootFolder()];
+  for (let at = key.indexOf('/', folders[0].length); at >= 0; at = key.indexOf('/', at + 1)) {
     folders.push(key.slice(0, at + 1));
   }
   return folders;
@@ -33,12 +50,12 @@ export const folderOf = (key) => key.slice(0, key.lastIndexOf('/') + 1);
 /**
  * The parameters of the page for a key or a prefix.
  * @param {'key' | 'prefix'} kind
- * @param {string} key
+ * @param {string} key as it is stored, or empty for all keys of the namespace
  * @param {string} [revision] empty for the present
  * @returns {Record<string, string>}
  */
 export const placeOf = (kind, key, revision = '') => ({
-  ...(key ? { [kind]: typed(key) } : {}),
+  ...(key ? { ...namespaceFor(key), [kind]: typed(key) } : {}),
   ...(revision ? { rev: revision } : {}),
 });
 
@@ -58,7 +75,7 @@ export function keyLink(key, { revision = '', below = '' } = {}) {
  * @param {string} revision
  */
 export function breadcrumbs(key, revision) {
-  const all = foldersOf(key).filter((folder) => folder !== key);
+  const all = [...new Set(['', ...foldersOf(key)])].filter((folder) => folder !== key);
   const rest = key.slice(all.at(-1)?.length ?? 0);
   const first = Math.max(1, all.length - 8);
   return html`${first > 1 ? '…' : ''}${all.slice(first).map(

@@ -7,7 +7,7 @@ import { Query } from '../../lib/query.js';
 import { navigate } from '../../lib/router.js';
 import { icon } from '../../ui/icons.js';
 import { show } from '../../ui/stale.js';
-import { foldersOf, keyView, placeOf, typed } from './names.js';
+import { foldersOf, keyView, placeOf, rootFolder, typed } from './names.js';
 
 /** @typedef {{key: string, count?: number, leased?: boolean}} Row a folder has a count */
 /**
@@ -36,7 +36,8 @@ export class KeyTree extends Element {
 
   /** @type {Map<string, Query<Level>>} */
   #levels = new Map();
-  #open = new Set(['']);
+  #root = rootFolder();
+  #open = new Set([this.#root]);
   /** @type {Item[]} */
   #items = [];
   #scrolled = false;
@@ -61,7 +62,7 @@ export class KeyTree extends Element {
       if (!byUser) this.#reveal();
     }
     if (changed.has('revision') && this.hasUpdated) this.refresh(null);
-    this.#items = this.#itemsOf('', 1);
+    this.#items = this.#itemsOf(this.#root, 1);
   }
 
   updated() {
@@ -157,7 +158,7 @@ export class KeyTree extends Element {
 
   render() {
     const failed = [...this.#levels].find(([folder, { error }]) => error && this.#open.has(folder));
-    const query = failed?.[1] ?? this.#levels.get('') ?? new Query(this);
+    const query = failed?.[1] ?? this.#levels.get(this.#root) ?? new Query(this);
     return show(query, () => this.#tree());
   }
 

@@ -6,7 +6,7 @@ import { Query } from '../../lib/query.js';
 import { session } from '../../lib/session.js';
 import { card, empty, notice, stat, table } from '../../ui/parts.js';
 import { show } from '../../ui/stale.js';
-import { keyLink } from '../keys/names.js';
+import { keyLink, rootFolder } from '../keys/names.js';
 import { expiry, leaseLink, timed } from './parts.js';
 import { queueSummary } from './queue.js';
 
@@ -83,7 +83,7 @@ class LeaseLists extends Element {
     return html`
       ${untimed ? notice('warn', 'Lease expiry times are unavailable', 'Only the leader tracks them, and it has not responded. Leases are sorted by ID instead.') : nothing}
       <div class="stats">
-        ${stat('Leases', total(leases), leases.all ? 'In the cluster' : this.start ? 'With keys under this prefix' : 'With keys visible to you')}
+        ${stat('Leases', total(leases), leases.all ? 'In the cluster' : this.start ? `With keys ${this.start === rootFolder() ? 'in this namespace' : 'under this prefix'}` : 'With keys visible to you')}
         ${stat('Next expiry', next, 'Unless renewed')}
         ${stat('Locks and elections', total(queues), 'Currently held')}
         ${stat('Waiting', count(queues.waiting), 'Across all queues')}
@@ -151,7 +151,7 @@ class LeaseLists extends Element {
   #none(symbol, things, introduction) {
     const visible = session.root ? '' : ' visible to you';
     return this.start
-      ? empty('search', `No matching ${things}`, `None${visible} has a key with this prefix.`)
+      ? empty('search', `No matching ${things}`, `None${visible} has a key ${this.start === rootFolder() ? 'in this namespace' : 'with this prefix'}.`)
       : empty(symbol, `No ${things}${visible}`, introduction);
   }
 

@@ -6,7 +6,7 @@ import { href } from '../../lib/router.js';
 import { icon } from '../../ui/icons.js';
 import { badge, empty, notice, table } from '../../ui/parts.js';
 import { show } from '../../ui/stale.js';
-import { keyLink, keyView, typed } from '../keys/names.js';
+import { keyLink, keyView, namespaceFor, typed } from '../keys/names.js';
 import { preview } from '../keys/value.js';
 import { expiry, leaseLink, timed } from './parts.js';
 
@@ -32,7 +32,7 @@ function place(queue, index, permits) {
 export function queueSummary(queue, at) {
   const name = atob(queue.name);
   const further = queue.length - queue.requests.length;
-  const link = href('leases', { lock: typed(name) });
+  const link = href('leases', { ...namespaceFor(name), lock: typed(name) });
   return html`<li class="queue">
     <div class="spread">
       <h3><a class="key-link" href=${link}>${keyView(name, 80)}</a></h3>
