@@ -289,6 +289,15 @@ class KeysIT {
       browser.script("location.hash = '#/leases'");
       browser.awaitText(".lease-lists", Long.toHexString(own), "/ann/note");
       assertThat(browser.text("main")).contains("keys visible to you").doesNotContain("hidden");
+
+      browser.script("location.hash = '#/keys?prefix=/ann/&new=1'");
+      browser.type("textarea", "private");
+      cluster.rpc("auth/user/changepw", JsonObject.of("name", "ann", "password", "ann"));
+      browser.find("dialog.again[open]");
+      browser.logIn("bob");
+      browser.awaitGone(".editor");
+      browser.script("location.hash = '#/keys?prefix=/ann/&new=1'");
+      assertThat(browser.find("textarea").getDomProperty("value")).isEmpty();
     }
   }
 

@@ -1,6 +1,6 @@
 /**
  * The unsaved edits of this tab. They outlive their editor and the session, so neither a click on
- * another key nor a login loses them. Logging out discards them, after a confirmation.
+ * another key nor an expired token loses them. Logging out, or in as another user, discards them.
  *
  * @type {Map<string, import('../pages/keys/editor.js').Draft>}
  */

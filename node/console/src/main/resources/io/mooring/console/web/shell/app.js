@@ -1,4 +1,5 @@
 import { html, nothing } from 'lit';
+import { keyed } from 'lit/directives/keyed.js';
 import { drafts } from '../lib/drafts.js';
 import { Element } from '../lib/element.js';
 import { clock } from '../lib/format.js';
@@ -64,7 +65,9 @@ class App extends Element {
     const { user, permissions } = session;
     this.#seen = { user, permissions };
     if (before.user && user !== before.user) {
-      // Messages and the link can name the previous user's keys. An unsaved edit stays open.
+      // Edits, messages and the link can reveal the previous user's keys. An unsaved edit stays open
+      // only if authentication was disabled.
+      if (session.authEnabled) drafts.clear();
       clearToasts();
       if (drafts.size === 0) navigate(this.#link.page, { namespace: 'default' }, { replace: true });
     } else if (before.user && permissions !== before.permissions) {
@@ -124,7 +127,7 @@ class App extends Element {
         <header class="rail">
           <button class="skip" @click=${this.#focusPage}>Skip to content</button>
           <a class="brand" href=${href('overview')}><img src="logo.svg" width="28" height="28" alt="" />Mooring</a>
-          ${session.known ? html`<mc-namespaces></mc-namespaces>` : nothing}
+          ${session.known ? keyed(session.user, html`<mc-namespaces></mc-namespaces>`) : nothing}
           <nav aria-label="Pages">
             ${PAGES.map(
               ({ name, title, symbol }) =>

@@ -1,5 +1,6 @@
 import { html, nothing } from 'lit';
 import { explain } from '../lib/api.js';
+import { drafts } from '../lib/drafts.js';
 import { Element } from '../lib/element.js';
 import { session } from '../lib/session.js';
 import { notice } from '../ui/parts.js';
@@ -33,6 +34,7 @@ class Login extends Element {
         <input name="username" autocomplete="username" autocapitalize="off" spellcheck="false" required .value=${session.user} />
       </label>
       <label class="field">Password <input name="password" type="password" autocomplete="current-password" /></label>
+      ${session.expired && drafts.size > 0 ? html`<p class="muted">Logging in as a different user discards your unsaved changes.</p>` : nothing}
       ${this.error ? html`<div role="alert">${notice('bad', this.error)}</div>` : nothing}
       <button class="primary" ?disabled=${this.busy}>Log in</button>
       ${session.expired ? html`<button type="button" class="quiet" @click=${logOut}>Log out</button>` : nothing}
