@@ -187,6 +187,14 @@ class WritesIT {
     cluster.put("/writes/long", lines + "x".repeat(2000) + "far" + "x".repeat(2000));
     browser.click(".editor .danger");
     browser.awaitText(".diff .removed", "far");
+
+    cluster.put("/writes/long", lines.replace("5\n", "5 theirs\n"));
+    browser.click(".editor .danger");
+    browser.awaitText(".diff .removed", "2095 theirs");
+    cluster.put("/writes/long", lines.replace("\n", " all\n"));
+    browser.click(".editor .danger");
+    browser.awaitText(".diff .removed", "0 all", "2099 all");
+    browser.awaitText(".diff", "Too many changes to align", "minetoo");
     browser.press("Cancel");
     browser.press("Discard");
   }

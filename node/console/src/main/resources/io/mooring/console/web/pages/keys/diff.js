@@ -1,12 +1,11 @@
-import { html, nothing } from 'lit';
+import { html } from 'lit';
 import { equal, text as decode } from '../../lib/bytes.js';
-import { count, plural } from '../../lib/format.js';
+import { plural } from '../../lib/format.js';
 import { formatOf, hexLines, indent } from './formats.js';
 
 /** With more added and removed lines than this, two values are not aligned. */
 const MAX_EDITS = 2000;
 const CONTEXT_LINES = 3;
-const MAX_ROWS = 600;
 const CONTEXT_CHARACTERS = 200;
 
 /** @typedef {{sign: ' ' | '-' | '+', text: string, number: number, other?: string}} Line */
@@ -58,6 +57,23 @@ function compare(a, b) {
   return lines.reverse();
 }
 
+/**
+ * Treats everything between the common ends as replaced. Each side is a single row, so the page stays
+ * small however many lines there are.
+ * @param {string[]} a
+ * @param {string[]} b
+ * @returns {Line[]}
+ */
+function replaced(a, b) {
+  const [head, tail] = commonEnds(a, b);
+  /** @type {(from: number, to: number) => Line[]} */
+  const common = (from, to) => b.slice(from, to).map((text, i) => ({ sign: ' ', text, number: from + i + 1 }));
+  /** @type {(sign: '-' | '+', all: string[]) => Line[]} */
+  const block = (sign, all) =>
+    all.length > head + tail ? [{ sign, text: all.slice(head, all.length - tail).join('\n'), number: head + 1 }] : [];
+  return [...common(0, head), ...block('-', a), ...block('+', b), ...common(b.length - tail, b.length)];
+}
+
 /** Pairs each replaced line with its replacement. @param {Line[]} lines */
 function pair(lines) {
   for (let at = 0; at < lines.length; ) {
@@ -98,24 +114,18 @@ function lineText({ sign, text, other }) {
 }
 
 /**
- * Shows how a value has changed.
+ * Shows how a value has changed. Only unchanged text is ever omitted.
  * @param {Uint8Array} before
  * @param {Uint8Array} after
  */
 export function diff(before, after) {
   if (equal(before, after)) return html`<p class="value-empty muted">The values are identical.</p>`;
   const [a, b] = linesOf([before, after]);
-  const lines = compare(a, b);
-  if (!lines) {
-    return html`<p class="value-empty muted">
-      The values differ too much to compare: ${plural(a.length, 'line')} before, and
-      ${count(b.length)} after.
-    </p>`;
-  }
-  pair(lines);
-  const rows = [];
-  let at = 0;
-  for (let folded = 0; at <= lines.length && rows.length < MAX_ROWS; at++) {
+  const aligned = compare(a, b);
+  if (aligned) pair(aligned);
+  const lines = aligned ?? replaced(a, b);
+  const rows = aligned ? [] : [html`<div class="diff-fold">Too many changes to align. The old text is followed by the new text.</div>`];
+  for (let at = 0, folded = 0; at <= lines.length; at++) {
     const line = lines[at];
     const near = lines.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1);
     if (line && near.every((other) => other.sign === ' ')) {
@@ -131,8 +141,5 @@ export function diff(before, after) {
       );
     }
   }
-  const rest = lines.length - at;
-  return html`<div class="diff mono" tabindex="0" role="region" aria-label="Differences">
-    ${rows}${rest > 0 ? html`<div class="diff-fold">${count(rest)} more lines not shown</div>` : nothing}
-  </div>`;
+  return html`<div class="diff mono" tabindex="0" role="region" aria-label="Differences">${rows}</div>`;
 }
