@@ -28,7 +28,10 @@ class OverviewIT {
     cluster.put("/mooring/quotas/prefixes//services/" + markup, "{\"keys\":1}");
 
     browser.visit(cluster.url((cluster.leader() + 1) % 3) + "/");
-    browser.awaitText("mc-quotas", "prefix /services/" + markup, "100%", "1 / 1");
+    browser.awaitText("[aria-label=Quotas]", "prefix /services/" + markup, "100%", "1 / 1");
+    browser.awaitText(".verdict", "Needs attention");
+    browser.awaitText(".notice", markup + " has used 100% of its key limit", "are rejected");
+    cluster.put("/mooring/quotas/prefixes//services/" + markup, "{\"keys\":2}");
     browser.awaitText(
         ".verdict", "Healthy", "3 of 3 voting members are up. The cluster can tolerate 1 failure");
     browser.awaitText(MEMBERS, "lmdb", "rocksdb", "memory", "Leader");

@@ -61,6 +61,16 @@ class StaleDataIT {
   }
 
   @Test
+  void quotasThatFailToLoadSaySo(Browser browser, ConsoleCluster cluster) {
+    browser.open(cluster.url(0), "nowhere");
+    browser.loseResponses("/quotas");
+    browser.press("Overview");
+    browser.awaitText("main", "The usage of the quotas is unknown", "not responding");
+    browser.releaseResponses();
+    browser.awaitNoText("main", "not responding");
+  }
+
+  @Test
   void gapsAndPermissionChangesAreAnnounced(Browser browser) {
     browser.allowFailedRequests();
     try (ConsoleCluster cluster = ConsoleCluster.start(1)) {

@@ -14,7 +14,7 @@ import { lagOf } from './cluster/model.js';
 import { replicasCard } from './cluster/replicas.js';
 import { rootFolder } from './keys/names.js';
 import { LAGGING, findings, nameOf } from './overview/health.js';
-import './overview/quotas.js';
+import { quotaFindings, quotasCard } from './overview/quotas.js';
 import { History } from './overview/traffic.js';
 import { HIDDEN_INSTANCES } from './services/labels.js';
 import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
@@ -27,6 +27,7 @@ import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
 
 const REFRESH_MS = 1000;
 const SERVICES_MS = 2000;
+const QUOTAS_MS = 3000;
 const OWN_KEYS_MS = 5000;
 const SHOWN_SERVICES = 24;
 const UNKNOWN = html`<span class="muted">–</span>`;
@@ -39,6 +40,8 @@ class OverviewPage extends Page {
   #cluster = new Query(this);
   /** Null if the catalog is disabled. @type {Query<Catalogue & {unhealthy: Problems} | null>} */
   #catalogue = new Query(this);
+  /** @type {Query<import('./overview/quotas.js').Report>} */
+  #quotas = new Query(this);
   /** The keys that a user without the root role can read. @type {Query<{count: number}>} */
   #ownKeys = new Query(this);
 
@@ -48,6 +51,7 @@ class OverviewPage extends Page {
     session.addEventListener('change', () => this.requestUpdate(), { signal });
     this.poll(REFRESH_MS, () => this.#cluster.refresh(readCluster));
     this.poll(SERVICES_MS, () => this.#catalogue.refresh(readCatalogue));
+    this.poll(QUOTAS_MS, () => this.#quotas.refresh((signal) => post('quotas', {}, { signal })));
     if (!session.root) {
       this.poll(OWN_KEYS_MS, () => this.#ownKeys.refresh(() => post('keys/summary', {}, { signal })));
     }
@@ -56,17 +60,18 @@ class OverviewPage extends Page {
   render() {
     const { value: cluster, error: clusterError } = this.#cluster;
     const { value: catalogue, error: catalogueError } = this.#catalogue;
+    const { value: report, error: quotasError } = this.#quotas;
     const about = session.member;
     const header = pageHeader(
       'Overview',
       about && html`Cluster <span class="mono">${about.cluster}</span> · Mooring ${about.version}`,
     );
-    // Without the services, the verdict could be too good.
-    if (!cluster || (catalogue === undefined && !catalogueError)) {
+    // Without the services and quotas, the verdict could be too good.
+    if (!cluster || (catalogue === undefined && !catalogueError) || (!report && !quotasError)) {
       return html`${header}
         <div class="card">${clusterError ? failure(clusterError) : loading()}</div>`;
     }
-    const found = findings(cluster);
+    const found = [...findings(cluster), ...quotaFindings(quotasError ? [] : (report?.quotas ?? []))];
     const ailing = catalogueError ? 0 : (catalogue?.unhealthy.total ?? 0);
     const stale = Boolean(clusterError || session.lostSince);
     return html`${header} ${staleNotice(this.#cluster)}
@@ -75,7 +80,7 @@ class OverviewPage extends Page {
       </div>
       ${found.map(({ tone, title, advice }) => notice(tone, title, html`<p>${advice}</p>`))}
       ${problemsCard(catalogueError ? undefined : catalogue?.unhealthy)}
-      <mc-quotas></mc-quotas>
+      ${quotasCard(this.#quotas)}
       <div class="grid">${charts()}</div>
       <div class="grid">
         ${card({ title: 'Members', flush: true, actions: more('cluster', 'Cluster') }, members(cluster))}
@@ -84,11 +89,14 @@ class OverviewPage extends Page {
       ${replicasCard(cluster.replicas, stale)}`;
   }
 
-  /** Returns why the health of the services is unknown, or the empty string. */
+  /** Returns why the health of the services or quotas is unknown, or the empty string. */
   #doubt() {
     const { value: catalogue, error } = this.#catalogue;
     if (error) {
       return 'The health of the services is unknown, because the catalog could not be read.';
+    }
+    if (this.#quotas.error) {
+      return 'The usage of the quotas is unknown, because they could not be read.';
     }
     if (catalogue?.incomplete) {
       return 'The health of some services is unknown, because the catalog is incomplete.';
@@ -195,7 +203,7 @@ function more(page, text) {
  * @param {import('./overview/health.js').Finding[]} found
  * @param {number} ailing the services that need attention
  * @param {boolean} stale whether the cluster could not be read again; it is then not called healthy
- * @param {string} doubt why the health of the services is unknown, if it is
+ * @param {string} doubt why the health of the services or quotas is unknown, if it is
  */
 function verdict({ members, term, tolerance }, found, ailing, stale, doubt) {
   const leader = members.find((member) => member.leader);

@@ -1,9 +1,7 @@
 import { html, nothing } from 'lit';
-import { post } from '../../lib/api.js';
-import { Element } from '../../lib/element.js';
-import { count, size } from '../../lib/format.js';
-import { Query } from '../../lib/query.js';
-import { card, meter, notice, table } from '../../ui/parts.js';
+import { count, plural, size } from '../../lib/format.js';
+import { session } from '../../lib/session.js';
+import { card, failure, meter, notice, table } from '../../ui/parts.js';
 import { staleNotice } from '../../ui/stale.js';
 
 /** @typedef {{used: number, limit: number}} Resource a limit of 0 is not set */
@@ -19,32 +17,60 @@ import { staleNotice } from '../../ui/stale.js';
  */
 /** @typedef {{quotas: Quota[], invalid: {key: string, reason: string}[]}} Report */
 
-const REFRESH_MS = 3000;
 const MAX_ROWS = 20;
 
 /** The fraction at which the alert fires. */
 const NEARLY_FULL = 0.8;
 
-/** The fullest rows of `mooring quota`. Shows nothing if the user has no quotas. */
-class Quotas extends Element {
-  /** @type {Query<Report>} */
-  #report = new Query(this);
+const LIMITS = /** @type {const} */ ([
+  ['bytes', 'size limit'],
+  ['keys', 'key limit'],
+  ['writes', 'write rate limit'],
+  ['share', 'fair share'],
+]);
 
-  connectedCallback() {
-    super.connectedCallback();
-    this.poll(REFRESH_MS, () => this.#report.refresh((signal) => post('quotas', {}, { signal })));
-  }
+/**
+ * Returns one finding for the fullest quota, if it is nearly full.
+ *
+ * @param {Quota[]} quotas the fullest first
+ * @returns {import('./health.js').Finding[]}
+ */
+export function quotaFindings(quotas) {
+  const [fullest, ...others] = quotas.filter(({ measured, fraction }) => measured && fraction >= NEARLY_FULL);
+  if (!fullest) return [];
+  const used = (/** @type {Resource} */ { used, limit }) => (limit ? used / limit : 0);
+  const [resource, limit] = LIMITS.reduce((a, b) => (used(fullest[b[0]]) > used(fullest[a[0]]) ? b : a));
+  const [rejected, remedy] = resource === 'writes' ? ['Additional writes', 'Write less often'] : ['Writes that add data', 'Delete keys'];
+  const raise =
+    resource === 'share'
+      ? html`restart the members with a larger <code>--quota-backend-bytes</code>`
+      : html`raise the limit with <code>mooring quota set</code>`;
+  return [
+    {
+      tone: 'warn',
+      title: `The ${fullest.quota} has used ${Math.floor(100 * fullest.fraction)}% of its ${limit}`,
+      advice: html`${rejected} ${fullest.fraction >= 1 ? 'are rejected' : 'will be rejected at the limit'}.
+      ${remedy}, or ${session.root ? raise : 'ask an administrator to raise the limit'}.
+      ${others.length > 0 ? `${plural(others.length, 'other quota is', 'other quotas are')} also full or nearly full.` : nothing}`,
+    },
+  ];
+}
 
-  render() {
-    const { quotas = [], invalid = [] } = this.#report.value ?? {};
-    const ignored = invalid.map(({ key, reason }) =>
-      notice('warn', 'An invalid quota is ignored', html`<p><span class="mono">${key}</span>: ${reason}</p>`),
-    );
-    if (quotas.length === 0) return html`${ignored}`;
-    const hint = quotas.length > MAX_ROWS ? `The fullest ${MAX_ROWS} of ${count(quotas.length)}` : 'Fullest first';
-    return html`${ignored} ${staleNotice(this.#report)}
-    ${card({ title: 'Quotas', hint, flush: true }, quotaTable(quotas.slice(0, MAX_ROWS)))}`;
-  }
+/**
+ * The fullest rows of `mooring quota`. Shows nothing if the user has no quotas.
+ *
+ * @param {import('../../lib/query.js').Query<Report>} report
+ */
+export function quotasCard(report) {
+  if (!report.value) return report.error ? card({ title: 'Quotas' }, failure(report.error)) : nothing;
+  const { quotas, invalid } = report.value;
+  const ignored = invalid.map(({ key, reason }) =>
+    notice('warn', 'An invalid quota is ignored', html`<p><span class="mono">${key}</span>: ${reason}</p>`),
+  );
+  if (quotas.length === 0) return ignored;
+  const hint = quotas.length > MAX_ROWS ? `The fullest ${MAX_ROWS} of ${count(quotas.length)}` : 'Fullest first';
+  return html`${ignored} ${staleNotice(report)}
+  ${card({ title: 'Quotas', hint, flush: true }, quotaTable(quotas.slice(0, MAX_ROWS)))}`;
 }
 
 /**
@@ -78,5 +104,3 @@ function quotaTable(quotas) {
     ],
   });
 }
-
-customElements.define('mc-quotas', Quotas);
