@@ -73,6 +73,21 @@ class OverviewIT {
                 [p.time, p.writes, p.writeMean, p.writeP99, p.readMean].join());
             """);
     assertThat(points).isEqualTo(List.of("102,50,1.04,2,", "104,25,1,0.99,", "164,,,,"));
+
+    Object recalled =
+        browser.script(
+            """
+            const {History} = await import('./pages/overview/traffic.js');
+            const took = n => ({bounds: [1], counts: [n, 0], seconds: n});
+            const member = (rate, ages) => ({samples: ages.map(ageSeconds => ({ageSeconds,
+                uptimeSeconds: 99 - ageSeconds, traffic: {reads: took(0),
+                writes: took(rate * (99 - ageSeconds)), renewals: 0, failed: 0}}))});
+            const history = new History();
+            history.recall(
+                {steady: member(10, [27, 22, 17, 12, 7, 2]), frozen: member(0, [31, 26, 1])}, 100);
+            return history.points.map(p => `${p.time}:${p.writes}`).join(' ');
+            """);
+    assertThat(recalled).isEqualTo("70:0 75:10 80:10 85:10 90:10 95:10");
   }
 
   @Test

@@ -2,7 +2,9 @@
 
 /** @typedef {{bounds: number[], counts: number[], seconds: number}} Durations the last bucket has no bound */
 /** @typedef {{reads: Durations, writes: Durations, renewals: number, failed: number}} Traffic */
-/** @typedef {{id: string, uptimeSeconds?: number, traffic?: Traffic}} Reading */
+/** @typedef {{uptimeSeconds?: number, traffic?: Traffic}} Counters */
+/** @typedef {Counters & {id: string}} Reading */
+/** @typedef {Traffic & {seconds: number}} Step what a member has served in that time */
 
 /**
  * @typedef {object} Point requests a second, and latencies in seconds; null where none is known
@@ -61,6 +63,48 @@ function quantile(all, share) {
   return null;
 }
 
+/**
+ * What a member has served between two readings; nothing if it has restarted or not answered.
+ *
+ * @param {Counters} now
+ * @param {Counters | undefined} before
+ * @returns {Step[]}
+ */
+function step({ uptimeSeconds = 0, traffic }, before) {
+  const seconds = uptimeSeconds - (before?.uptimeSeconds ?? 0);
+  if (!traffic || !before?.traffic || seconds <= 0) {
+    return [];
+  }
+  return [
+    {
+      seconds,
+      reads: since(traffic.reads, before.traffic.reads),
+      writes: since(traffic.writes, before.traffic.writes),
+      renewals: traffic.renewals - before.traffic.renewals,
+      failed: traffic.failed - before.traffic.failed,
+    },
+  ];
+}
+
+/**
+ * @param {Step[]} steps one for each member
+ * @param {number} time
+ * @returns {Point}
+ */
+function pointOf(steps, time) {
+  const writes = steps.map((step) => step.writes);
+  return {
+    time,
+    reads: sum(steps.map((step) => sum(step.reads.counts) / step.seconds)),
+    writes: sum(steps.map((step) => sum(step.writes.counts) / step.seconds)),
+    renewals: sum(steps.map((step) => step.renewals / step.seconds)),
+    failed: sum(steps.map((step) => step.failed / step.seconds)),
+    readMean: mean(steps.map((step) => step.reads)),
+    writeMean: mean(writes),
+    writeP99: quantile(writes, 0.99),
+  };
+}
+
 /** The last five minutes. */
 export class History {
   /** @type {Point[]} */
@@ -78,18 +122,23 @@ export class History {
   }
 
   /**
-   * Begins again with the readings that the members have kept, one for each window.
+   * Begins again with the samples that the members have kept. Each member's traffic is placed by the
+   * age of its own samples, since a member that was frozen has fewer of them.
    *
-   * @param {Record<string, {samples: {ageSeconds: number, uptimeSeconds: number, traffic: Traffic}[]}>} members by id
+   * @param {Record<string, {samples: (Counters & {ageSeconds: number})[]}>} members by id, oldest sample first
    * @param {number} time seconds since 1970
    */
   recall(members, time) {
     this.points = [];
-    this.#readings = [];
-    const all = Object.entries(members).flatMap(([id, { samples }]) => samples.map((sample, i) => ({ id, ...sample, back: samples.length - i })));
-    for (const [, readings] of [...Map.groupBy(all, ({ back }) => back)].sort(([a], [b]) => b - a)) {
-      this.add(readings, time - Math.max(...readings.map(({ ageSeconds }) => ageSeconds)));
+    for (let age = KEPT_SECONDS; age > 0; age -= WINDOW_SECONDS) {
+      const steps = Object.values(members).flatMap(({ samples }) => {
+        const older = samples.slice(0, -1).findLastIndex(({ ageSeconds }) => ageSeconds > age);
+        return older < 0 ? [] : step(samples[older + 1], samples[older]);
+      });
+      if (steps.length > 0) this.points.push(pointOf(steps, time - age));
     }
+    const newest = Object.entries(members).flatMap(([id, { samples }]) => samples.slice(-1).map((sample) => ({ id, ...sample })));
+    this.#readings = [{ time, members: newest }];
   }
 
   /**
@@ -101,7 +150,8 @@ export class History {
     this.#readings = this.#readings.filter(
       (reading) => time - reading.time <= (reading === last ? GAP_SECONDS : WINDOW_SECONDS),
     );
-    const steps = members.flatMap((member) => this.#step(member));
+    const earlier = this.#readings.flatMap((reading) => reading.members);
+    const steps = members.flatMap((member) => step(member, earlier.find((old) => old.id === member.id && old.traffic)));
     this.#readings.push({ time, members });
     // A clock that was set back would leave points in the future.
     const kept = this.points.filter((point) => point.time > time - KEPT_SECONDS && point.time < time);
@@ -109,37 +159,6 @@ export class History {
       this.points = kept.length ? [...kept, { time }] : [];
       return;
     }
-    const writes = steps.map((step) => step.writes);
-    const point = {
-      time,
-      reads: sum(steps.map((step) => sum(step.reads.counts) / step.seconds)),
-      writes: sum(steps.map((step) => sum(step.writes.counts) / step.seconds)),
-      renewals: sum(steps.map((step) => step.renewals / step.seconds)),
-      failed: sum(steps.map((step) => step.failed / step.seconds)),
-      readMean: mean(steps.map((step) => step.reads)),
-      writeMean: mean(writes),
-      writeP99: quantile(writes, 0.99),
-    };
-    this.points = [...kept, point];
-  }
-
-  /**
-   * What a member has served within the window; nothing if it has restarted or not answered.
-   *
-   * @param {Reading} member
-   */
-  #step({ id, uptimeSeconds = 0, traffic }) {
-    const before = this.#readings.flatMap(({ members }) => members).find((old) => old.id === id && old.traffic);
-    const seconds = uptimeSeconds - (before?.uptimeSeconds ?? 0);
-    if (!traffic || !before?.traffic || seconds <= 0) {
-      return [];
-    }
-    return {
-      seconds,
-      reads: since(traffic.reads, before.traffic.reads),
-      writes: since(traffic.writes, before.traffic.writes),
-      renewals: traffic.renewals - before.traffic.renewals,
-      failed: traffic.failed - before.traffic.failed,
-    };
+    this.points = [...kept, pointOf(steps, time)];
   }
 }
