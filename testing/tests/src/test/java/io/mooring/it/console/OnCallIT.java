@@ -67,6 +67,14 @@ class OnCallIT {
 
       browser.open(cluster.endpoints(), "services");
       browser.awaitText(".timeline li.tone-bad:nth-child(2)", "is down: " + MARKUP);
+      assertThat(browser.text("mc-timeline")).doesNotContain("may have registered again");
+
+      api.register("app-77", "a", "z", 0);
+      browser.visit("about:blank");
+      cluster.member(0).restart();
+      browser.open(cluster.endpoints(), "services?service=app-77");
+      browser.awaitText("mc-timeline", "left: key deleted", "may have registered again");
+      browser.checkAccessibility();
 
       browser.open(cluster.endpoints(), "overview");
       cluster.member(0).fillDisk();

@@ -21,6 +21,10 @@ const STATUS_ICONS = /** @type {const} */ ({ UP: 'check', STARTING: 'clock', DOW
 /** The fields whose change is named. @type {(keyof Instance)[]} */
 const FIELDS = ['endpoints', 'version', 'weight', 'priority', 'metadata', 'checks'];
 
+/** Departures outlive all other changes, so a list that has lost changes between them ends with one. */
+const ONLY_DEPARTURES =
+  'An instance that left may have registered again: a member keeps departures longer than other changes, and only departures survive its restart.';
+
 /** The latest arrivals, departures and changes. It can be paused, to read it during a storm. */
 class Timeline extends Element {
   static properties = {
@@ -78,7 +82,8 @@ class Timeline extends Element {
     if (changes.length > 0) {
       return html`<ol class="timeline" tabindex="0" aria-label="Latest changes">
         ${repeat(changes, changeKey, (change) => this.#entry(change))}
-      </ol>`;
+      </ol>
+      ${changes.at(-1)?.reason ? html`<p class="timeline-end list-end muted">${ONLY_DEPARTURES}</p>` : nothing}`;
     }
     if (this.error) {
       return nothing;
