@@ -42,6 +42,13 @@ class ReadReplicasPageIT {
 
       browser.awaitText("mc-overview-page", "This read replica has had no leader", "Stale for");
       browser.awaitNoText("mc-overview-page", "mooring recover");
+      browser.awaitText(".verdict h2", "Unknown");
+      browser.awaitText("[aria-label=Members]", "Unknown");
+      assertThat(browser.text("main")).doesNotContain("No leader.", "Unreachable");
+      browser.press("Cluster");
+      browser.awaitText(".member-card", "Voting member", "Unknown", "may still be running");
+      assertThat(browser.text(".member-card")).doesNotContain("Follower", "Down");
+      browser.checkAccessibility();
       browser.open(memberUrl, "overview");
       browser.awaitText(REPLICAS, "Lost");
       browser.awaitText(".verdict", "Healthy", "1 of 1 voting member is up");

@@ -89,7 +89,7 @@ class ClusterPage extends Page {
         stale,
         onMakeLeader: session.root ? (member) => this.#makeLeader(cluster, member) : null,
       })}
-      ${replicasCard(cluster.replicas, stale)} ${enginesCard(cluster, selected)}
+      ${replicasCard(cluster, stale)} ${enginesCard(cluster, selected)}
       <div class="grid">${termsCard(cluster)} ${snapshotsCard(cluster)}</div>
       ${session.root ? html`<mc-busiest-clients></mc-busiest-clients>` : nothing}
       ${activityCards(cluster, this.#activities, selected)}

@@ -10,7 +10,7 @@ import '../ui/chart.js';
 import { icon } from '../ui/icons.js';
 import { badge, card, empty, failure, loading, meter, notice, pageHeader, stat, table } from '../ui/parts.js';
 import { show, staleNotice } from '../ui/stale.js';
-import { lagOf } from './cluster/model.js';
+import { isIsolatedReplica, lagOf } from './cluster/model.js';
 import { replicasCard } from './cluster/replicas.js';
 import { rootFolder } from './keys/names.js';
 import { LAGGING, findings, nameOf } from './overview/health.js';
@@ -86,7 +86,7 @@ class OverviewPage extends Page {
         ${card({ title: 'Members', flush: true, actions: more('cluster', 'Cluster') }, members(cluster))}
         ${card({ title: 'Services', flush: true, actions: more('services', 'All services') }, show(this.#catalogue, tiles))}
       </div>
-      ${replicasCard(cluster.replicas, stale)}`;
+      ${replicasCard(cluster, stale)}`;
   }
 
   /** Returns why the health of the services or quotas is unknown, or the empty string. */
@@ -117,7 +117,7 @@ class OverviewPage extends Page {
       ${stat('Requests', known(rate, (n) => (n < 10 ? compact(n) : count(n))), 'Per second')}
       ${stat(session.root ? 'Keys' : 'Visible keys', known(keys, count), known(newest?.revision, (n) => html`At revision ${count(n)}${history(members)}`))}
       ${stat(session.root ? 'Services' : 'Visible services', known(catalogue?.total, count), catalogue && plural(catalogue.totalInstances, 'instance'))}
-      ${stat('Watchers', count(watchers), replicas.length ? 'Across members and replicas' : 'Across all members')}
+      ${stat('Watchers', isIsolatedReplica({ members, replicas }) ? UNKNOWN : count(watchers), replicas.length ? 'Across members and replicas' : 'Across all members')}
     </div>`;
   }
 }
@@ -205,16 +205,17 @@ function more(page, text) {
  * @param {boolean} stale whether the cluster could not be read again; it is then not called healthy
  * @param {string} doubt why the health of the services or quotas is unknown, if it is
  */
-function verdict({ members, term, tolerance }, found, ailing, stale, doubt) {
+function verdict({ members, replicas, term, tolerance }, found, ailing, stale, doubt) {
+  const isolated = isIsolatedReplica({ members, replicas });
   const leader = members.find((member) => member.leader);
-  const tone = stale ? 'plain' : (found.at(0)?.tone ?? (ailing ? 'warn' : doubt ? 'plain' : 'ok'));
+  const tone = stale || isolated ? 'plain' : (found.at(0)?.tone ?? (ailing ? 'warn' : doubt ? 'plain' : 'ok'));
   const title = { plain: 'Unknown', ok: 'Healthy', warn: 'Needs attention', bad: leader ? 'Rejecting writes' : 'Unavailable' };
   return html`<div class="verdict tone-${tone}">
     <span class="light">${icon(tone === 'ok' ? 'check' : tone === 'plain' ? 'clock' : 'warning')}</span>
     <div>
       <h2 aria-live="polite">${title[tone]}</h2>
-      ${stale
-        ? html`<p>The data on this page is out of date.</p>`
+      ${stale || isolated
+        ? html`<p>${stale ? 'The data on this page is out of date.' : 'This read replica cannot reach a leader, so the cluster state is unknown.'}</p>`
         : html`<p>${tolerance.text}</p>
             <p>${leader ? `${nameOf(leader)} is the leader (term ${count(term)}).` : 'No leader.'}</p>
             ${ailing ? html`<p>${plural(ailing, 'service is', 'services are')} unhealthy.</p>` : nothing}
@@ -254,7 +255,7 @@ function members(cluster) {
         title: 'Name',
         wide: true,
         cell: (member) =>
-          html`<div class="row"><a href=${href('cluster', { member: member.id })}>${nameOf(member)}</a>${role(member)}</div>`,
+          html`<div class="row"><a href=${href('cluster', { member: member.id })}>${nameOf(member)}</a>${role(member, isIsolatedReplica(cluster))}</div>`,
       },
       { title: 'Engine', cell: (member) => member.engine ?? UNKNOWN },
       {
@@ -273,12 +274,15 @@ function members(cluster) {
   });
 }
 
-/** @param {Member} member */
-function role(member) {
+/**
+ * @param {Member} member
+ * @param {boolean} isolated whether an unreachable member may well be up
+ */
+function role(member, isolated) {
   return [
     member.leader ? badge(html`${icon('crown')}Leader`, 'accent') : nothing,
     member.learner ? badge('Learner', 'info') : nothing,
-    member.reachable ? nothing : badge('Unreachable', 'bad'),
+    member.reachable ? nothing : isolated ? badge('Unknown') : badge('Unreachable', 'bad'),
   ];
 }
 

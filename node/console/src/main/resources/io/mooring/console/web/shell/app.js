@@ -197,7 +197,7 @@ class App extends Element {
       return notice(
         'warn',
         `${name} has no leader`,
-        html`<p>This page may be out of date, and changes fail until a quorum elects a leader.</p>`,
+        html`<p>This page may be out of date, and changes fail until it can reach one.</p>`,
       );
     }
     if (member?.learner) {

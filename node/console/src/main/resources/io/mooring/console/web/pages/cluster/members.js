@@ -5,7 +5,7 @@ import { href } from '../../lib/router.js';
 import { session } from '../../lib/session.js';
 import { icon } from '../../ui/icons.js';
 import { badge, facts } from '../../ui/parts.js';
-import { answering, downSince, lagOf, mean } from './model.js';
+import { answering, downSince, isIsolatedReplica, lagOf, mean } from './model.js';
 
 /** @import { Cluster, Member, UpMember } from './model.js' */
 
@@ -22,6 +22,11 @@ const ABSENT = {
     label: 'Unreachable',
     tone: /** @type {const} */ ('bad'),
     text: 'Not connected. Check that the member is running and that its peer URL is reachable.',
+  },
+  unknown: {
+    label: 'Unknown',
+    tone: /** @type {const} */ ('plain'),
+    text: 'This read replica cannot reach the member, which may still be running.',
   },
   silent: {
     label: 'Unresponsive',
@@ -53,9 +58,11 @@ export function memberCards(cluster, options) {
  */
 function memberCard(cluster, member, options) {
   const selected = member.id === options.selected;
-  const role = member.leader ? 'Leader' : member.learner ? 'Learner' : 'Follower';
+  const isolated = isIsolatedReplica(cluster);
+  const role = member.leader ? 'Leader' : member.learner ? 'Learner' : isolated ? 'Voting member' : 'Follower';
+  const absent = member.state === 'up' ? null : ABSENT[isolated ? 'unknown' : member.state];
   return html`<article
-    class="card member-card ${member.state} ${member.leader ? 'leads' : ''} ${selected ? 'selected' : ''}"
+    class="card member-card ${isolated && absent ? '' : member.state} ${member.leader ? 'leads' : ''} ${selected ? 'selected' : ''}"
   >
     <header>
       <span class="member-mark">${icon(member.leader ? 'crown' : 'cluster')}</span>
@@ -69,13 +76,13 @@ function memberCard(cluster, member, options) {
         </h2>
         <p class="muted">${role}${member.self ? ', serving this console' : ''}</p>
       </div>
-      ${options.stale ? badge('Unknown') : stateBadge(member)}
+      ${options.stale ? badge('Unknown') : absent ? badge(absent.label, absent.tone) : upBadge(member)}
     </header>
-    ${member.state === 'up' ? nothing : html`<p class="muted">${ABSENT[member.state].text}</p>`}
+    ${absent ? html`<p class="muted">${absent.text}</p>` : nothing}
     ${facts([
       ['ID', html`<span class="mono">${member.id}</span>`],
       addresses(member),
-      ...absence(cluster, member),
+      ...(isolated ? [] : absence(cluster, member)),
       ...lag(member),
       ...(member.state === 'up' ? figures(cluster, member) : []),
     ])}
@@ -84,11 +91,8 @@ function memberCard(cluster, member, options) {
 }
 
 /** @param {Member} member */
-function stateBadge(member) {
-  if (member.state !== 'up') {
-    return badge(ABSENT[member.state].label, ABSENT[member.state].tone);
-  }
-  return member.receivingSnapshot ? badge('Catching up', 'warn') : badge('Up', 'ok');
+function upBadge(member) {
+  return member.state === 'up' && member.receivingSnapshot ? badge('Catching up', 'warn') : badge('Up', 'ok');
 }
 
 /** @typedef {[string, unknown]} Fact */

@@ -107,6 +107,16 @@ export function answering(cluster) {
   return cluster.members.filter((member) => member.state === 'up');
 }
 
+/**
+ * Whether the page is served by a read replica without a leader. It cannot tell whether the members
+ * are down or only unreachable from here.
+ *
+ * @param {{members: {leader: boolean}[], replicas?: {self: boolean}[]}} cluster
+ */
+export function isIsolatedReplica({ members, replicas = [] }) {
+  return replicas.some(({ self }) => self) && !members.some(({ leader }) => leader);
+}
+
 /** @param {Durations | undefined} durations */
 export function mean(durations) {
   return durations?.count ? durations.seconds / durations.count : undefined;

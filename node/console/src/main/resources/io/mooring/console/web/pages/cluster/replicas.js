@@ -1,6 +1,7 @@
 import { html, nothing } from 'lit';
 import { count, duration } from '../../lib/format.js';
 import { badge, card, table } from '../../ui/parts.js';
+import { isIsolatedReplica } from './model.js';
 
 /**
  * @typedef {object} Replica the optional fields depend on its state
@@ -33,11 +34,12 @@ const UNKNOWN = html`<span class="muted">–</span>`;
 /**
  * The read replicas, or nothing if the cluster has none.
  *
- * @param {Replica[]} replicas
+ * @param {{members: {leader: boolean}[], replicas: Replica[]}} cluster
  * @param {boolean} stale whether the cluster could not be read again
  */
-export function replicasCard(replicas, stale) {
+export function replicasCard({ members, replicas }, stale) {
   if (replicas.length === 0) return nothing;
+  const isolated = isIsolatedReplica({ members, replicas });
   return card(
     { title: 'Read replicas', hint: 'They do not affect the quorum', flush: true },
     table({
@@ -46,7 +48,7 @@ export function replicasCard(replicas, stale) {
       key: (replica) => replica.id,
       columns: [
         { title: 'Name', wide: true, cell: (replica) => `${replica.name}${replica.self ? ', serving this console' : ''}` },
-        { title: 'State', cell: (replica) => (stale ? badge('Unknown') : stateBadge(replica)) },
+        { title: 'State', cell: (replica) => (stale || (isolated && !replica.self) ? badge('Unknown') : stateBadge(replica)) },
         { title: 'Client URL', optional: true, cell: ({ clientUrls }) => clientUrls.map((url) => html`<div class="mono">${url}</div>`) },
         { title: 'Engine', optional: true, cell: ({ engine }) => engine ?? UNKNOWN },
         { title: 'Lag', numeric: true, cell: ({ lag }) => (lag === undefined ? UNKNOWN : count(lag)) },

@@ -2,7 +2,7 @@
 
 import { html } from 'lit';
 import { count, plural, since, size } from '../../lib/format.js';
-import { downSince } from '../cluster/model.js';
+import { downSince, isIsolatedReplica } from '../cluster/model.js';
 import { dangers } from './dangers.js';
 
 /**
@@ -70,8 +70,7 @@ export function findings({ members, replicas = [], alarms, leaderlessSeconds, to
   const hasQuorum = tolerance.up >= tolerance.quorum;
   const down = members.filter((member) => !member.reachable && !member.learner);
   // A partitioned replica cannot tell whether the members are down, so it must not suggest a recovery.
-  const onReplica = replicas.some((replica) => replica.self);
-  if (onReplica && !hasLeader) {
+  if (isIsolatedReplica({ members, replicas })) {
     return [replicaWithoutLeader(leaderlessSeconds), ...found];
   }
   if (!hasLeader) {
