@@ -69,6 +69,13 @@ class LeasesIT {
     long eight = cluster.grant(600);
     cluster.put("/locks/order/7/" + Long.toHexString(seven), "", seven);
     cluster.put("/locks/order/8/" + Long.toHexString(eight), "", eight);
+    browser.open(cluster.url(0), "leases?prefix=/locks/order/");
+    browser.awaitText(".queue li:last-child", "Waiting or holding");
+    browser.checkAccessibility();
+    browser.press("Show separately");
+    browser.awaitText(".queue h3", "/locks/order/7", "/locks/order/8");
+    assertThat(browser.text(".queues")).doesNotContain("Waiting");
+
     browser.open(cluster.url(0), "leases?prefix=/locks/order/8");
     browser.awaitText(".queue li:first-child", "Holder", Long.toHexString(eight));
     assertThat(browser.text(".queues")).doesNotContain("Waiting");

@@ -8,7 +8,7 @@ import { card, empty, notice, stat, table } from '../../ui/parts.js';
 import { show } from '../../ui/stale.js';
 import { keyLink, rootFolder } from '../keys/names.js';
 import { expiry, leaseLink, timed } from './parts.js';
-import { queueSummary } from './queue.js';
+import { isAmbiguous, queueSummary } from './queue.js';
 
 /** @typedef {import('./parts.js').Lease} Lease */
 /** @typedef {{total: number, incomplete: boolean, at: number}} Listing */
@@ -79,14 +79,15 @@ class LeaseLists extends Element {
   #content({ leases, queues }) {
     const times = leases.rows.flatMap((lease) => lease.remainingMs ?? []);
     const untimed = leases.rows.length > 0 && times.length === 0;
+    const unsure = queues.rows.some(isAmbiguous);
     const next = times.length ? html`<mc-countdown .until=${leases.at + Math.min(...times)}></mc-countdown>` : '–';
     return html`
       ${untimed ? notice('warn', 'Lease expiry times are unavailable', 'Only the leader tracks them, and it has not responded. Leases are sorted by ID instead.') : nothing}
       <div class="stats">
         ${stat('Leases', total(leases), leases.all ? 'In the cluster' : this.start ? `With keys ${this.start === rootFolder() ? 'in this namespace' : 'under this prefix'}` : 'With keys visible to you')}
         ${stat('Next expiry', next, 'Unless renewed')}
-        ${stat('Locks and elections', total(queues), 'Currently held')}
-        ${stat('Waiting', count(queues.waiting), 'Across all queues')}
+        ${stat('Locks and elections', total(queues), unsure ? 'More if names end in a number' : 'Currently held')}
+        ${stat('Waiting', count(queues.waiting), unsure ? 'Fewer if names end in a number' : 'Across all queues')}
       </div>
       <div class="lease-lists">
         ${card({ title: 'Locks and elections', hint: 'Longest queue first', flush: true }, this.#queues(queues))}
