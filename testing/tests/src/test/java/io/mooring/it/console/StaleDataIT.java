@@ -48,7 +48,7 @@ class StaleDataIT {
   }
 
   @Test
-  void aTimelineThatFailsToLoadSaysSoAndRetries(Browser browser, ConsoleCluster cluster) {
+  void aTimelineOrListThatFailsToLoadSaysSoAndRetries(Browser browser, ConsoleCluster cluster) {
     cluster.put("/namespaces/retry/services/pay/a", "{\"Addr\":\"h:1\"}");
     browser.open(cluster.url(0), "nowhere");
     browser.loseResponses("/changes");
@@ -58,6 +58,13 @@ class StaleDataIT {
     browser.releaseResponses();
     browser.awaitText("mc-timeline", "h:1 of pay registered");
     browser.awaitGone(".stale");
+
+    browser.open(cluster.url(0), "nowhere");
+    browser.loseResponses("/instances");
+    browser.script("location.hash = '#/services?namespace=retry'");
+    browser.awaitText(".instances", "not responding");
+    browser.releaseResponses();
+    browser.awaitText(".instances", "h:1");
   }
 
   @Test

@@ -212,6 +212,7 @@ class ServicesPage extends Page {
             ${serviceList(services, filter, this.#select, this.#showMore)}
             <div class="stack">
               ${instancesCard(instances, filter, {
+                error,
                 dns: dns?.service === filter.service ? dns : null,
                 select: this.#select,
                 drain: (instance) => this.#after(drain(instance), instance),

@@ -5,7 +5,7 @@ import { count, duration, plural } from '../../lib/format.js';
 import { href } from '../../lib/router.js';
 import '../../ui/countdown.js';
 import { icon } from '../../ui/icons.js';
-import { badge, card, copyButton, empty, loading, searchBox, segmented, table } from '../../ui/parts.js';
+import { badge, card, copyButton, empty, failure, loading, searchBox, segmented, table } from '../../ui/parts.js';
 import { frameworkName, serviceLink, statusBadge, statusReasons, STATUSES } from './labels.js';
 import { rowKey } from './model.js';
 
@@ -15,6 +15,7 @@ import { rowKey } from './model.js';
 
 /**
  * @typedef {object} Options
+ * @property {unknown} error why the latest read failed, or null
  * @property {Dns | null} dns
  * @property {(changes: Partial<Filter>) => void} select
  * @property {(instance: Instance) => void} drain
@@ -40,7 +41,9 @@ export function instancesCard(list, filter, options) {
       { title: filter.service || 'All instances', hint: list ? plural(list.total, 'instance') : '', actions, flush: true },
       html`${dnsLine(options.dns)} ${filters(filter, options.select)}
       ${!list
-        ? loading()
+        ? options.error
+          ? failure(options.error)
+          : loading()
         : list.instances.length === 0
           ? none(filter, options.select)
           : instanceTable(list, filter, options)}
