@@ -121,6 +121,13 @@ class KeysIT {
     browser.press("Delete");
     browser.awaitText("dialog", "cannot be undone");
     browser.press("Cancel");
+
+    browser.open(cluster.url(0), "keys?new=1");
+    browser.type("[name=key]", "exact");
+    browser.press("Create");
+    browser.awaitText(".editor", "already exists", "remains attached to its lease");
+    browser.click(".editor .danger");
+    browser.awaitText(".toast", "Saved. The key remains attached to its lease");
   }
 
   @Test

@@ -18,6 +18,8 @@ import { save } from './store.js';
 /** @typedef {import('./formats.js').Format} Format */
 /** @typedef {import('./formats.js').Editable & {name: string, base: Entry | null}} Draft */
 
+const KEEPS_LEASE = 'The key remains attached to its lease, and is deleted when the lease expires.';
+
 /** @param {string} key empty for a new key @param {string} [folder] where a new key was started */
 const draftId = (key, folder = '') => JSON.stringify(key ? [key] : [namespace(), folder]);
 
@@ -80,6 +82,7 @@ class Editor extends Element {
 
   render() {
     const { format, text, crlf, name, base } = this.#draft;
+    const replaced = this.conflict ? this.conflict.theirs : base;
     const overtaken = this.key && !this.busy && this.entry?.modified !== base?.modified;
     return html`<form class="stack editor" @submit=${this.#submit} @keydown=${this.#shortcut}>
       ${this.key
@@ -114,7 +117,7 @@ class Editor extends Element {
           ${this.key ? 'Save' : 'Create'}
         </button>
         <button type="button" ?disabled=${this.busy} @click=${this.#cancel}>Cancel</button>
-        ${base && base.lease !== '0' && !this.conflict ? html`<span class="muted">The key remains attached to its lease.</span>` : nothing}
+        ${replaced && replaced.lease !== '0' ? html`<span class="muted">${KEEPS_LEASE}</span>` : nothing}
       </div>
     </form>`;
   }
@@ -234,7 +237,7 @@ class Editor extends Element {
     const may = this.key ? null : await post('keys/summary', { key: btoa(key) });
     if (may?.writable && !may.readable) {
       const body = html`You have write-only access to ${keyView(key, 200)}. Any existing value will
-      be overwritten.`;
+      be overwritten and detached from its lease.`;
       return {
         question: { title: 'Write this key?', body, action: 'Write', danger: true },
         send: async () => {
@@ -267,7 +270,7 @@ class Editor extends Element {
     this.dispatchEvent(new CustomEvent('saved', { detail: entry }));
     if (this.#draft.text === text) {
       this.#close(key);
-      return 'Saved';
+      return entry && entry.lease !== '0' ? `Saved. ${KEEPS_LEASE}` : 'Saved';
     }
     if (!this.key && entry) {
       drafts.set(draftId(key), this.#draft); // the new key's own editor takes over
