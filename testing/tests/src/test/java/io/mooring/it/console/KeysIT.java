@@ -281,8 +281,13 @@ class KeysIT {
       cluster.enableAuth("/ann/");
       browser.logIn("ann");
       assertThat(browser.find("textarea").getDomProperty("value")).isEqualTo("unsaved");
+      browser.press("All keys");
+      browser.awaitText(".notice", "Unsaved changes");
+      browser.checkAccessibility();
+      browser.click(".notice a");
+      assertThat(browser.find("textarea").getDomProperty("value")).isEqualTo("unsaved");
       browser.press("Log out");
-      browser.awaitText("dialog", "discards your unsaved changes to 1 key");
+      browser.awaitText("dialog", "discards your unsaved changes to 1 key: /ann/motto");
       browser.press("Discard and log out");
       browser.logIn("ann");
       browser.awaitText(TREE, "ann/", "note");

@@ -1,11 +1,12 @@
 import { html, nothing } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
 import { post } from '../lib/api.js';
+import { drafts } from '../lib/drafts.js';
 import { Page } from '../lib/element.js';
 import { Query } from '../lib/query.js';
 import { href, namespace, navigate } from '../lib/router.js';
 import { icon } from '../ui/icons.js';
-import { card, loading, pageHeader, searchBox } from '../ui/parts.js';
+import { card, loading, notice, pageHeader, searchBox } from '../ui/parts.js';
 import { staleNotice } from '../ui/stale.js';
 import './keys/folder.js';
 import './keys/key.js';
@@ -115,7 +116,7 @@ class KeysPage extends Page {
     const top = rootFolder();
     const detailFirst = kind === 'key' || this.#param('new');
     return html`${pageHeader('Keys', this.span ? `Current revision: ${this.span.newest}` : 'Browse, search and edit', actions)}
-      ${staleNotice(this.#feed)} ${revision ? this.#revisionBar(revision) : nothing}
+      ${staleNotice(this.#feed)} ${detailFirst ? nothing : unsavedEdits()} ${revision ? this.#revisionBar(revision) : nothing}
       <div class="keys ${detailFirst ? 'detail-first' : this.#param('q') ? 'searching' : ''}">
         <section class="card keys-side" aria-label="Find a key">
           <div class="keys-search">
@@ -185,6 +186,12 @@ class KeysPage extends Page {
       <button class="small" @click=${() => this.#go({ rev: '' })}>Back to latest</button>
     </section>`;
   }
+}
+
+/** Links to the edits that the user has left without saving. */
+function unsavedEdits() {
+  const links = [...drafts.values()].map(({ label, link }) => html`<p><a class="mono key-link" href=${link}>${label}</a></p>`);
+  return links.length > 0 ? notice('info', 'Unsaved changes', links) : nothing;
 }
 
 customElements.define('mc-keys-page', KeysPage);

@@ -41,7 +41,8 @@ export async function logIn(name, password) {
 
 /** Forgets the token. etcd's API has no call that ends one. */
 export async function logOut() {
-  const body = `Logging out discards your unsaved changes to ${plural(drafts.size, 'key')}.`;
+  const names = [...drafts.values()].map(({ label }) => label).join(', ');
+  const body = `Logging out discards your unsaved changes to ${plural(drafts.size, 'key')}: ${names}`;
   if (drafts.size > 0 && !(await ask({ title: 'Discard your changes?', body, action: 'Discard and log out', danger: true }))) {
     return;
   }

@@ -4,19 +4,19 @@ import { explain, post, rpc } from '../../lib/api.js';
 import { toBase64 } from '../../lib/bytes.js';
 import { drafts } from '../../lib/drafts.js';
 import { Element } from '../../lib/element.js';
-import { namespace } from '../../lib/router.js';
+import { href, namespace } from '../../lib/router.js';
 import { ask } from '../../ui/dialog.js';
 import { notice, segmented } from '../../ui/parts.js';
 import { warning, write } from '../../ui/write.js';
 import { diff } from './diff.js';
 import { checkDocument } from './documents.js';
 import { FORMATS, bytesOfEdited, editable, formatOf, indent, jsonProblem } from './formats.js';
-import { keyView, resolve, rootFolder, typed } from './names.js';
+import { keyView, placeOf, resolve, rootFolder, typed } from './names.js';
 import { save } from './store.js';
 
 /** @typedef {import('./store.js').Entry} Entry */
 /** @typedef {import('./formats.js').Format} Format */
-/** @typedef {import('./formats.js').Editable & {name: string, base: Entry | null}} Draft */
+/** @typedef {import('./formats.js').Editable & {name: string, base: Entry | null, label: string, link: string}} Draft `link` reopens it */
 
 const KEEPS_LEASE = 'The key remains attached to its lease, and is deleted when the lease expires.';
 
@@ -43,7 +43,7 @@ class Editor extends Element {
   };
 
   /** @type {Draft} */
-  #draft = { format: 'text', text: '', crlf: false, name: '', base: null };
+  #draft = { format: 'text', text: '', crlf: false, name: '', base: null, label: '', link: '' };
   #id = '';
   /** The rendered differences from the conflicting version; null once either side has changed. */
   #differences = /** @type {unknown} */ (null);
@@ -67,7 +67,7 @@ class Editor extends Element {
     if (this.hasUpdated) return;
     this.#id = draftId(this.key, this.folder);
     const value = this.entry?.value ?? new Uint8Array();
-    const rest = { name: typed(this.folder), base: this.entry };
+    const rest = { name: typed(this.folder), base: this.entry, label: '', link: '' };
     try {
       this.#draft = drafts.get(this.#id) ?? { ...editable(value, formatOf(value)), ...rest };
     } catch (error) {
@@ -152,9 +152,16 @@ class Editor extends Element {
   /** @param {Partial<Draft>} change */
   #edit(change) {
     drafts.set(this.#id, Object.assign(this.#draft, change));
+    this.#describe(this.key);
     this.#differences = null;
     if (this.conflict) this.requestUpdate();
     this.problem = null;
+  }
+
+  /** Names the draft for the lists of unsaved edits. @param {string} key empty for a new key */
+  #describe(key) {
+    this.#draft.label = key ? typed(key) : `${typed(resolve(this.#draft.name))} (new)`;
+    this.#draft.link = href('keys', key ? placeOf('key', key) : { ...placeOf('prefix', this.folder), new: '1' });
   }
 
   /** @param {Event} event */
@@ -274,6 +281,7 @@ class Editor extends Element {
     }
     if (!this.key && entry) {
       drafts.set(draftId(key), this.#draft); // the new key's own editor takes over
+      this.#describe(key);
       this.#close(key);
     }
     return warning('Saved, except for what you typed while it was saving.');
