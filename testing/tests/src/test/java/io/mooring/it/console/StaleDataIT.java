@@ -97,7 +97,7 @@ class StaleDataIT {
       JsonObject revoke = JsonObject.of("name", "ann", "role", "ann");
       cluster.rpc("auth/user/revoke", revoke);
       browser.awaitText(".toast", "Your permissions have changed");
-      browser.awaitText(".keys-main", "No keys found");
+      browser.awaitText(".keys-main", "No keys visible to you", "permission to read");
       browser.script("location.hash = '#/keys?key=/ann/note'");
       browser.awaitText(".keys-main", "Permission denied");
       cluster.rpc("auth/user/grant", JsonObject.of("user", "ann", "role", "ann"));

@@ -4,6 +4,7 @@ import { Element } from '../../lib/element.js';
 import { plural } from '../../lib/format.js';
 import { Query } from '../../lib/query.js';
 import { NAMESPACES } from '../../lib/router.js';
+import { session } from '../../lib/session.js';
 import { icon } from '../../ui/icons.js';
 import { write } from '../../ui/write.js';
 import './changes.js';
@@ -55,7 +56,7 @@ class Folder extends Element {
             ${deletable ? html`<button class="small" @click=${this.#delete}>${icon('trash')} Delete all</button>` : nothing}
           </div>
         </header>
-        <mc-key-list .folder=${prefix} .revision=${revision} .changed=${this.changed}></mc-key-list>
+        <mc-key-list .folder=${prefix} .revision=${revision} .changed=${this.changed} .partial=${!(summary?.readable ?? session.root)}></mc-key-list>
       </section>
       ${revision ? nothing : html`<mc-key-usage .folder=${prefix}></mc-key-usage><mc-changes .folder=${prefix}></mc-changes>`}
     </div>`;

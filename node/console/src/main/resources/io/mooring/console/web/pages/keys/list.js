@@ -3,6 +3,7 @@ import { post } from '../../lib/api.js';
 import { Element } from '../../lib/element.js';
 import { count, plural, size } from '../../lib/format.js';
 import { Query } from '../../lib/query.js';
+import { session } from '../../lib/session.js';
 import { empty, notice, table } from '../../ui/parts.js';
 import { show } from '../../ui/stale.js';
 import { keyLink } from './names.js';
@@ -27,6 +28,7 @@ export class KeyList extends Element {
     text: { attribute: false },
     inValues: { attribute: false },
     changed: { attribute: false },
+    partial: { attribute: false },
   };
 
   /** @type {Query<Found>} */
@@ -42,6 +44,8 @@ export class KeyList extends Element {
     this.text = '';
     this.inValues = false;
     this.changed = 0;
+    /** Whether the folder may have keys that the user cannot read. */
+    this.partial = !session.root;
   }
 
   /** @param {import('lit').PropertyValues} changed */
@@ -129,7 +133,9 @@ export class KeyList extends Element {
     if (found.rows.length === 0 && found.next === null) {
       return this.text
         ? empty('search', 'No matching keys', `Searched ${plural(found.scanned, 'key')}${this.inValues ? ' and their values' : ' by name'}.`)
-        : empty('key', this.revision ? `No keys at revision ${this.revision}` : 'No keys found', 'Only keys that you have permission to read are listed.');
+        : this.partial
+          ? empty('lock', 'No keys visible to you', `This prefix may contain keys that user ${session.user} does not have permission to read.`)
+          : empty('key', this.revision ? `No keys at revision ${this.revision}` : 'No keys found');
     }
     const searching = this.text && found.next !== null &&
       found.rows.length < this.#wantedRows && this.#found.busy;
