@@ -83,6 +83,10 @@ class LeasesIT {
     browser.type("[type=search]", "/locks/none");
     browser.awaitText(".lease-lists", "No matching locks or elections", "No matching leases");
 
+    browser.type("[type=search]", Long.toString(eight));
+    browser.press("Open lease " + Long.toHexString(eight));
+    browser.awaitText(".lease-keys", "/locks/order/8/");
+
     browser.allowFailedRequests();
     browser.script("location.hash = '#/leases?lease=-1a'");
     browser.awaitText("main", "Lease not found");

@@ -1,5 +1,6 @@
 import { html, nothing } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
+import { hexId } from '../lib/bytes.js';
 import { Page } from '../lib/element.js';
 import { href, navigate } from '../lib/router.js';
 import { pageHeader, searchBox } from '../ui/parts.js';
@@ -8,6 +9,13 @@ import './leases/lease.js';
 import './leases/lists.js';
 
 const TITLE = 'Leases, locks and elections';
+
+/** The leases that a text may name, in hex. A short number can be hex or decimal. @param {string} text */
+function leaseIds(text) {
+  const hex = /^-?[\da-f]{1,16}$/i.test(text) ? [text] : [];
+  const decimal = /^-?\d{1,20}$/.test(text) && BigInt(text) < 2n ** 64n ? [hexId(text)] : [];
+  return [...new Set([...hex, ...decimal])];
+}
 
 /**
  * The page of leases, locks and elections. Its link names a `lease`, or a `lock` with its
@@ -34,9 +42,9 @@ class LeasesPage extends Page {
     const numbered = this.params.get('numbers') !== 'names';
     const search = searchBox('Key prefix or lease ID', typed, (prefix) => this.#go({ prefix }));
     return html`${pageHeader(TITLE, 'Lock holders, waiters and upcoming lease expirations', search)}
-      ${/^[\da-f]{1,16}$/i.test(typed)
-        ? html`<p class="lease-offer"><a href=${href('leases', { lease: typed })}>Open lease <span class="mono">${typed}</span></a></p>`
-        : nothing}
+      ${leaseIds(typed).map(
+        (id) => html`<p class="lease-offer"><a href=${href('leases', { lease: id })}>Open lease <span class="mono">${id}</span></a>${id === typed ? nothing : ` (decimal ${typed})`}</p>`,
+      )}
       <mc-lease-lists .start=${resolve(typed)} .numbered=${numbered} @numbered=${() => this.#go({ numbers: numbered ? 'names' : '' })}></mc-lease-lists>`;
   }
 }
