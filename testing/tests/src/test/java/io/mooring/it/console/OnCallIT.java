@@ -163,6 +163,18 @@ class OnCallIT {
       browser.type("[name=ttl]", "10 min" + Keys.ENTER);
       browser.awaitText(".toast", "An earlier override still applies: weight 25");
       browser.awaitText(ROWS, "10.0.0.7:5432", "Added manually", "Up", "TTL 10 min");
+
+      // A running client copies each override into its key, which is no separate entry.
+      browser.open(cluster.url(0), "services?namespace=edit&service=shop");
+      browser.press("Weight 100 of h:1");
+      browser.type("[name=weight]", "30" + Keys.ENTER);
+      String list = "GET instances?namespace=edit&service=shop";
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> api.call(list, "").encode().contains("\"weight\":\"30\""));
+      browser.open(cluster.url(0), "services?namespace=edit&service=shop");
+      browser.awaitText(".timeline", "changed its weight from 100 to 30");
+      assertThat(browser.text(".timeline")).doesNotContain("metadata", "its key");
     }
   }
 

@@ -7,6 +7,7 @@ import { icon } from '../../ui/icons.js';
 import { card, loading, notice } from '../../ui/parts.js';
 import { serviceLink, statusReasons, STATUSES } from './labels.js';
 import { changeKey } from './live.js';
+import { rowKey } from './model.js';
 
 /** @import { Change, Instance } from './model.js' */
 
@@ -63,7 +64,7 @@ class Timeline extends Element {
   }
 
   render() {
-    const changes = this.paused ?? this.changes;
+    const changes = (this.paused ?? this.changes).filter((change) => !isEcho(change));
     const toggle = html`<button class="small quiet" @click=${() => (this.paused = this.paused ? null : this.changes)}>
       ${icon(this.paused ? 'play' : 'pause')} ${this.paused ? 'Resume' : 'Pause'}
     </button>`;
@@ -110,6 +111,29 @@ class Timeline extends Element {
   }
 }
 
+/**
+ * The fields that differ. The weight is also stored in the metadata, but counts only once.
+ *
+ * @param {Instance} previous
+ * @param {Instance} instance
+ */
+function changedFields(previous, instance) {
+  const [before, after] = [previous, instance].map((each) => ({ ...each, metadata: { ...each.metadata, weight: undefined } }));
+  return FIELDS.filter((field) => JSON.stringify(before[field]) !== JSON.stringify(after[field]));
+}
+
+/**
+ * Whether a change only copies an override into the instance's key. The override has its own entry.
+ *
+ * @param {Change} change
+ */
+function isEcho({ instance, previous }) {
+  if (previous?.status !== instance.status || previous.lease?.id !== instance.lease?.id || changedFields(previous, instance).length > 0) {
+    return false;
+  }
+  return previous.key === instance.key ? previous.metadata.weight !== instance.metadata.weight : rowKey(previous) === rowKey(instance);
+}
+
 /** @param {Change} change */
 function describe({ type, instance, previous, reason: cause, clientAddress }) {
   const status = STATUSES[instance.status][0].toLowerCase();
@@ -127,7 +151,9 @@ function describe({ type, instance, previous, reason: cause, clientAddress }) {
   if (previous.lease?.id !== instance.lease?.id) {
     return 'has a new lease';
   }
-  const fields = FIELDS.filter((field) => JSON.stringify(previous[field]) !== JSON.stringify(instance[field]));
+  const fields = changedFields(previous, instance).map((field) =>
+    field === 'weight' || field === 'priority' ? `${field} from ${previous[field]} to ${instance[field]}` : field,
+  );
   if (fields.length > 0) {
     return `changed its ${fields.join(', ')}`;
   }
