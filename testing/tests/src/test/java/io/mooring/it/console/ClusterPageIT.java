@@ -121,6 +121,7 @@ class ClusterPageIT {
       browser.press("Requests");
       browser.awaitText(
           "mc-busiest-clients", "root", "127.0.0.1", "Member " + stopped + " did not respond");
+      browser.awaitText("mc-busiest-clients td:nth-child(7)", "–");
       // It waits for no leader and sorts many keys, so the reading is most of its time.
       JsonObject smallRead =
           JsonClient.key("/many/")

@@ -79,6 +79,11 @@ function address({ user, address }) {
   return html`<span class="mono">${address || 'Unix socket'}</span> ${own ? badge('Includes this console') : nothing}`;
 }
 
+/** A connection has no user, so it counts in the anonymous row of its address. @param {Client} client */
+function connections({ user, connections }) {
+  return user ? html`<span class="muted" title="Counted per address, in its Anonymous row">–</span>` : count(connections);
+}
+
 /** @param {Client[]} clients */
 function clientTable(clients) {
   if (clients.length === 0) return quiet('check', 'No client traffic.');
@@ -93,7 +98,7 @@ function clientTable(clients) {
       { title: 'Received/s', numeric: true, cell: (client) => size(Math.round(client.received_bytes_per_second)) },
       { title: 'Sent/s', numeric: true, cell: (client) => size(Math.round(client.sent_bytes_per_second)) },
       { title: 'Watchers', numeric: true, cell: (client) => count(client.watchers) },
-      { title: 'Connections', numeric: true, cell: (client) => count(client.connections) },
+      { title: 'Connections', numeric: true, cell: connections },
       { title: 'Rejections/s', numeric: true, cell: (client) => compact(client.rejections_per_second) },
     ],
   });
