@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 
 /**
  * A private directory that is deleted when its process is done with it. A killed process leaves its
@@ -93,8 +94,12 @@ public final class TemporaryDirectory implements AutoCloseable {
 
   /** Best effort: a directory that cannot be deleted is left for a later process. */
   private static void deleteAbandoned(Path own, String prefix) {
+    // The JDK appends a random 64-bit number. Any other name is somebody's own directory.
+    Pattern generated = Pattern.compile(Pattern.quote(prefix) + "[0-9]{11,20}");
     try (DirectoryStream<Path> found =
-        Files.newDirectoryStream(own.resolveSibling("."), prefix + "*")) {
+        Files.newDirectoryStream(
+            own.resolveSibling("."),
+            other -> generated.matcher(other.getFileName().toString()).matches())) {
       for (Path other : found) {
         if (!OWNED_NAMES.contains(other.getFileName())) {
           deleteIfAbandoned(other, own);

@@ -10,9 +10,11 @@ import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 
 class TemporaryDirectoryTest {
 
@@ -56,6 +58,16 @@ class TemporaryDirectoryTest {
       }
     }
     Files.delete(beingCreated);
+  }
+
+  @Test
+  void aUsersDirectoryWithTheSamePrefixIsKept(@TempDir Path parent) throws IOException {
+    for (String name : List.of("demo", "demo-notes", "demo2", "demo20270109")) {
+      Path own = Files.createDirectory(parent.resolve(name));
+      Files.setLastModifiedTime(own, FileTime.from(Instant.now().minus(Duration.ofDays(1))));
+      TemporaryDirectory.create(parent, "demo").close();
+      assertThat(own).exists();
+    }
   }
 
   @Test
