@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("gate")
 class RebindingTest {
 
-  private static final String BROWSER = "Accept-Language: en";
+  private static final String BROWSER = "User-Agent: Mozilla/5.0\r\nAccept-Language: en";
 
   @Test
   @Covers("X16")

@@ -69,25 +69,33 @@ public final class RebindingGuard {
   /**
    * A page's own GET requests have no origin, and it can omit the referrer and, in Firefox, replace
    * the user agent. It can also replace {@code Accept-Language}, but not remove it. Conversely,
-   * WebSocket libraries send an origin, PowerShell calls itself Mozilla, and Deno sends the
-   * language {@code *}, though without the {@code Connection} header that every browser adds.
+   * WebSocket libraries send an origin, PowerShell calls itself Mozilla, and Node.js sends a
+   * language.
    */
   private static boolean isFromBrowser(HttpServerRequest request) {
-    String language = request.getHeader(HttpHeaders.ACCEPT_LANGUAGE);
-    if (language != null && (!language.equals("*") || has(request, HttpHeaders.CONNECTION))) {
+    boolean mozilla = startsWith(request, HttpHeaders.USER_AGENT, "Mozilla/");
+    if (has(request, HttpHeaders.ACCEPT_LANGUAGE) && (mozilla || hasBrowserSpelling(request))) {
       return true;
     }
-    boolean mozilla = startsWith(request, HttpHeaders.USER_AGENT, "Mozilla/");
     return has(request, HttpHeaders.ORIGIN)
         ? mozilla || !has(request, HttpHeaders.UPGRADE)
         : mozilla && has(request, HttpHeaders.REFERER);
   }
 
   /**
+   * A page in Firefox can send the same header values as Node.js. It cannot change these two
+   * headers, though, and Node.js and Deno write their names in lowercase. Go's proxies capitalize
+   * all names, but remove {@code Connection}.
+   */
+  private static boolean hasBrowserSpelling(HttpServerRequest request) {
+    return has(request, HttpHeaders.CONNECTION)
+        && request.headers().names().stream().anyMatch("Accept-Encoding"::equals);
+  }
+
+  /**
    * Recognizes a browser that reaches a proxy over TLS or on localhost. Only then does it send the
    * {@code Sec-Fetch} headers, which a page cannot set; {@code X-Forwarded-Proto} could be forged.
-   * Node.js sends one of them too. Chrome omits them for a WebSocket, but an HTTPS page can open
-   * one only over TLS.
+   * Chrome omits them for a WebSocket, but an HTTPS page can open one only over TLS.
    */
   private static boolean isFromSecurePage(HttpServerRequest request) {
     return has(request, "Sec-Fetch-Site")

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Requests with the headers that browsers send, written by hand. */
 class BrowserGuardTest {
 
+  private static final String BROWSER = "User-Agent: Mozilla/5.0\r\nAccept-Language: en";
   private static final String HOST = "Host: kv.example:2379";
 
   private final Vertx vertx = Vertx.vertx();
@@ -168,7 +169,6 @@ class BrowserGuardTest {
   @Test
   @Covers("X16")
   void browsersMayUseOnlyKnownHostNames() {
-    String language = "Accept-Language: en";
     for (Set<String> cors : List.of(Set.<String>of(), Set.of("*"))) {
       serve(cors, Set.of("*"), Set.of("KV.example"));
       for (String page :
@@ -176,9 +176,10 @@ class BrowserGuardTest {
               "Origin: http://evil.example",
               "User-Agent: Mozilla/5.0\r\nReferer: http://evil.example/",
               "User-Agent: Mozilla/5.0\r\nUpgrade: websocket\r\nOrigin: http://evil.example",
-              "User-Agent: node\r\nAccept-Language: *",
-              "Accept-Language:",
-              language + "\r\nX-Forwarded-Proto: https\r\nMooring-Console: 1")) {
+              // A page in Firefox that poses as Node.js.
+              "User-Agent: node\r\nAccept-Language: *\r\nAccept-Encoding: gzip, deflate",
+              "Accept-Language:\r\nAccept-Encoding: gzip, deflate",
+              BROWSER + "\r\nX-Forwarded-Proto: https\r\nMooring-Console: 1")) {
         assertThat(send("GET", "Host: evil.example", page))
             .as(page)
             .startsWith("http/1.1 421 ")
@@ -186,10 +187,10 @@ class BrowserGuardTest {
       }
     }
     for (String own : List.of("kv.example:2379", "localhost", "10.0.0.1", "[::1]:2379")) {
-      assertThat(send("GET", "Host: " + own, language)).as(own).endsWith("passed");
+      assertThat(send("GET", "Host: " + own, BROWSER)).as(own).endsWith("passed");
     }
     serve(Set.of(), Set.of("*"), Set.of("*"));
-    assertThat(send("GET", "Host: any.example", language)).endsWith("passed");
+    assertThat(send("GET", "Host: any.example", BROWSER)).endsWith("passed");
   }
 
   @Test
@@ -199,11 +200,12 @@ class BrowserGuardTest {
         List.of(
             "User-Agent: curl/8",
             "User-Agent: Mozilla/5.0 PowerShell/7.5",
-            "User-Agent: node\r\nAccept-Language: *\r\nSec-Fetch-Mode: cors",
+            "user-agent: node\r\naccept-language: *\r\naccept-encoding: gzip, deflate",
+            "User-Agent: Java/25\r\nAccept-Language: en-US",
             "Upgrade: websocket\r\nOrigin: http://kv.example:2379",
-            "Accept-Language: en\r\nSec-Fetch-Site: same-origin",
-            "Accept-Language: en\r\nUpgrade: websocket\r\nOrigin: https://kv.example:2379",
-            "Accept-Language: en\r\nOrigin: http://app.example")) {
+            BROWSER + "\r\nSec-Fetch-Site: same-origin",
+            BROWSER + "\r\nUpgrade: websocket\r\nOrigin: https://kv.example:2379",
+            BROWSER + "\r\nOrigin: http://app.example")) {
       assertThat(send("GET", HOST, client)).as(client).endsWith("passed");
     }
   }
