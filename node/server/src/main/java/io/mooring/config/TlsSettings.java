@@ -9,6 +9,7 @@ import io.mooring.net.tls.TlsConfig.SelfSigned;
 import io.mooring.net.tls.TlsConfig.Trust;
 import io.mooring.net.tls.TlsProvider;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -128,7 +129,18 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     dialects.forEach(
         dialect -> clients.checkUrls(dialect.flag(), List.of(dialect.listen()), tls.clients));
     peers.checkUrls("listen-peer-urls", urls.listenPeer(), tls.peers);
-    rejectUnused(settings, secureClients, mayHaveSecurePeers(urls, cluster));
+    boolean securePeers = mayHaveSecurePeers(urls, cluster);
+    // A member with data may have peers that its settings don't list, and needs its certificates to
+    // reach those that use TLS.
+    boolean hasData = !securePeers && Files.isDirectory(dataDir.resolve("member"));
+    rejectUnused(settings, secureClients, securePeers || hasData);
+    if (hasData) {
+      PEER_FLAGS.stream()
+          .map(settings::get)
+          .filter(TlsSettings::isEnabled)
+          .findFirst()
+          .ifPresent(it -> it.warn("does not protect this member: none of its peer URLs uses TLS"));
+    }
     return tls;
   }
 

@@ -27,6 +27,14 @@ class TolerantConfigTest {
 
   @TempDir Path directory;
 
+  @Test
+  void aMemberWithDataKeepsThePeerCertificatesThatALaterMemberMayRequire() throws Exception {
+    Files.createDirectory(directory.resolve("member"));
+    NodeConfig config = of("--data-dir=" + directory + " --peer-cert-file=c --peer-key-file=k");
+    assertThat(config.tls().peers()).isNotEqualTo(TlsSettings.NONE.peers());
+    assertThat(config.warnings()).singleElement().asString().contains("does not protect");
+  }
+
   private static NodeConfig of(String line) {
     return read(line.split(" "));
   }
