@@ -51,7 +51,8 @@ final class InstanceOperations {
       new TransportError(
           Code.PERMISSION_DENIED,
           "vipAddress or secureVipAddress belongs to another service: change it, or run `mooring"
-              + " auth service VIP --grant USER` for every user who can register this service");
+              + " auth service VIP --grant USER`, with the VIP in lowercase, for every user who"
+              + " can register this service");
 
   /** The result of an operation that did not fail with an error. */
   enum Outcome {
