@@ -98,7 +98,8 @@ class ClusterPageIT {
             .start()) {
       URI url = cluster.leader().clientUrl();
       JsonClient root = new JsonClient(url).login("root", "root");
-      for (int i = 0; i < 200; i++) {
+      // A member describes only 200 slow requests per second, and the next put must be one.
+      for (int i = 0; i < 150; i++) {
         root.put("/many/" + i, "v" + i, 0);
       }
       root.put("/secret/" + MARKUP, "v", 0);
