@@ -2,8 +2,8 @@ package io.mooring.member;
 
 import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.api.storage.EngineProvider;
-import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.transfer.TransferSource;
 import io.mooring.snapshot.StandbySpace;
 import java.io.IOException;
 import java.util.function.Supplier;
@@ -55,18 +55,14 @@ final class ConversionCapacity {
   }
 
   /** Estimates the size of a store in the transfer format. */
-  static long streamBytes(EngineState store) {
-    return store.logicalBytes() + minVersionCount(store) * VERSION_STREAM_BYTES;
-  }
-
-  /** A lower bound: every key and every uncompacted revision has at least one version. */
-  private static long minVersionCount(EngineState store) {
-    return Math.max(store.keyCount(), store.revision() - Math.max(1, store.compactRevision()));
+  static long streamBytes(TransferSource store) {
+    return store.state().logicalBytes() + store.minVersionCount() * VERSION_STREAM_BYTES;
   }
 
   /** Checks a store before anything is written. */
-  void checkBeforeLoad(EngineState store) throws IOException {
-    long storeHeapBytes = store.logicalBytes() + minVersionCount(store) * VERSION_HEAP_BYTES;
+  void checkBeforeLoad(TransferSource store) throws IOException {
+    long storeHeapBytes =
+        store.state().logicalBytes() + store.minVersionCount() * VERSION_HEAP_BYTES;
     if (exceedsQuota(storeHeapBytes, heapBytes)) {
       throw heapTooSmall(storeHeapBytes);
     }

@@ -103,10 +103,10 @@ final class EngineConversion {
     String hash;
     try {
       EngineState state = old.state();
-      long storeBytes = ConversionCapacity.streamBytes(state);
+      long storeBytes = ConversionCapacity.streamBytes(old);
       try (old) {
         ConversionCapacity capacity = capacity(directory);
-        capacity.checkBeforeLoad(state);
+        capacity.checkBeforeLoad(old);
         beginStep(
             state.keyCount() == 1 ? "copying 1 key" : "copying " + state.keyCount() + " keys");
         newFiles = generations.prepareNext();

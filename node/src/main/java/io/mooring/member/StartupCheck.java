@@ -154,7 +154,7 @@ public record StartupCheck(NodeConfig config, Consumer<String> errors, Consumer<
               Resources.PROCESS.heapBytes(),
               () -> DiskSpaceMonitor.Disk.of(files),
               stores.liveBytes())
-          .checkBeforeLoad(store.state());
+          .checkBeforeLoad(EngineConversion.sourceOf(store));
     }
   }
 }

@@ -9,6 +9,7 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
 import io.mooring.member.bootstrap.ClusterInit;
+import io.mooring.member.bootstrap.RevisionBump;
 import io.mooring.member.bootstrap.StoppedMember;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DirectoryFile;
@@ -27,6 +28,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -173,7 +175,8 @@ final class Machines implements AutoCloseable {
       Settings settings = Settings.resolve(Map.of("data-dir", dataDir.toString()), Map.of());
       try (StoppedMember stopped =
           StoppedMember.open(NodeConfig.read(settings, Engines.find().names()))) {
-        stopped.recover();
+        stopped.recover(
+            RevisionBump.byClock(Instant.now()).resumeAt(stopped.survivor().revision()));
       }
     }
 

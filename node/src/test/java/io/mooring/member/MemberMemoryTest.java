@@ -7,6 +7,7 @@ import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.MemoryUse;
 import io.mooring.machine.View;
@@ -85,6 +86,7 @@ class MemberMemoryTest {
               0,
               1,
               -1,
+              RevisionGaps.NONE,
               engine,
               leases.freeze(),
               AlarmTable.EMPTY,

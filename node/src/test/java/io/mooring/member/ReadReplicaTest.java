@@ -14,6 +14,7 @@ import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.api.internalpb.ReplicaStatus.State;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.CapturedLog;
+import io.mooring.member.bootstrap.RevisionBump;
 import io.mooring.member.control.ControlledMember;
 import io.mooring.member.datadir.DataFile;
 import io.mooring.net.http.MemberFixture;
@@ -147,6 +148,8 @@ class ReadReplicaTest {
     cluster.start("c");
     replica.serving().join();
     assertThat(retry(() -> currentKeys("r"))).containsExactly("kept", "new");
+    assertThat(cluster.status("r").getHeader().getRevision()).isGreaterThan(RevisionBump.DEFAULT);
+    assertThat(cluster.keys("r", RangeRequest.newBuilder().setRevision(2))).containsExactly("kept");
   }
 
   @Test

@@ -20,6 +20,9 @@ public enum MooringError {
    */
   TOO_MANY_WATCHERS("mvcc: too many watchers on this member"),
 
+  /** The cancel reason of a watch that starts at a revision from a lost history. */
+  REVISION_SKIPPED(Code.OUT_OF_RANGE, "mooring: a restore or recovery skipped this revision"),
+
   /** There is not enough disk space for a write. The details start with the kind of write. */
   NO_DISK_SPACE("mooring: too little disk space for this "),
   /**

@@ -55,7 +55,8 @@ public interface WriteBatch extends VersionReader {
    * Makes the batch visible to new snapshots, atomically and in commit order. Until the engine
    * reports the batch as durable, a crash may lose it along with all later batches, but never only
    * part of it. The call may block while the engine's backlog is full. Raising the compact revision
-   * starts reclaiming compacted versions.
+   * starts reclaiming compacted versions. The revision may jump by any amount without a change; see
+   * {@link RevisionGaps}.
    *
    * @return the committed state
    */

@@ -2,14 +2,17 @@ package io.mooring.cli.admin;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.base.StartupException;
+import io.mooring.cli.command.BumpOption;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
+import io.mooring.member.bootstrap.RevisionBump;
 import io.mooring.member.bootstrap.StoppedMember;
 import io.mooring.member.bootstrap.StoppedMember.Survivor;
 import java.io.PrintStream;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -40,9 +43,14 @@ public final class RecoverCommand implements Command {
       description = "Name or ID of this member, to confirm the removal of all other members")
   private @Nullable String confirmed;
 
+  @Mixin private final BumpOption bump = new BumpOption();
+
   @Override
   public int run(Invocation invocation) {
     PrintStream out = invocation.out();
+    RevisionBump revisions =
+        Objects.requireNonNullElse(
+            bump.parse(), RevisionBump.byClock(invocation.clock().instant()));
     invocation.host().disableLogging();
     try (StoppedMember member = StoppedMember.open(location.readConfig(invocation))) {
       Survivor survivor = member.survivor();
@@ -61,11 +69,12 @@ public final class RecoverCommand implements Command {
             "recover: %s belongs to member %s, not %s; no changes were made"
                 .formatted(survivor.directory(), SafeText.of(name), SafeText.of(confirmed)));
       }
-      member.recover();
+      long revision = revisions.resumeAt(survivor.revision());
+      member.recover(revision);
       out.printf(
-          "Member %s is now a single-member cluster. Start it, then start the other members with"
-              + " empty data directories.%n",
-          SafeText.of(name));
+          "Member %s is now a single-member cluster, and resumes at revision %s. Start it, then"
+              + " start the other members with empty data directories.%n",
+          SafeText.of(name), revision);
     }
     return 0;
   }

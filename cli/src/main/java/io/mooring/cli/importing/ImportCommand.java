@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
       and keeps the target's leases alive. For example, to migrate from etcd on the host old:
 
         mooring snapshot save backup.db --endpoints old:2379
-        mooring snapshot restore backup.db --data-dir new.mooring
+        mooring snapshot restore backup.db --data-dir new.mooring --bump-revision 0
         mooring import --endpoints old:2379 --to 127.0.0.1:2379
 
       While the command waits for the target, start it in another terminal:

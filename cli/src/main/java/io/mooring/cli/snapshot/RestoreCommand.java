@@ -3,6 +3,7 @@ package io.mooring.cli.snapshot;
 import io.mooring.backup.BackupFile;
 import io.mooring.backup.DatabaseLoader.RevisionOptions;
 import io.mooring.base.StartupException;
+import io.mooring.cli.command.BumpOption;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
@@ -13,6 +14,7 @@ import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
 import io.mooring.member.bootstrap.BackupRestore;
 import io.mooring.member.bootstrap.BackupRestore.Restored;
+import io.mooring.member.bootstrap.RevisionBump;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -21,12 +23,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -109,17 +113,11 @@ final class RestoreCommand implements Command {
           "Skip the integrity check; required for a database copied from a data directory")
   private boolean skipHashCheck;
 
-  @Option(
-      names = "--bump-revision",
-      paramLabel = "N",
-      description = "Increase the revision by N, so that it exceeds any that clients have seen")
-  private String bump = "0";
+  @Mixin private final BumpOption bump = new BumpOption();
 
   @Option(
       names = "--mark-compacted",
-      description =
-          "Mark the restored history as compacted, which cancels old watches; required with"
-              + " --bump-revision")
+      description = "Also discard the restored history; requires a bumped revision")
   private boolean markCompacted;
 
   /** Accepted for etcdutl compatibility. It does not apply to Mooring. */
@@ -131,7 +129,7 @@ final class RestoreCommand implements Command {
     PrintStream out = invocation.out();
     PrintStream err = invocation.err();
     checkIsBackup();
-    RevisionOptions revisions = parseRevisionOptions();
+    RevisionBump chosenBump = parseBump();
     if (mapSize != null) {
       err.println(
           "mooring: initial-memory-map-size is accepted but has no effect:"
@@ -142,6 +140,15 @@ final class RestoreCommand implements Command {
     noteOptionsOfOtherEngines(config, invocation);
     long startedNs = System.nanoTime();
     byte[] digest = digestAndVerify();
+    // Several members restore separately and must agree on the revision, so they can't use a clock.
+    boolean singleMember = config.cluster().members().size() == 1;
+    RevisionBump defaultBump =
+        singleMember
+            ? RevisionBump.byClock(invocation.clock().instant())
+            : RevisionBump.by(RevisionBump.DEFAULT);
+    RevisionOptions revisions =
+        new RevisionOptions(
+            Objects.requireNonNullElse(chosenBump, defaultBump)::resumeAt, markCompacted);
     BackupRestore restore = new BackupRestore(config, revisions, progress(err));
     if (restore.joinsLater()) {
       out.printf(
@@ -161,17 +168,26 @@ final class RestoreCommand implements Command {
         """,
         restored.directory(),
         restored.loaded().state().keyCount(),
-        restored.loaded().state().revision(),
+        restored.loaded().savedRevision(),
         (System.nanoTime() - startedNs) / 1e9,
         restored.identity().memberId(),
         restored.identity().clusterId(),
         startFlags(config));
-    if (configFile == null && config.cluster().members().size() == 1) {
+    if (restored.loaded().state().revision() > restored.loaded().savedRevision()) {
+      err.printf(
+          "note: the store resumes at revision %s; for an exact copy, pass --bump-revision 0%n",
+          restored.loaded().state().revision());
+    }
+    if (configFile == null && singleMember) {
       err.println(
           "note: this is a single-member cluster; for more members, pass --config-file or"
               + " --initial-cluster");
     }
-    if (token == null) {
+    if (chosenBump == null && !singleMember) {
+      err.println(
+          "note: if you have restored this backup or a newer one before, pass a larger"
+              + " --bump-revision on every member, or the new cluster reuses that one's revisions");
+    } else if (chosenBump != null && token == null) {
       err.println(
           "note: to restore a second cluster from this backup, use a different"
               + " --initial-cluster-token");
@@ -213,16 +229,12 @@ final class RestoreCommand implements Command {
             .formatted(Hints.quote(config.dataDir().toString()), Hints.quote(config.name()));
   }
 
-  private RevisionOptions parseRevisionOptions() {
-    if (!bump.matches("[0-9]{1,18}")) {
-      throw UsageException.invalid("bump-revision", bump, "must be a number from 0");
+  private @Nullable RevisionBump parseBump() {
+    RevisionBump chosen = bump.parse();
+    if (markCompacted && chosen != null && chosen.resumeAt(0) == 0) {
+      throw UsageException.syntax("--mark-compacted is disallowed with --bump-revision 0");
     }
-    long added = Long.parseLong(bump);
-    if (markCompacted != added > 0) {
-      throw UsageException.syntax(
-          "--mark-compacted is required if --bump-revision > 0, and disallowed otherwise");
-    }
-    return new RevisionOptions(added, markCompacted);
+    return chosen;
   }
 
   /** Builds the restored member's configuration from the options that are also server flags. */

@@ -37,6 +37,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -94,7 +95,7 @@ class BackupRestoreTest {
   @ParameterizedTest
   @MethodSource("engines")
   void everythingComesAlong(String engine) {
-    restore(engine, "--data-dir=" + directory.resolve("data"));
+    restore(engine, "--data-dir=" + directory.resolve("data"), "--bump-revision=0");
     try (TestNode node = TestNode.start(directory.resolve("data"), engine);
         RawClient client = new RawClient(node.clientPort())) {
       RangeResponse now = range(client, 0).value();
@@ -272,7 +273,7 @@ class BackupRestoreTest {
     bucket("key").remove(revision(303, ""));
     store(backup, false);
     String data = "--data-dir=" + directory.resolve("data");
-    assertThat(restore("memory", data)).contains("has gaps and was compacted");
+    assertThat(restore("memory", data, "--bump-revision=0")).contains("has gaps and was compacted");
     assertThat(new Terminal().output("verify", data)).contains("intact up to revision 304");
   }
 
@@ -591,7 +592,7 @@ class BackupRestoreTest {
     List<String> words = new ArrayList<>(List.of("restore", backup.toString()));
     words.add("--storage-engine=" + engine);
     words.addAll(List.of(flags));
-    Terminal terminal = new Terminal();
+    Terminal terminal = new Terminal().at(Instant.parse("2028-01-01T00:00:00Z"));
     String printed = terminal.output("snapshot", words) + terminal.err();
     assertThat(printed).contains("299 keys at revision");
     return printed;

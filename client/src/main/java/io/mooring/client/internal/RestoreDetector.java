@@ -126,12 +126,13 @@ final class RestoreDetector {
   }
 
   /**
-   * If the write's revision has been compacted, the write is known to be lost only if the key's
-   * current version predates it.
+   * If the write's revision is unreadable, the write is known to be lost only if the key's current
+   * version predates it, or if a restore or recovery skipped that revision.
    */
   private CompletableFuture<Boolean> checkCompactedWrite(Write write, Throwable error) {
     return StatusException.is(error, EtcdError.COMPACTED)
         ? testModRevision(write.key, 0, mod -> mod == 0 || mod >= write.revision)
+            .thenCombine(GapProbe.wasSkipped(transport, write.key, write.revision), (plausible, skipped) -> plausible && !skipped)
         : CompletableFuture.failedFuture(error);
   }
 

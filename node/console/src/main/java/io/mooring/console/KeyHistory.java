@@ -46,7 +46,7 @@ final class KeyHistory {
     while (probeRevision >= oldest) {
       Version version = keys.snapshot().get(key, probeRevision, true);
       if (version == null) {
-        probeRevision--;
+        probeRevision = keys.gaps().minus(probeRevision, 1);
       } else {
         if (probeRevision < newest && keys.snapshot().get(key, probeRevision + 1, false) == null) {
           rows.add(
@@ -83,7 +83,7 @@ final class KeyHistory {
    */
   static JsonObject changes(ReadableKeys keys, ByteString prefix, long after) {
     long newest = keys.newestRevision();
-    long first = Math.max(keys.oldestRevision(), newest - MAX_REVISIONS + 1);
+    long first = Math.max(keys.oldestRevision(), keys.gaps().minus(newest, MAX_REVISIONS) + 1);
     long from = Math.max(first, Math.min(after, newest) + 1);
     KeyRange range = KeyRange.ofPrefix(prefix);
     List<Change> latestChanges = new ArrayList<>();
@@ -95,8 +95,8 @@ final class KeyHistory {
         to -= windowSize, windowSize *= 2) {
       complete = collect(keys, range, Math.max(from, to - windowSize + 1), to, latestChanges);
     }
-    // If the page's revision is ahead of the store's, the history that the page saw has been lost.
-    boolean gap = !complete || (after > 0 && from > after + 1) || after > newest;
+    boolean sawLostHistory = after > newest || keys.gaps().contains(after);
+    boolean gap = !complete || (after > 0 && from > after + 1) || sawLostHistory;
     KeyRows rows = new KeyRows(MAX_CHANGES);
     for (Change change : latestChanges) {
       if (rows.isFull()) {

@@ -1,5 +1,6 @@
 package io.mooring.console;
 
+import io.mooring.api.storage.RevisionGaps;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
@@ -121,6 +122,10 @@ final class ReadableKeys {
     return Math.max(view.revision(), oldestRevision());
   }
 
+  RevisionGaps gaps() {
+    return view.gaps();
+  }
+
   /** Returns the oldest revision that has not been compacted. */
   long oldestRevision() {
     return Math.max(1, snapshot.state().compactRevision());
@@ -133,7 +138,7 @@ final class ReadableKeys {
    * @param requested 0 for the newest
    */
   long resolveRevision(long requested) {
-    WireError rejection = RangeQuery.checkRevision(requested, newestRevision(), oldestRevision());
+    WireError rejection = RangeQuery.checkRevision(requested, newestRevision(), oldestRevision(), gaps());
     if (rejection != null) {
       throw rejection.exception();
     }

@@ -1,5 +1,6 @@
 package io.mooring.dialect;
 
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
@@ -270,6 +271,10 @@ public final class RegistryAccess {
   /** Returns this member's applied revision. */
   public long revision() {
     return member.consensus.view().revision();
+  }
+
+  public RevisionGaps revisionGaps() {
+    return member.consensus.view().gaps();
   }
 
   public long compactRevision() {

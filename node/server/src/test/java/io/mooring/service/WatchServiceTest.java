@@ -94,6 +94,7 @@ class WatchServiceTest {
         keys.appliedTerm(),
         keys.revision(),
         keys.compactRevision(),
+        keys.gaps(),
         keys.engine(),
         keys.leases(),
         keys.alarms(),

@@ -149,8 +149,8 @@ public final class BackupRestore {
    * loaded.
    */
   private String restoredStateId(byte[] digest) {
-    return "/%s/%s/%b"
-        .formatted(HexFormat.of().formatHex(digest), revisions.bump(), revisions.markCompacted());
+    long bump = revisions.resumeAt().applyAsLong(0);
+    return "/%s/%s/%b".formatted(HexFormat.of().formatHex(digest), bump, revisions.markCompacted());
   }
 
   private static String reason(Exception e) {

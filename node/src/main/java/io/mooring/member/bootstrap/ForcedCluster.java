@@ -8,7 +8,6 @@ import io.mooring.config.NodeConfig;
 import io.mooring.log.LogReader;
 import io.mooring.log.SegmentLog;
 import io.mooring.machine.CommandCodec;
-import io.mooring.machine.cluster.MemberTable;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DirectoryFile;
 import io.mooring.member.datadir.Identity;
@@ -22,6 +21,7 @@ import io.mooring.raft.LogPreview;
 import io.mooring.raft.core.Entry;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -66,8 +66,13 @@ public final class ForcedCluster {
           "forcing a new cluster with {} as its only member; force-new-cluster takes effect only"
               + " once, so remove it from the settings",
           Long.toHexString(memberId));
-      MemberTable members = LogPreview.of(log, engine, log.last().index()).members();
-      force(directory, log, members.list(), PeerUrls.sortedStrings(config.urls().advertisePeer()));
+      LogPreview state = LogPreview.of(log, engine, log.last().index());
+      force(
+          directory,
+          log,
+          state.members().list(),
+          PeerUrls.sortedStrings(config.urls().advertisePeer()),
+          RevisionBump.byClock(Instant.now()).resumeAt(state.revision()));
       return true;
     }
     // Don't warn after a single-member restore, where scripts set the flag and it has nothing to
@@ -89,9 +94,14 @@ public final class ForcedCluster {
    *
    * @param members the cluster's members as of the last log entry
    * @param peerUrls used only if this member has been removed from the cluster
+   * @param revision the revision at which the store resumes
    */
   static void force(
-      DataDirectory directory, SegmentLog log, List<Member> members, List<String> peerUrls)
+      DataDirectory directory,
+      SegmentLog log,
+      List<Member> members,
+      List<String> peerUrls,
+      long revision)
       throws IOException {
     directory.format().checkRole(false, directory.root());
     DirectoryFile ids = directory.directoryFile();
@@ -107,7 +117,8 @@ public final class ForcedCluster {
     // A repair must not restore the removed members' state.
     directory.recordPeerUrls(KnownClusterFile.PEERS, List.of());
     Member self = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
-    FoundCluster forced = FoundCluster.newBuilder().addMembers(self).setForce(true).build();
+    FoundCluster forced =
+        FoundCluster.newBuilder().addMembers(self).setForce(true).setRevision(revision).build();
     InitialEntries.forceNewCluster(
         log, memberId, Command.newBuilder().setFoundCluster(forced).build());
   }

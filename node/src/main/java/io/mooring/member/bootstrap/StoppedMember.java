@@ -194,9 +194,10 @@ public final class StoppedMember implements AutoCloseable {
   /**
    * Durably turns the member into a single-member cluster.
    *
+   * @param revision the revision at which the store resumes
    * @throws StartupException if the directory cannot be written
    */
-  public void recover() {
+  public void recover(long revision) {
     Path root = directory.root();
     checkUser(root);
     directory.close();
@@ -208,7 +209,7 @@ public final class StoppedMember implements AutoCloseable {
       directory.engines().recover(SegmentLog.lastResetPoint(logFiles, logConfig));
       SegmentLog log = SegmentLog.open(logFiles, logConfig, files, appliedIndex);
       try {
-        force(log);
+        force(log, revision);
       } finally {
         log.close(false);
       }
@@ -217,7 +218,7 @@ public final class StoppedMember implements AutoCloseable {
     }
   }
 
-  private void force(SegmentLog log) throws IOException {
+  private void force(SegmentLog log, long revision) throws IOException {
     // The member may have run after the read lock was released and before the write lock was taken.
     if (!log.last().equals(survivor.last)) {
       throw DataDirectory.error(
@@ -228,7 +229,7 @@ public final class StoppedMember implements AutoCloseable {
       directory.store(file.withJoinCompleted());
     }
     Location location = file.location() != null ? file.location() : CopyCheck.location(config);
-    ForcedCluster.force(directory, log, survivor.others, location.peerUrls());
+    ForcedCluster.force(directory, log, survivor.others, location.peerUrls(), revision);
     checkNoFailure();
     // This must come last. Until the new cluster is forced, any votes that the member has forgotten
     // still matter.

@@ -1,5 +1,6 @@
 package io.mooring.background;
 
+import io.mooring.machine.View;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
@@ -283,7 +284,8 @@ public final class AutoCompaction {
     if (consensus.status().leaderId() == memberId) {
       long nowNs = lastCheckedNs;
       if (!periodic) {
-        return compact(consensus.view().revision() - retention, nowNs);
+        View view = consensus.view();
+        return compact(view.gaps().minus(view.revision(), retention), nowNs);
       }
       if (nowNs - lastCompactionNs >= minIntervalNs) {
         minIntervalNs = Math.min(retention, HOUR_NS);

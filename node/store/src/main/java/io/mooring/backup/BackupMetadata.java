@@ -1,5 +1,6 @@
 package io.mooring.backup;
 
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.util.Buffers;
 import io.mooring.backup.bolt.BoltReader;
 import java.io.IOException;
@@ -16,8 +17,12 @@ import org.jspecify.annotations.Nullable;
  *     none
  * @param compactRevision the last compaction, finished or not, or -1 for none
  * @param storageVersion empty before etcd 3.6
+ * @param gaps as recorded by Mooring. An etcd that was restored from its backup keeps this entry,
+ *     but may have used the revisions since
  */
-record BackupMetadata(long finishedCompaction, long compactRevision, String storageVersion) {
+record BackupMetadata(long finishedCompaction, long compactRevision, String storageVersion, RevisionGaps gaps) {
+
+  static final String GAPS_KEY = "mooringRevisionGaps";
 
   private static final int NEWEST_MAJOR = 3;
   private static final int NEWEST_MINOR = 7;
@@ -29,7 +34,7 @@ record BackupMetadata(long finishedCompaction, long compactRevision, String stor
     long scheduled = revision(values.get("scheduledCompactRev"));
     byte[] version = values.getOrDefault("storageVersion", new byte[0]);
     return new BackupMetadata(
-        finished, Math.max(finished, scheduled), new String(version, StandardCharsets.UTF_8));
+        finished, Math.max(finished, scheduled), new String(version, StandardCharsets.UTF_8), RevisionGaps.decode(values.get(GAPS_KEY)));
   }
 
   /**
@@ -50,6 +55,14 @@ record BackupMetadata(long finishedCompaction, long compactRevision, String stor
           "written by etcd with storage version %s, but Mooring supports only up to %s.%s"
               .formatted(storageVersion, NEWEST_MAJOR, NEWEST_MINOR));
     }
+  }
+
+  /** Returns the recorded gaps that a revision with a change does not contradict. */
+  static RevisionGaps withoutUsed(RevisionGaps gaps, long revision) {
+    return gaps.count(revision - 1, revision) == 1
+        ? gaps
+        : new RevisionGaps(
+            gaps.gaps().stream().filter(gap -> revision <= gap.after() || revision > gap.resumed()).toList());
   }
 
   static String text(ByteBuffer source) {

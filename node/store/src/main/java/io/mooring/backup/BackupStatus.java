@@ -1,5 +1,6 @@
 package io.mooring.backup;
 
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.backup.bolt.BoltReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,7 +29,7 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
     BackupFile.checkIsBackup(file);
     try (BoltReader database = BoltReader.open(file)) {
       BackupMetadata metadata = BackupMetadata.read(database);
-      LiveKeyCounter count = new LiveKeyCounter(metadata.finishedCompaction());
+      LiveKeyCounter count = new LiveKeyCounter(metadata.finishedCompaction(), metadata.gaps());
       CRC32C crc = new CRC32C();
       for (String bucket : database.buckets()) {
         crc.update(bucket.getBytes(StandardCharsets.UTF_8));
@@ -45,7 +46,7 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
       }
       return new BackupStatus(
           (int) crc.getValue(),
-          count.revision,
+          Math.max(count.revision, count.gaps.lastResumed()),
           count.liveKeys,
           database.byteCount(),
           metadata.storageVersion());
@@ -116,15 +117,18 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
    */
   private static final class LiveKeyCounter {
     private final long compactRevision;
+    private RevisionGaps gaps;
     private long revision;
     private long liveKeys;
 
-    LiveKeyCounter(long compactRevision) {
+    LiveKeyCounter(long compactRevision, RevisionGaps gaps) {
+      this.gaps = gaps;
       this.compactRevision = compactRevision;
     }
 
     void add(StoredRevision at, ByteBuffer value) throws IOException {
       revision = at.main();
+      gaps = BackupMetadata.withoutUsed(gaps, revision);
       if (at.tombstone()) {
         liveKeys -= at.main() > compactRevision ? 1 : 0;
       } else if (at.main() <= compactRevision || KeyValues.parse(at, value).getVersion() == 1) {

@@ -1,5 +1,7 @@
 package io.mooring.backup;
 
+import java.util.function.LongUnaryOperator;
+import io.mooring.api.storage.RevisionGaps;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.mooring.api.authpb.Role;
@@ -69,27 +71,28 @@ public final class DatabaseLoader {
   private long latestRevision = 1;
   private long changes;
   private boolean bumped;
+  private RevisionGaps gaps = RevisionGaps.NONE;
 
   /**
    * Revision adjustments to make during a restore.
    *
-   * @param bump the amount to add to the revision, so that it does not go backward for clients that
-   *     have seen revisions newer than the backup
-   * @param markCompacted whether to mark all revisions up to the new one as compacted, which
-   *     cancels those clients' old watches
+   * @param resumeAt maps the backup's revision to that of the restored store, which is higher if
+   *     clients may have seen revisions newer than the backup
+   * @param markCompacted whether to mark all revisions up to the new one as compacted
    */
-  public record RevisionOptions(long bump, boolean markCompacted) {}
+  public record RevisionOptions(LongUnaryOperator resumeAt, boolean markCompacted) {}
 
   /**
    * The result of a load.
    *
+   * @param savedRevision the backup's revision
    * @param bumped whether the database contains an entry with no key or value, which {@code
    *     etcdutl} writes to bump the revision. That entry is not loaded, although etcd's HashKV
    *     includes it
    * @param historyDropped whether all revisions were marked as compacted because some are missing
    *     from the database. A member would treat a history with gaps as corrupt
    */
-  public record Loaded(EngineState state, boolean bumped, boolean historyDropped) {}
+  public record Loaded(EngineState state, long savedRevision, boolean bumped, boolean historyDropped) {}
 
   /**
    * Creates a loader.
@@ -117,6 +120,10 @@ public final class DatabaseLoader {
     try {
       BackupMetadata metadata = BackupMetadata.read(database);
       metadata.checkReadable();
+      gaps = metadata.gaps();
+      if (gaps.contains(metadata.compactRevision())) {
+        gaps = BackupMetadata.withoutUsed(gaps, metadata.compactRevision());
+      }
       database.read("key", this::loadChange);
       commitBatch();
       loadSmallBuckets(members);
@@ -137,6 +144,7 @@ public final class DatabaseLoader {
       commitBatch(); // never in the middle of a revision
     }
     latestRevision = at.main();
+    gaps = BackupMetadata.withoutUsed(gaps, latestRevision);
     if (!value.hasRemaining()) {
       bumped = true;
       return;
@@ -257,17 +265,28 @@ public final class DatabaseLoader {
   }
 
   private Loaded finish(long compactRevision, RevisionOptions revisions) throws IOException {
-    long revision = Math.max(latestRevision, compactRevision);
-    if (revision > Long.MAX_VALUE - revisions.bump()) {
-      throw new IOException(
-          "revision " + revision + " is too large to bump by " + revisions.bump());
+    long saved = Math.max(Math.max(latestRevision, compactRevision), gaps.lastResumed());
+    long revision;
+    try {
+      revision = revisions.resumeAt().applyAsLong(saved);
+    } catch (ArithmeticException e) {
+      throw new IOException("revision " + saved + " is too large to bump by that amount", e);
     }
-    revision += revisions.bump();
-    boolean keepsHistory = !revisions.markCompacted() && compactRevision < revision;
+    if (revision > saved && !revisions.markCompacted()) {
+      gaps = gaps.with(saved, revision);
+    }
+    if (!gaps.equals(RevisionGaps.NONE)) {
+      putRow(Table.META, RevisionGaps.rowKey(), gaps.encode());
+      commitBatch();
+    }
+    boolean keepsHistory = !revisions.markCompacted();
     boolean historyDropped;
     try (Snapshot loaded = engine.snapshot()) {
       hash.recomputeSums(loaded);
-      historyDropped = keepsHistory && !StoreVerifier.isIntactFrom(loaded, compactRevision);
+      historyDropped =
+          keepsHistory
+              && compactRevision < latestRevision
+              && !StoreVerifier.isIntactFrom(loaded, compactRevision);
     }
     long newCompactRevision = keepsHistory && !historyDropped ? compactRevision : revision;
     hash.compact(newCompactRevision);
@@ -278,7 +297,7 @@ public final class DatabaseLoader {
     openBatch = null;
     long durable = engine.sync();
     Check.that(durable == RESTORED_INDEX_AND_TERM, "a restored state is not durable", durable);
-    return new Loaded(state, bumped, historyDropped);
+    return new Loaded(state, saved, bumped, historyDropped);
   }
 
   private void putRow(Table table, byte[] key, byte[] value) {

@@ -1,5 +1,6 @@
 package io.mooring.backup;
 
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.authpb.Role;
 import io.mooring.api.authpb.User;
 import io.mooring.api.etcdserverpb.AlarmMember;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *                    consistent_index, term ->  numbers: the last applied entry
  *                    finishedCompactRev     ->  revision, encoded as in the "key" bucket
  *                    scheduledCompactRev    ->  the same
+ *                    mooringRevisionGaps    ->  see RevisionGaps; only if there are any. etcd ignores it
  * </pre>
  *
  * <p>A backup contains neither a cluster version nor a storage version, because etcd rejects a
@@ -137,6 +139,9 @@ final class SmallBuckets {
       byte[] revision = Buffers.toArray(new StoredEntry().encodeKey(view.compactRevision(), 0));
       meta.put(utf8("finishedCompactRev"), revision);
       meta.put(utf8("scheduledCompactRev"), revision);
+    }
+    if (!view.gaps().equals(RevisionGaps.NONE)) {
+      meta.put(utf8(BackupMetadata.GAPS_KEY), view.gaps().encode());
     }
     return meta;
   }

@@ -112,7 +112,7 @@ public final class StoreScans {
    */
   public Future<KvHash> hashKv(Loop loop, View view, long revision, BooleanSupplier isCallEnded) {
     WireError rejection =
-        RangeQuery.checkRevision(revision, view.revision(), view.compactRevision());
+        RangeQuery.checkRevision(revision, view.revision(), view.compactRevision(), view.gaps());
     PinnedHistory history = rejection == null ? tryBeginScan(loop, view, "HashKV") : null;
     if (history == null) {
       return Future.failedFuture(rejection == null ? REJECTION.exception() : rejection.exception());

@@ -1,5 +1,7 @@
 package io.mooring.machine;
 
+import io.mooring.api.storage.Table;
+import io.mooring.api.storage.RevisionGaps;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
@@ -77,13 +79,16 @@ public final class Machine {
   private long appliedTerm;
   private long revision;
   private long compactRevision;
+  private RevisionGaps gaps;
 
   private Machine(
       EngineState state,
+      RevisionGaps gaps,
       LeaseStore leases,
       MembershipStore cluster,
       AuthStore auth,
       StateHash hash) {
+    this.gaps = gaps;
     this.hash = hash;
     this.leases = leases;
     this.cluster = cluster;
@@ -100,6 +105,7 @@ public final class Machine {
       StateHash hash = StateHash.restore(snapshot);
       return new Machine(
           snapshot.state(),
+          RevisionGaps.of(snapshot),
           new LeaseStore(LeaseTable.restore(snapshot), hash),
           new MembershipStore(AlarmTable.restore(snapshot), MemberTable.restore(snapshot), hash),
           new AuthStore(AuthTable.restore(snapshot), hash),
@@ -119,6 +125,7 @@ public final class Machine {
     StateHash unknown = StateHash.unknown();
     return new Machine(
         state,
+        gaps,
         new LeaseStore(leases.table(), unknown),
         new MembershipStore(cluster.alarms(), cluster.members(), unknown),
         new AuthStore(auth.table(), unknown),
@@ -152,6 +159,7 @@ public final class Machine {
         appliedTerm,
         revision,
         compactRevision,
+        gaps,
         engine,
         leases.table(),
         cluster.alarms(),
@@ -243,6 +251,7 @@ public final class Machine {
       }
       case FOUND_CLUSTER -> {
         cluster.createCluster(batch, command.getFoundCluster());
+        skipTo(batch, command.getFoundCluster().getRevision());
         yield Outcome.done(revision);
       }
       case ADD_MEMBER -> outcomeOf(cluster.add(batch, command.getAddMember()));
@@ -363,9 +372,17 @@ public final class Machine {
       return Outcome.rejected(revision, EtcdError.FUTURE_REVISION);
     }
     Check.that(request.getRevision() > compactRevision, "compact revision did not increase (M6)");
-    compactRevision = request.getRevision();
+    compactRevision = gaps.firstUsedFrom(request.getRevision());
     hash.compact(compactRevision);
     return done(CompactionResponse.getDefaultInstance());
+  }
+
+  private void skipTo(WriteBatch batch, long resumed) {
+    if (resumed > revision) {
+      gaps = gaps.with(revision, resumed);
+      hash.tablePut(batch, Table.META, RevisionGaps.rowKey(), gaps.encode());
+      revision = resumed;
+    }
   }
 
   private Outcome grant(WriteBatch batch, long index, Command command, Effects effects) {

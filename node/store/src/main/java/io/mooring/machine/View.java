@@ -1,5 +1,6 @@
 package io.mooring.machine;
 
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.machine.auth.AuthTable;
@@ -18,6 +19,7 @@ import java.util.List;
  * @param appliedTerm the term of that entry
  * @param revision the current main revision
  * @param compactRevision the lowest readable revision, or -1 if the store has never been compacted
+ * @param gaps the revisions that restores and recoveries have skipped
  * @param engine the engine that holds the keys; replaced when a Raft snapshot is installed
  * @param leases all leases
  * @param alarms the active alarms
@@ -30,6 +32,7 @@ public record View(
     long appliedTerm,
     long revision,
     long compactRevision,
+    RevisionGaps gaps,
     MvccEngine engine,
     LeaseTable leases,
     AlarmTable alarms,
@@ -45,6 +48,7 @@ public record View(
         state.appliedTerm(),
         state.revision(),
         state.compactRevision(),
+        RevisionGaps.NONE,
         engine,
         LeaseTable.EMPTY,
         AlarmTable.EMPTY,

@@ -1,5 +1,6 @@
 package io.mooring.verify;
 
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.VersionReader;
@@ -9,15 +10,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A change cursor that fails instead of skipping a lost change. Every revision above the compact
- * revision has at least one change, and the changes within a revision are numbered consecutively
- * from 0. The compact revision itself may be missing any of its changes: etcd removes some, and a
- * bumped revision has none.
+ * revision has at least one change, except in {@link RevisionGaps}, and the changes within a
+ * revision are numbered consecutively from 0. The compact revision itself may be missing any of its
+ * changes, because etcd removes some.
  *
  * <p>The numbering cannot reveal the loss of only the last changes of a revision. The engines' page
  * and block checks detect that case, as does {@link ContentCheck}.
  */
 public final class GapCheckingCursor implements ChangeCursor {
 
+  private final VersionReader reader;
   private final ChangeCursor changes;
   private final long toMain;
   private final LongSupplier oldestRevision;
@@ -27,8 +29,9 @@ public final class GapCheckingCursor implements ChangeCursor {
   private int sub;
 
   private GapCheckingCursor(
-      ChangeCursor changes, Revision from, long toMain, LongSupplier oldestRevision) {
-    this.changes = changes;
+      VersionReader reader, Revision from, long toMain, LongSupplier oldestRevision) {
+    this.reader = reader;
+    this.changes = reader.changes(from, toMain);
     this.toMain = toMain;
     this.oldestRevision = oldestRevision;
     this.main = from.main();
@@ -45,13 +48,13 @@ public final class GapCheckingCursor implements ChangeCursor {
    */
   public static ChangeCursor of(
       VersionReader reader, Revision from, long toMain, LongSupplier oldestRevision) {
-    return new GapCheckingCursor(reader.changes(from, toMain), from, toMain, oldestRevision);
+    return new GapCheckingCursor(reader, from, toMain, oldestRevision);
   }
 
   @Override
   public boolean next() {
     if (!changes.next()) {
-      if (lastMain() < toMain && gapsAllowedThrough() < toMain) {
+      if (!isCompleteThrough(toMain)) {
         throw StoreCorruption.exception("its history is missing the revisions after " + lastMain());
       }
       return false;
@@ -73,7 +76,16 @@ public final class GapCheckingCursor implements ChangeCursor {
       return foundSub == sub || (foundSub > sub && main <= gapsAllowedThrough());
     }
     long lastSkipped = foundSub == 0 ? foundMain - 1 : foundMain;
-    return foundMain > main && (lastSkipped == lastMain() || lastSkipped <= gapsAllowedThrough());
+    return foundMain > main && isCompleteThrough(lastSkipped);
+  }
+
+  /** Returns whether no revision up to the given one needs a change that has not been seen. */
+  private boolean isCompleteThrough(long revision) {
+    if (revision <= lastMain()) {
+      return true;
+    }
+    long complete = Math.max(lastMain(), gapsAllowedThrough());
+    return revision <= complete || RevisionGaps.of(reader).count(complete, revision) == 0;
   }
 
   /** Returns the highest main revision for which no more changes are required. */

@@ -1,5 +1,6 @@
 package io.mooring.watch;
 
+import io.mooring.api.error.MooringError;
 import io.mooring.base.WireBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -75,6 +76,14 @@ public final class WatchResponses {
     WireBuffer to = head(0, watchId, 0);
     to.writeBoolField(CANCELED, true);
     to.writeInt64Field(COMPACT_REVISION, compactRevision);
+    return to;
+  }
+
+  /** Encodes the cancellation of a watcher that starts in a gap, which counts as compacted. */
+  WireBuffer skipped(long watchId, long compactRevision) {
+    WireBuffer to = compacted(watchId, compactRevision);
+    String reason = MooringError.REVISION_SKIPPED.error().text();
+    to.writeBytesField(CANCEL_REASON, reason.getBytes(StandardCharsets.US_ASCII));
     return to;
   }
 

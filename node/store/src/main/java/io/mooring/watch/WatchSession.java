@@ -1,5 +1,6 @@
 package io.mooring.watch;
 
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.error.MooringError;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.BackPressure;
@@ -85,7 +86,11 @@ public final class WatchSession {
     outbox.write(responses.created(current, id));
     hub.meter().controlNs.record(hub.loop().nowNs() - startedNs);
     long compactRevision = hub.compactRevision();
-    if (watcher.minRevision() < compactRevision) {
+    RevisionGaps gaps = hub.latestView().gaps();
+    if (gaps.contains(start)) {
+      watcher.detach(Watcher.State.COMPACTED);
+      outbox.write(responses.skipped(id, Math.max(compactRevision, gaps.firstUsedFrom(start))));
+    } else if (watcher.minRevision() < compactRevision) {
       cancelCompacted(watcher, compactRevision);
     } else {
       hub.add(watcher);

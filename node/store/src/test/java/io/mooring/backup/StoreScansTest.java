@@ -210,7 +210,7 @@ class StoreScansTest {
     try (BoltReader database = BoltReader.open(file);
         MvccEngine engine = new MemoryEngineProvider().open(config)) {
       new DatabaseLoader(database, engine, count -> {})
-          .load(List.of(), new DatabaseLoader.RevisionOptions(0, false));
+          .load(List.of(), new DatabaseLoader.RevisionOptions(revision -> revision, false));
       return Machine.restore(engine).view(engine).auth();
     }
   }

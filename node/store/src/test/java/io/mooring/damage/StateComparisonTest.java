@@ -2,6 +2,7 @@ package io.mooring.damage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.CompareRequest;
@@ -159,6 +160,7 @@ class StateComparisonTest {
           0,
           0,
           0,
+          RevisionGaps.NONE,
           null,
           LeaseTable.EMPTY,
           AlarmTable.EMPTY,

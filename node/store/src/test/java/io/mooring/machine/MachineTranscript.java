@@ -109,7 +109,7 @@ final class MachineTranscript {
     WireError refused = RequestValidation.range(request);
     if (refused == null) {
       refused =
-          RangeQuery.checkRevision(request.getRevision(), view.revision(), view.compactRevision());
+          RangeQuery.checkRevision(request.getRevision(), view.revision(), view.compactRevision(), view.gaps());
     }
     if (refused != null) {
       refusal(refused, out);

@@ -3,6 +3,7 @@ package io.mooring.api.storage.transfer;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
@@ -46,7 +47,8 @@ public abstract sealed class RecordRange {
   public static List<RecordRange> all(Snapshot snapshot, long rangeBytes) {
     EngineState state = snapshot.state();
     long firstRevision = Math.max(1, state.compactRevision());
-    long revisions = state.revision() - firstRevision + 1;
+    RevisionGaps gaps = RevisionGaps.of(snapshot);
+    long revisions = gaps.count(firstRevision, state.revision()) + 1;
     long recordBytes = state.logicalBytes() / Math.max(1, Math.max(state.keyCount(), revisions));
     long recordsPerRange = Math.max(1, rangeBytes / (TransferFormat.VERSION_BYTES + recordBytes));
 
@@ -62,8 +64,9 @@ public abstract sealed class RecordRange {
     }
     long revisionsPerRange =
         Math.min(revisions, Math.max(recordsPerRange, revisions / MAX_CHANGE_RANGES + 1));
-    for (long from = firstRevision; from <= state.revision(); from += revisionsPerRange) {
-      ranges.add(new Changes(from, Math.min(from + revisionsPerRange - 1, state.revision())));
+    for (long from = firstRevision, next; from <= state.revision(); from = next) {
+      next = gaps.plus(from, revisionsPerRange);
+      ranges.add(new Changes(from, Math.min(next - 1, state.revision())));
     }
     return ranges;
   }

@@ -3,6 +3,7 @@ package io.mooring.api.storage.transfer;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.Snapshot;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,11 @@ public interface TransferSource extends AutoCloseable {
   /** Returns the store's state. Its byte count may be an estimate. */
   EngineState state();
 
+  /** Returns a lower bound on the number of versions. */
+  default long minVersionCount() {
+    return state().keyCount();
+  }
+
   /** Passes every chunk to {@code receiver} and returns the content digest. */
   byte[] read(Receiver receiver) throws IOException;
 
@@ -45,6 +51,16 @@ public interface TransferSource extends AutoCloseable {
       @Override
       public EngineState state() {
         return engine.state();
+      }
+
+      @Override
+      public long minVersionCount() {
+        try (Snapshot snapshot = engine.snapshot()) {
+          EngineState state = snapshot.state();
+          long oldest = Math.max(1, state.compactRevision());
+          return Math.max(
+              state.keyCount(), RevisionGaps.of(snapshot).count(oldest, state.revision()));
+        }
       }
 
       @Override

@@ -1,5 +1,6 @@
 package io.mooring.machine.mvcc;
 
+import io.mooring.api.storage.RevisionGaps;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
@@ -126,11 +127,11 @@ public record RangeQuery(
    * transactions, where 0 or less means the latest revision.
    */
   public static @Nullable WireError checkRevision(
-      long requested, long currentRevision, long compactRevision) {
+      long requested, long currentRevision, long compactRevision, RevisionGaps gaps) {
     if (requested > currentRevision) {
       return EtcdError.FUTURE_REVISION;
     }
-    return requested > 0 && requested < compactRevision ? EtcdError.COMPACTED : null;
+    return requested > 0 && (requested < compactRevision || gaps.contains(requested)) ? EtcdError.COMPACTED : null;
   }
 
   /**

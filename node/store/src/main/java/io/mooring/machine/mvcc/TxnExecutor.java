@@ -1,5 +1,6 @@
 package io.mooring.machine.mvcc;
 
+import io.mooring.api.storage.RevisionGaps;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
@@ -174,7 +175,7 @@ public final class TxnExecutor {
     if (requested > baseRevision) {
       return EtcdError.FUTURE_REVISION;
     }
-    return requested != 0 && requested < compactRevision ? EtcdError.COMPACTED : null;
+    return requested != 0 && (requested < compactRevision || RevisionGaps.of(reader).contains(requested)) ? EtcdError.COMPACTED : null;
   }
 
   private TxnResponse execute(Branch branch, boolean isNested) {

@@ -6,6 +6,7 @@ import static io.mooring.it.client.Waits.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mooring.cli.Terminal;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Codec;
 import io.mooring.client.Get;
@@ -177,6 +178,21 @@ class ClientRestoreIT {
     assertThat(Waits.get(session.ended())).isEqualTo(Session.State.LOST);
     await(client.executeOnce(Put.of("/once", "")));
     assertThat(await(client.get("/once")).orElseThrow().version()).isEqualTo(2);
+  }
+
+  /** The lost write's revision reads as compacted, and its key may just as well be deleted. */
+  @Test
+  void aSessionWhoseKeyIsLostInARecoveryIsLost() throws IOException {
+    Session session = await(client.session());
+    backUp();
+    await(client.get("/any"));
+    await(client.executeOnce(Put.of("/owner", "").withLease(session.leaseId())));
+
+    new Terminal().output("recover --confirm default --data-dir " + directory.resolve("backup"));
+    restore(store -> {});
+
+    await(client.get("/any"));
+    assertThat(Waits.get(session.ended())).isEqualTo(Session.State.LOST);
   }
 
   @Test

@@ -101,6 +101,9 @@ public final class IndexedReads {
       ConsulRequest call, String variant, IndexedResult first, Source source) {
     long index = call.clientIndex();
     long waitNs = waitNs(call);
+    if (registry.revisionGaps().contains(index)) { // the client's result is from a lost history
+      return Future.succeededFuture(toReply(first.withIndex(first.revision())));
+    }
     if (!blocking.mustWait(index, first)) {
       return Future.succeededFuture(toReply(first));
     }

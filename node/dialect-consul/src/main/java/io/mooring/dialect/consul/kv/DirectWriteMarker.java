@@ -2,6 +2,7 @@ package io.mooring.dialect.consul.kv;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.KeyWatch;
@@ -89,10 +90,12 @@ public final class DirectWriteMarker implements LeaderTask.Job, KeyWatch.Listene
       markNext();
       return Future.succeededFuture();
     }
+    RevisionGaps gaps = registry.revisionGaps();
     long oldest =
-        Math.max(registry.compactRevision(), registry.revision() - MAX_REPLAYED_REVISIONS);
+        Math.max(
+            registry.compactRevision(), gaps.minus(registry.revision(), MAX_REPLAYED_REVISIONS));
     return lastMarkedRevision()
-        .compose(marked -> watchValues(Math.max(marked, oldest) + 1))
+        .compose(marked -> watchValues(gaps.firstUsedFrom(Math.max(marked, oldest) + 1)))
         .andThen(opened -> {
           if (opened.failed() || !running) {
             closeWatches();

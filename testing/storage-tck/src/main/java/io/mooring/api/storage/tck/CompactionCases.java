@@ -50,6 +50,33 @@ abstract class CompactionCases extends ContractCases {
     assertEqualsModel(engine(), store.model());
   }
 
+  /** A restore or recovery skips revisions, and keeps the history before them. */
+  @Test
+  @Timeout(60)
+  void theRevisionCanJump() {
+    store.put("kept", "1").put("changed", "1").put("deleted", "1").commit();
+    long before = store.revision();
+    store.skip(1L << 45).commit();
+    long resumed = store.revision();
+    reopen();
+    assertThat(engine().state().revision()).isEqualTo(resumed);
+    store.put("changed", "2").delete("deleted").commit();
+    for (long compactRevision : new long[] {-1, before, resumed}) {
+      store.commit(compactRevision);
+      engine().defragment();
+      reopen();
+      try (Snapshot snapshot = engine().snapshot();
+          ChangeCursor changes = snapshot.changes(Math.max(before + 1, compactRevision), store.revision())) {
+        assertThat(snapshot.get(bytes("changed"), resumed, true).payload()).isEqualTo(bytes("1"));
+        assertThat(snapshot.get(bytes("deleted"), resumed, false)).isNotNull();
+        assertThat(snapshot.get(bytes("deleted"), store.revision(), false)).isNull();
+        assertThat(changes.next()).isTrue();
+        assertThat(changes.modRevision()).isEqualTo(resumed + 1);
+        assertThat(changes.previousPayload(snapshot)).isEqualTo(bytes("1"));
+      }
+    }
+  }
+
   @Test
   @Timeout(60)
   void defragmentingChangesNothingThatCanBeRead() {

@@ -63,6 +63,12 @@ public final class TckStore {
     return this;
   }
 
+  /** Raises the main revision without a change. */
+  public TckStore skip(long revisions) {
+    main += revisions;
+    return this;
+  }
+
   /** Puts a key in the current main revision. */
   public TckStore put(byte[] key, long leaseId, byte[] payload) {
     Revision at = new Revision(main, sub++);
