@@ -121,17 +121,18 @@ class QuotaCommandTest {
   @Test
   void sizeLimitsRejectOnlyGrowth() {
     start("memory");
-    terminal.output("quota set -n pay --keys 2");
+    terminal.output("quota set -n pay --keys 3");
     terminal.output("quota set -n pay --bytes 1KiB");
     terminal.output("quota set -n pay /jobs/ --keys 1");
     terminal.output("quota set -n default --keys 1");
     store.put(PAY + "a", "x".repeat(500));
-    store.put(PAY + "jobs/1", "x".repeat(5_000));
+    store.put(PAY + "jobs/1", "");
     store.put(PAY + "k", "");
     store.put("/plain", "");
     store.put("/namespaces/other/a", "");
 
-    assertRejected(PAY + "c", "", "namespace pay: 2 of 2 keys used");
+    assertRejected(PAY + "c", "", "namespace pay: 3 of 3 keys used");
+    assertRejected(PAY + "jobs/1", "x".repeat(1_000), "namespace pay: ");
     assertRejected(PAY + "jobs/2", "", "prefix /namespaces/pay/jobs/: 1 of 1 keys used");
     assertRejected(PAY + "a", "x".repeat(1_000), " of 1024 bytes used");
     assertRejected("/second", "", "namespace default");
@@ -139,20 +140,21 @@ class QuotaCommandTest {
         Txn.when(Compare.absent(PAY + "a"))
             .then(Delete.key(PAY + "a"))
             .otherwise(Put.of("/namespaces/other/b", ""), Put.of(PAY + "c", ""));
-    assertThatThrownBy(() -> store.execute(partlyAllowed)).hasMessageContaining("2 of 2 keys");
+    assertThatThrownBy(() -> store.execute(partlyAllowed)).hasMessageContaining("3 of 3 keys");
     assertThat(store.get("/namespaces/other/b")).isEmpty();
     assertThat(MetricsPage.get(node.clientPort(), "/metrics"))
         .contains("etcd_server_proposals_failed_total 0.0")
-        .contains("mooring_quota_usage{quota=\"namespace pay\",resource=\"keys\"} 2.0")
+        .contains("mooring_quota_usage{quota=\"namespace pay\",resource=\"keys\"} 3.0")
         .contains("mooring_quota_limit{quota=\"namespace pay\",resource=\"bytes\"} 1024.0")
-        .contains("mooring_quota_rejections_total{quota=\"namespace pay\"} 3.0");
+        .contains("mooring_quota_rejections_total{quota=\"namespace pay\"} 4.0");
 
     terminal.output("quota set -n pay --bytes 1 --keys none");
     store.put(PAY + "a", "y".repeat(500));
     store.execute(Txn.when().then(Delete.key(PAY + "k"), Put.of(PAY + "c", "")));
     store.delete(PAY + "jobs/1");
-    store.put(PAY + "jobs/2", "");
+    assertRejected(PAY + "jobs/2", "", "namespace pay: ");
     terminal.output("quota delete -n pay");
+    store.put(PAY + "jobs/2", "");
     store.put(PAY + "d", "");
     assertThat(terminal.run("quota delete -n pay")).isEqualTo(3);
     assertThat(terminal.output("alarm list")).isEmpty();
@@ -413,11 +415,11 @@ class QuotaCommandTest {
     putAll(Limits.QUOTAS, i -> Put.of("/mooring/quotas/prefixes//" + i, "{\"keys\":1}"));
     assertThatThrownBy(() -> terminal.run("quota set -n pay --keys 1"))
         .hasMessageContaining("at most 2000 quotas");
+    terminal.output("quota set /1 --keys 10");
     terminal.output("quota set /19 --keys 2");
     store.put("/1999", "");
     store.put("/19x", "");
     assertRejected("/1999x", "", "prefix /1999:");
-    store.put("/19y", "");
     assertRejected("/19z", "", "prefix /19:");
   }
 

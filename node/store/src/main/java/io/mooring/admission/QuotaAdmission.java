@@ -213,8 +213,7 @@ public final class QuotaAdmission {
   private static List<Charge> chargesOf(List<PutRequest> puts, QuotaTable table) {
     List<Charge> charges = new ArrayList<>(1);
     for (PutRequest put : puts) {
-      QuotaAccount account = table.accountOf(put.getKey().toByteArray());
-      if (account != null) {
+      for (QuotaAccount account : table.accountsOf(put.getKey().toByteArray())) {
         Charge charge = chargeOf(account, charges);
         charge.writes += QuotaAccount.writesFor((long) put.getKey().size() + put.getValue().size());
         charge.putBytes += storedBytes(put.getKey(), put.getValue().size());
@@ -328,9 +327,8 @@ public final class QuotaAdmission {
     }
     List<Charge> growth = new ArrayList<>();
     sizes.forEach((key, newBytes) -> {
-      QuotaAccount account = table.accountOf(key.toByteArray());
-      if (account != null) {
-        long oldBytes = sizeOf(key, snapshot);
+      long oldBytes = sizeOf(key, snapshot);
+      for (QuotaAccount account : table.accountsOf(key.toByteArray())) {
         Charge charge = chargeOf(account, growth);
         charge.bytes += newBytes - oldBytes;
         charge.keys += Long.signum(newBytes) - Long.signum(oldBytes);

@@ -2,6 +2,8 @@ package io.mooring.quota;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.stream.Stream;
+import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import io.mooring.machine.mvcc.KeyRange;
 import java.io.ByteArrayOutputStream;
@@ -12,7 +14,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the account with the longest prefix of a key. Every put searches it, so the prefixes are
+ * Finds the accounts whose prefixes a key starts with. Every put searches it, so the prefixes are
  * packed into one array, which stays in the CPU cache. Immutable.
  */
 final class PrefixIndex {
@@ -30,6 +32,9 @@ final class PrefixIndex {
   /** For each prefix, the position of the longest other prefix that it starts with. */
   private final int[] parents;
 
+  /** For each prefix, its own account followed by those of its ancestors. */
+  private final List<List<QuotaAccount>> chains = new ArrayList<>();
+
   PrefixIndex(List<QuotaAccount> unsorted) {
     accounts =
         unsorted.stream()
@@ -45,6 +50,7 @@ final class PrefixIndex {
     parents = new int[accounts.length];
     for (int i = 0; i < accounts.length; i++) {
       parents[i] = matchFrom(i - 1, prefixOf(accounts[i]));
+      chains.add(Stream.concat(Stream.of(accounts[i]), chainAt(parents[i]).stream()).toList());
     }
   }
 
@@ -52,9 +58,13 @@ final class PrefixIndex {
     return account.scope().prefix().getBytes(UTF_8);
   }
 
-  @Nullable QuotaAccount longestMatch(byte[] key) {
-    int match = matchFrom(floor(key), key);
-    return match == NONE ? null : accounts[match];
+  /** Returns the accounts that cover a key, longest prefix first. */
+  List<QuotaAccount> matches(byte[] key) {
+    return chainAt(matchFrom(floor(key), key));
+  }
+
+  private List<QuotaAccount> chainAt(int at) {
+    return at == NONE ? List.of() : chains.get(at);
   }
 
   /** Returns the position of the last prefix that does not sort after a key. */

@@ -146,7 +146,7 @@ public record QuotaScope(boolean isNamespace, String name) {
     return equals(DEFAULT) ? "" : NAMESPACES + name + "/";
   }
 
-  /** Returns this scope's keys, including those that have a more specific quota. */
+  /** Returns this scope's keys. */
   public List<KeyRange> ranges() {
     return equals(DEFAULT)
         ? List.of(

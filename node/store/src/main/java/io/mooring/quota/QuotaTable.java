@@ -2,6 +2,7 @@ package io.mooring.quota;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.stream.Stream;
 import com.google.protobuf.ByteString;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.VersionCursor;
@@ -18,8 +19,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps each key to its account: that of the longest prefix with a quota, or else that of its
- * namespace. A namespace without a quota has an account only while fair shares are measured. The
+ * Maps each key to its accounts: one for every quota that covers it, and one for its namespace.
+ * A namespace without a quota has an account only while fair shares are measured. The
  * set of quotas is immutable, and accounts carry over to the next table. Thread-safe.
  */
 public final class QuotaTable {
@@ -46,7 +47,7 @@ public final class QuotaTable {
 
   private final PrefixIndex prefixes;
 
-  /** Tables that assign every key to the same account have the same object here. */
+  /** Tables that assign every key to the same accounts have the same object here. */
   final Object layout;
 
   private QuotaTable(
@@ -145,38 +146,45 @@ public final class QuotaTable {
     return invalid;
   }
 
-  /** Returns a key's account, or null if the key is not limited. */
-  public @Nullable QuotaAccount accountOf(byte[] key) {
-    if (isUnowned(key)) {
-      return null;
-    }
-    QuotaAccount match = prefixes.longestMatch(key);
-    if (match != null) {
-      return match;
-    }
-    if (defaultQuota == null && namespaces == null) {
-      return null;
-    }
-    QuotaScope namespace = QuotaScope.namespaceOf(key);
-    if (defaultQuota != null && namespace.equals(QuotaScope.DEFAULT)) {
-      return defaultQuota;
-    }
-    if (namespaces == null) {
-      return null;
-    }
-    QuotaAccount account = namespaces.get(namespace);
-    return account == null ? namespaces.get(OTHER_NAMESPACES) : account;
+  /** Returns the accounts that a key counts toward, most specific first. */
+  public List<QuotaAccount> accountsOf(byte[] key) {
+    return accountsOf(key, /* open= */ false, 0);
   }
 
-  /** Like {@link #accountOf}, but creates a missing namespace account. Only for the meter. */
-  @Nullable QuotaAccount openAccountOf(byte[] key, long nowNs) {
-    QuotaAccount account = accountOf(key);
-    if (account != null || namespaces == null || isUnowned(key)) {
-      return account;
+  /** Like {@link #accountsOf}, but creates a missing namespace account. Only for the meter. */
+  List<QuotaAccount> openAccountsOf(byte[] key, long nowNs) {
+    return accountsOf(key, /* open= */ true, nowNs);
+  }
+
+  private List<QuotaAccount> accountsOf(byte[] key, boolean open, long nowNs) {
+    if (isUnowned(key)) {
+      return List.of();
+    }
+    List<QuotaAccount> byPrefix = prefixes.matches(key);
+    QuotaAccount other =
+        defaultQuota == null && namespaces == null
+            ? null
+            : unindexedAccount(QuotaScope.namespaceOf(key), open, nowNs);
+    if (other == null) {
+      return byPrefix;
+    }
+    return byPrefix.isEmpty()
+        ? List.of(other)
+        : Stream.concat(byPrefix.stream(), Stream.of(other)).toList();
+  }
+
+  /** Returns a namespace's account, unless it has none or {@link #prefixes} contains it. */
+  private @Nullable QuotaAccount unindexedAccount(QuotaScope namespace, boolean open, long nowNs) {
+    if (namespaces == null || quotas.containsKey(namespace)) {
+      return namespace.equals(QuotaScope.DEFAULT) ? defaultQuota : null;
     }
     QuotaScope scope =
-        namespaces.size() < MAX_NAMESPACES ? QuotaScope.namespaceOf(key) : OTHER_NAMESPACES;
-    return namespaces.computeIfAbsent(scope, first -> new QuotaAccount(scope, nowNs));
+        namespaces.size() < MAX_NAMESPACES || namespaces.containsKey(namespace)
+            ? namespace
+            : OTHER_NAMESPACES;
+    return open
+        ? namespaces.computeIfAbsent(scope, first -> new QuotaAccount(scope, nowNs))
+        : namespaces.get(scope);
   }
 
   /** Removes the account of an empty namespace, unless it has a quota. */

@@ -187,15 +187,17 @@ public final class Quotas {
         for (ChangeEvent event : revision.events()) {
           byte[] key = event.key();
           batchBytes += event.delete() ? 0 : key.length + event.kv().length;
-          QuotaAccount account = current.isEmpty() ? null : current.accountOf(key);
-          if (account == null) {
+          List<QuotaAccount> accounts = current.isEmpty() ? List.of() : current.accountsOf(key);
+          if (accounts.isEmpty()) {
             quotasChanged |= QuotaScope.isQuotaKey(key);
           } else if (event.delete()) {
-            account.recordChange();
+            accounts.forEach(QuotaAccount::recordChange);
           } else {
             long cost = QuotaAccount.writesFor(key.length + KeyValueCodec.value(event.kv()).size());
             revisionCost += cost;
-            account.recordPut(key.length + event.kv().length, cost, revisionCost, nowNs);
+            for (QuotaAccount account : accounts) {
+              account.recordPut(key.length + event.kv().length, cost, revisionCost, nowNs);
+            }
           }
         }
       }

@@ -1,5 +1,6 @@
 package io.mooring.quota;
 
+import java.util.List;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
@@ -160,21 +161,24 @@ final class UsageMeter {
           return false;
         }
         byte[] key = Buffers.toArray(change.key());
-        QuotaAccount account = table.openAccountOf(key, nowNs);
-        if (account == null) {
+        List<QuotaAccount> accounts = table.openAccountsOf(key, nowNs);
+        if (accounts.isEmpty()) {
           continue;
         }
-        Tally tally = tallyOf(account);
         boolean creates = !change.tombstone() && change.version() == 1;
+        boolean scanned = pending == null || Arrays.compareUnsigned(key, pending.from()) < 0;
         long replacedBytes = ChangeSizes.replacedBytes(snapshot, change);
         long addedBytes = change.tombstone() ? 0 : key.length + change.payload().remaining();
         readBytes += replacedBytes + addedBytes;
-        if (measuresHistory()) {
-          tally.historyBytes += replacedBytes + (change.tombstone() ? key.length : 0);
-        }
-        if (pending == null || Arrays.compareUnsigned(key, pending.from()) < 0) {
-          tally.bytes += addedBytes - replacedBytes;
-          tally.keys += (creates ? 1 : 0) - (change.tombstone() ? 1 : 0);
+        for (QuotaAccount account : accounts) {
+          Tally tally = tallyOf(account);
+          if (measuresHistory()) {
+            tally.historyBytes += replacedBytes + (change.tombstone() ? key.length : 0);
+          }
+          if (scanned) {
+            tally.bytes += addedBytes - replacedBytes;
+            tally.keys += (creates ? 1 : 0) - (change.tombstone() ? 1 : 0);
+          }
         }
       }
     }
@@ -195,9 +199,9 @@ final class UsageMeter {
             unscanned.addFirst(new KeyRange(key, range.to(), false));
             return false;
           }
-          QuotaAccount account =
-              step == VersionCursor.Step.VERSION ? table.openAccountOf(key, nowNs) : null;
-          if (account != null) {
+          List<QuotaAccount> accounts =
+              step == VersionCursor.Step.VERSION ? table.openAccountsOf(key, nowNs) : List.of();
+          for (QuotaAccount account : accounts) {
             long bytes = (long) key.length + cursor.payload().remaining();
             Tally tally = tallyOf(account);
             tally.bytes += bytes;
@@ -211,20 +215,22 @@ final class UsageMeter {
   }
 
   private void publish(long storeBytes, long limitBytes) {
-    Collection<Tally> all = tallies.values();
-    liveBytes = all.stream().mapToLong(tally -> tally.bytes).sum();
+    // Every key is in one namespace, whereas prefixes overlap.
+    List<Tally> namespaces =
+        tallies.keySet().stream().filter(it -> it.scope().isNamespace()).map(this::tallyOf).toList();
+    liveBytes = namespaces.stream().mapToLong(tally -> tally.bytes).sum();
     // Attributing a compaction exactly would mean reading the history again, so assume that it
     // removed the same fraction of every account's history.
-    long historyBytes = all.stream().mapToLong(tally -> tally.historyBytes).sum();
+    long historyBytes = namespaces.stream().mapToLong(tally -> tally.historyBytes).sum();
     if (historyBytes > Math.max(0, storeBytes - liveBytes)) {
       double kept = (double) Math.max(0, storeBytes - liveBytes) / historyBytes;
-      all.forEach(tally -> tally.historyBytes = (long) (tally.historyBytes * kept));
+      tallies.values().forEach(tally -> tally.historyBytes = (long) (tally.historyBytes * kept));
     }
     boolean shared = table.hasShares() && hasSeveralNamespaces();
     long freeBytes = limitBytes - (countsHistory ? storeBytes : liveBytes);
     tallies.forEach((account, tally) -> {
       long spaceBytes = freeBytes + tally.bytes + tally.historyBytes;
-      long shareBytes = shared ? Math.max(1, spaceBytes - spaceBytes / HEADROOM_DIVISOR) : 0;
+      long shareBytes = shared && account.scope().isNamespace() ? Math.max(1, spaceBytes - spaceBytes / HEADROOM_DIVISOR) : 0;
       account.publish(
           new Measured(tally.bytes, tally.keys, tally.historyBytes, shareBytes, tally.covers));
     });

@@ -30,16 +30,16 @@ class PrefixIndexTest {
           .isSortedAccordingTo(Arrays::compareUnsigned);
 
       for (String key : Stream.generate(this::word).limit(100).toList()) {
-        QuotaAccount expected =
+        List<QuotaAccount> expected =
             accounts.stream()
                 .filter(account -> key.startsWith(account.scope().prefix()))
-                .max(Comparator.comparing(account -> account.scope().prefix()))
-                .orElse(null);
-        assertThat(index.longestMatch(key.getBytes(UTF_8))).as(key).isSameAs(expected);
+                .sorted(Comparator.comparing(account -> -account.scope().prefix().length()))
+                .toList();
+        assertThat(index.matches(key.getBytes(UTF_8))).as(key).isEqualTo(expected);
         assertThat(index.ranges())
             .as(key)
             .filteredOn(range -> range.contains(key.getBytes(UTF_8)))
-            .hasSize(expected == null ? 0 : 1);
+            .hasSize(expected.isEmpty() ? 0 : 1);
       }
     }
   }
