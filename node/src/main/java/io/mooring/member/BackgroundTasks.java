@@ -1,5 +1,7 @@
 package io.mooring.member;
 
+import io.mooring.api.registry.NamespaceKeys;
+import io.mooring.quota.KeyLayout;
 import io.mooring.background.ClusterReporter;
 import io.mooring.background.CompactionSampleFile;
 import io.mooring.background.MembershipWarnings;
@@ -36,6 +38,12 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
 
   final VertxLoop loop;
   final StoreTasks storeTasks;
+
+  /** Consul's records belong to no namespace, and an instance claims a share for its own. */
+  private static final KeyLayout REGISTRY_KEYS =
+      new KeyLayout(
+          List.of("/mooring/consul/"),
+          List.of(NamespaceKeys.DEFAULT.serving(), NamespaceKeys.DEFAULT.standby()));
 
   private final MemberCore core;
   private final OpenedMember opened;
@@ -77,6 +85,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     memoryChecks =
         Periodic.of(loop, ClientShares.CHECK_INTERVAL_NS, () -> checkMemory(loop.nowNs()));
     storeTasks = core.store().buildTasks(loop, samples, core.exclusion::onRemoved);
+    storeTasks.setKeyLayout(REGISTRY_KEYS);
     StoreMetrics.registerHistory(opened.metrics, storeTasks.history());
   }
 

@@ -1,6 +1,5 @@
 package io.mooring.quota;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -71,7 +70,6 @@ public final class QuotaAccount {
   }
 
   private final QuotaScope scope;
-  private final QuotaScope namespace;
   private volatile QuotaLimits limits = QuotaLimits.NONE;
   private volatile @Nullable Measured measured;
 
@@ -90,7 +88,6 @@ public final class QuotaAccount {
 
   QuotaAccount(QuotaScope scope, long nowNs) {
     this.scope = scope;
-    this.namespace = QuotaScope.namespaceOf(scope.prefix().getBytes(UTF_8));
     counters.set(REFILLED_AT_NS, nowNs);
     this.exemptRefilledAtNs = new AtomicLong(nowNs);
   }
@@ -102,10 +99,6 @@ public final class QuotaAccount {
 
   public QuotaScope scope() {
     return scope;
-  }
-
-  QuotaScope namespace() {
-    return namespace;
   }
 
   void setLimits(QuotaLimits changed, long nowNs) {

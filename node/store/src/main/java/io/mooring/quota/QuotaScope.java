@@ -2,6 +2,7 @@ package io.mooring.quota;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.Arrays;
@@ -122,6 +123,16 @@ public record QuotaScope(boolean isNamespace, String name) {
         : DEFAULT;
   }
 
+  /** Returns the namespace that contains a whole range, or null if the range spans several. */
+  static @Nullable QuotaScope namespaceContaining(KeyRange range) {
+    QuotaScope namespace = namespaceOf(range.from());
+    boolean contained =
+        namespace.equals(DEFAULT)
+            ? !range.overlaps(NAMESPACE_KEYS)
+            : KeyRange.compareEnds(range.to(), namespace.ranges().getFirst().to()) <= 0;
+    return contained ? namespace : null;
+  }
+
   private static boolean isNamespaceName(byte[] bytes, int start, int end) {
     for (int i = start; i < end; i++) {
       byte b = bytes[i];
@@ -144,6 +155,11 @@ public record QuotaScope(boolean isNamespace, String name) {
       return name;
     }
     return equals(DEFAULT) ? "" : NAMESPACES + name + "/";
+  }
+
+  /** Returns a namespace's prefix without the final slash. */
+  String root() {
+    return equals(DEFAULT) ? "" : NAMESPACES + name;
   }
 
   /** Returns this scope's keys. */

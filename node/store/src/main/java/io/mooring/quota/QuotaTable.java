@@ -2,6 +2,7 @@ package io.mooring.quota;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Objects;
 import java.util.stream.Stream;
 import com.google.protobuf.ByteString;
 import io.mooring.api.storage.Snapshot;
@@ -25,21 +26,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QuotaTable {
 
-  static final QuotaTable EMPTY = new QuotaTable(Map.of(), Map.of(), null, new Object());
+  static final QuotaTable EMPTY = new QuotaTable(List.of(), Map.of(), Map.of(), null, new Object());
 
   /** Additional namespaces share one account, which bounds the heap usage. */
-  private static final int MAX_NAMESPACES = 4_096;
+  static final int MAX_NAMESPACES = 4_096;
 
   private static final QuotaScope OTHER_NAMESPACES = new QuotaScope(true, "(others)");
   private static final int MAX_REPORTED_INVALID = 10;
   private static final int MAX_REPORTED_KEY_BYTES = 300;
 
-  /**
-   * Members write these records for the Consul clients of all namespaces, so a full {@code default}
-   * namespace must not block them.
-   */
-  private static final byte[] CONSUL_RECORDS = "/mooring/consul/".getBytes(UTF_8);
-
+  private final List<byte[]> unownedPrefixes;
   private final Map<QuotaScope, QuotaAccount> quotas;
   private final Map<String, String> invalid;
   private final @Nullable Map<QuotaScope, QuotaAccount> namespaces;
@@ -51,10 +47,12 @@ public final class QuotaTable {
   final Object layout;
 
   private QuotaTable(
+      List<byte[]> unownedPrefixes,
       Map<QuotaScope, QuotaAccount> quotas,
       Map<String, String> invalid,
       @Nullable Map<QuotaScope, QuotaAccount> namespaces,
       Object layout) {
+    this.unownedPrefixes = unownedPrefixes;
     this.quotas = quotas;
     this.invalid = invalid;
     this.namespaces = namespaces;
@@ -69,7 +67,8 @@ public final class QuotaTable {
    * Returns the table for the quotas in a snapshot. A namespace keeps its account when it gains or
    * loses a quota, so its fair share still applies during the next scan. Blocks.
    */
-  QuotaTable reload(Snapshot snapshot, boolean withShares, long nowNs) {
+  QuotaTable reload(Snapshot snapshot, KeyLayout keys, boolean withShares, long nowNs) {
+    List<byte[]> unowned = keys.unownedPrefixes().stream().map(it -> it.getBytes(UTF_8)).toList();
     Map<QuotaScope, QuotaAccount> known = new ConcurrentHashMap<>();
     accounts().forEach(account -> known.put(account.scope(), account));
     Map<QuotaScope, QuotaAccount> loaded = new LinkedHashMap<>();
@@ -101,9 +100,9 @@ public final class QuotaTable {
     known.keySet().removeIf(scope -> !scope.isNamespace());
     known.values().forEach(account -> account.setLimits(QuotaLimits.NONE, nowNs));
     if (withShares == hasShares() && loaded.keySet().equals(quotas.keySet())) {
-      return new QuotaTable(loaded, ignored, namespaces, layout);
+      return new QuotaTable(unowned, loaded, ignored, namespaces, layout);
     }
-    return new QuotaTable(loaded, ignored, withShares ? known : null, new Object());
+    return new QuotaTable(unowned, loaded, ignored, withShares ? known : null, new Object());
   }
 
   /** Throws {@link IllegalArgumentException} unless a put would store a valid quota. */
@@ -129,6 +128,17 @@ public final class QuotaTable {
 
   boolean hasQuotas() {
     return !quotas.isEmpty();
+  }
+
+  /** Returns the namespace of each quota that lies within one. */
+  Stream<QuotaScope> namespacesWithQuotas() {
+    return quotas.keySet().stream()
+        .map(scope -> scope.isNamespace() ? scope : QuotaScope.namespaceContaining(scope.ranges().getFirst()))
+        .filter(Objects::nonNull);
+  }
+
+  boolean hasSizeLimit() {
+    return quotas.values().stream().anyMatch(it -> it.limit(QuotaAccount.Resource.BYTES) > 0);
   }
 
   boolean hasShares() {
@@ -194,8 +204,13 @@ public final class QuotaTable {
     }
   }
 
-  private static boolean isUnowned(byte[] key) {
-    return QuotaScope.isQuotaKey(key) || QuotaScope.startsWith(key, CONSUL_RECORDS);
+  boolean isUnowned(byte[] key) {
+    for (byte[] prefix : unownedPrefixes) {
+      if (QuotaScope.startsWith(key, prefix)) {
+        return true;
+      }
+    }
+    return QuotaScope.isQuotaKey(key);
   }
 
   /** Returns disjoint ranges, in key order, that contain every key that has an account. */

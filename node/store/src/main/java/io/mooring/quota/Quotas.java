@@ -1,5 +1,6 @@
 package io.mooring.quota;
 
+import io.mooring.base.LogThrottle;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
@@ -121,6 +122,13 @@ public final class Quotas {
     /** Used by one reader thread at a time, while {@link #checking} is set. */
     private final UsageMeter meter;
 
+    /** Used like {@link #meter}. Looking for claimants may visit every role and namespace. */
+    private Claimants claimants = Claimants.NONE;
+
+    private final LogThrottle claimantsThrottle = new LogThrottle(SAMPLE_INTERVAL_NS);
+
+    private volatile KeyLayout layout = KeyLayout.NONE;
+
     /** The engine that a check last loaded the quotas from. */
     private volatile @Nullable MvccEngine loadedFrom;
 
@@ -157,6 +165,11 @@ public final class Quotas {
       this.countsHistory = countsHistory;
       this.meter = new UsageMeter(pins, countsHistory);
       this.sampledNs = loop.nowNs();
+    }
+
+    /** Must be called before {@link #start}. */
+    public void setLayout(KeyLayout keys) {
+      layout = keys;
     }
 
     @Override
@@ -227,7 +240,7 @@ public final class Quotas {
       do {
         old = table();
         try (Snapshot snapshot = view.get().engine().snapshot()) {
-          loaded = old.reload(snapshot, withShares.test(old), loop.nowNs());
+          loaded = old.reload(snapshot, layout, withShares.test(old), loop.nowNs());
         }
       } while (!table.compareAndSet(old, loaded));
       if (!loaded.invalid().equals(old.invalid())) {
@@ -284,7 +297,7 @@ public final class Quotas {
       int divisor = table().hasShares() ? SHARES_STOP_DIVISOR : SHARES_START_DIVISOR;
       long usedBytes = engine.state().logicalBytes();
       LiveSize last = lastLiveSize;
-      // Each start or stop of the shares rescans the keys, and quotas lag until that scan ends.
+      // Each start or stop of the shares rescans the keys, which delays writes that near a quota.
       if (last != null && !table().hasQuotas()) {
         usedBytes = Math.min(usedBytes, last.bytes + putBytes.get() - last.atPutBytes);
       }
@@ -296,29 +309,34 @@ public final class Quotas {
       if (!engine.equals(loadedFrom)) {
         lastLiveSize = null;
       }
-      boolean hadShares = table().hasShares();
-      boolean withShares = isFillingUp(engine) && (hadShares || hasNamespaces(engine));
-      if (withShares != hadShares || mustLoad(engine)) {
+      if (mustLoad(engine)) {
         loadedFrom = null;
         outdated = false;
-        reload(old -> withShares);
+        reload(QuotaTable::hasShares);
         loadedFrom = engine;
+      }
+      boolean withShares = isFillingUp(engine) && hasShareholders(engine);
+      if (withShares != table().hasShares()) {
+        reload(old -> withShares);
       }
       QuotaTable current = table();
       long atPutBytes = putBytes.get();
-      boolean complete = meter.step(current, engine, limitBytes.getAsLong(), loop.nowNs());
+      boolean complete = meter.step(current, claimants, engine, limitBytes.getAsLong(), loop.nowNs());
       if (complete && current.hasShares() && !countsHistory) {
         lastLiveSize = new LiveSize(meter.liveBytes(), atPutBytes);
       }
       return complete;
     }
 
-    private static boolean hasNamespaces(MvccEngine engine) {
-      KeyRange keys = QuotaScope.NAMESPACE_KEYS;
-      try (Snapshot snapshot = engine.snapshot();
-          VersionCursor cursor = snapshot.range(keys.from(), keys.to(), Long.MAX_VALUE)) {
-        return cursor.next();
+    /** Returns whether any account has a fair share. */
+    private boolean hasShareholders(MvccEngine engine) {
+      long nowNs = loop.nowNs();
+      if (claimantsThrottle.tryAcquire(nowNs)) {
+        try (Snapshot snapshot = engine.snapshot()) {
+          claimants = Claimants.find(table(), view.get().auth(), layout, snapshot);
+        }
       }
+      return claimants.limitAny() || (countsHistory && table().hasSizeLimit());
     }
   }
 }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An account's <em>fair share</em> is 7/8 of the space that the other accounts leave. As the
  * store fills up, the largest account reaches its share first, and each one that does leaves 1/8 of
- * its space to the smaller ones. Shares apply only if several namespaces contain keys.
+ * its space to the smaller ones.
  *
  * <p>Not thread-safe. Blocks.
  */
@@ -76,7 +76,7 @@ final class UsageMeter {
    * @return whether the accounts are now up to date
    */
   @SuppressWarnings("ReferenceEquality") // a layout is only an identity
-  boolean step(QuotaTable current, MvccEngine engine, long limitBytes, long stepNs) {
+  boolean step(QuotaTable current, Claimants claimants, MvccEngine engine, long limitBytes, long stepNs) {
     PinRegistry.Pin held = pin;
     boolean continues =
         held != null && !held.broken() && held.isOf(engine) && current.layout == table.layout;
@@ -99,7 +99,7 @@ final class UsageMeter {
         return false;
       }
       if (complete) {
-        publish(snapshot.state().logicalBytes(), limitBytes);
+        publish(claimants, snapshot.state().logicalBytes(), limitBytes);
       }
       return complete;
     } catch (RuntimeException e) {
@@ -214,7 +214,7 @@ final class UsageMeter {
     return true;
   }
 
-  private void publish(long storeBytes, long limitBytes) {
+  private void publish(Claimants claimants, long storeBytes, long limitBytes) {
     // Every key is in one namespace, whereas prefixes overlap.
     List<Tally> namespaces =
         tallies.keySet().stream().filter(it -> it.scope().isNamespace()).map(this::tallyOf).toList();
@@ -226,11 +226,10 @@ final class UsageMeter {
       double kept = (double) Math.max(0, storeBytes - liveBytes) / historyBytes;
       tallies.values().forEach(tally -> tally.historyBytes = (long) (tally.historyBytes * kept));
     }
-    boolean shared = table.hasShares() && hasSeveralNamespaces();
     long freeBytes = limitBytes - (countsHistory ? storeBytes : liveBytes);
     tallies.forEach((account, tally) -> {
       long spaceBytes = freeBytes + tally.bytes + tally.historyBytes;
-      long shareBytes = shared && account.scope().isNamespace() ? Math.max(1, spaceBytes - spaceBytes / HEADROOM_DIVISOR) : 0;
+      long shareBytes = hasShare(account, claimants) ? Math.max(1, spaceBytes - spaceBytes / HEADROOM_DIVISOR) : 0;
       account.publish(
           new Measured(tally.bytes, tally.keys, tally.historyBytes, shareBytes, tally.covers));
     });
@@ -239,14 +238,14 @@ final class UsageMeter {
     }
   }
 
-  private boolean hasSeveralNamespaces() {
-    return tallies.entrySet().stream()
-            .filter(each -> each.getValue().keys > 0 || each.getValue().historyBytes > 0)
-            .map(each -> each.getKey().namespace())
-            .distinct()
-            .limit(2)
-            .count()
-        == 2;
+  /**
+   * A namespace must leave room if another one claims it. A size limit covers only live data, so
+   * its keys also have a share if their history could otherwise fill the store.
+   */
+  private boolean hasShare(QuotaAccount account, Claimants claimants) {
+    return table.hasShares()
+        && ((account.scope().isNamespace() && claimants.limit(account.scope()))
+            || (countsHistory && account.limit(QuotaAccount.Resource.BYTES) > 0));
   }
 
   private boolean closeIfEmpty(QuotaAccount account, Tally tally) {

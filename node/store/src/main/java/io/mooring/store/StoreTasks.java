@@ -1,5 +1,6 @@
 package io.mooring.store;
 
+import io.mooring.quota.KeyLayout;
 import io.mooring.admission.Admission;
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpaceMonitor;
@@ -169,6 +170,11 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
     LeaseKeys keys =
         new LeaseKeysReader(leaseStrand, readers, store.raft()::view, prefixes, classifier);
     leases.enableGuard(new ExpiryGuardSettings(percent, minLeases, keys, store.outages()));
+  }
+
+  /** Must be called before {@link #serve}. */
+  public void setKeyLayout(KeyLayout layout) {
+    quotas.setLayout(layout);
   }
 
   @Override
