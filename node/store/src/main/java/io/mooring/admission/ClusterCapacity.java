@@ -76,6 +76,7 @@ public final class ClusterCapacity {
   private final AtomicReference<ClusterLimits> limits;
 
   private volatile long diskLimitBytes = UNLIMITED;
+  private volatile long diskFullAtBytes = UNLIMITED;
   private volatile int replicaCount;
 
   private record Report(MemberCapacity capacity, long atMeasurement) {}
@@ -204,6 +205,33 @@ public final class ClusterCapacity {
   }
 
   /**
+   * Records the disk space that the store may still use, and how much it uses. New data is assumed
+   * to need as much disk per byte as the existing data.
+   */
+  void recordDiskRoom(long roomBytes, long usedBytes) {
+    long storeBytes = StoreStats.logicalBytes(view.get());
+    double bytesPerDisk =
+        (storeBytes + SpaceQuota.SMOOTHING_BYTES) / (usedBytes + SpaceQuota.SMOOTHING_BYTES);
+    diskFullAtBytes = (long) Math.min((double) UNLIMITED, storeBytes + roomBytes * bytesPerDisk);
+  }
+
+  /**
+   * Returns the store size at which NOSPACE would be raised now. Unlike {@link #storeLimit}, this
+   * is a best guess, and ignores unresponsive members, because they raise no alarm.
+   */
+  public long fullAtBytes() {
+    long bytes = UNLIMITED;
+    for (Report report : reports.values()) {
+      if (isRecent(report)) {
+        long diskBytes = report.capacity.getDiskFullAtBytes();
+        bytes = Math.min(bytes, report.capacity.getQuotaLimitBytes());
+        bytes = diskBytes == 0 ? bytes : Math.min(bytes, diskBytes);
+      }
+    }
+    return bytes;
+  }
+
+  /**
    * Returns the quota limit to report. While this member's alarm is raised, that is the size to
    * which the store must shrink to clear it.
    */
@@ -237,6 +265,7 @@ public final class ClusterCapacity {
             .setIdleQuotaLimitBytes(Math.max(1, quota.withoutLoans().limitBytes(view.get())))
             .setIdleHeapResident(engine.heapResident())
             .setDiskLimitBytes(Math.max(1, diskLimitBytes))
+            .setDiskFullAtBytes(Math.max(1, diskFullAtBytes))
             .setCopiesBelow(engine.copiesVersionsBelow());
     return new Report(own.build(), measurements.get());
   }

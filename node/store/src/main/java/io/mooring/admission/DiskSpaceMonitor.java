@@ -265,6 +265,9 @@ public final class DiskSpaceMonitor extends Periodic {
         Math.min(maxDeleteBytes(engine, growthBytes), maxDeleteBytes(limit, limitGrowthBytes));
     long headroomBytes = Math.min(headroomBytes(engine, stats), headroomBytes(limit, stats));
     capacity.recordDiskHeadroom(exempt ? ClusterCapacity.UNLIMITED : headroomBytes);
+    capacity.recordDiskRoom(
+        (exempt ? ClusterCapacity.UNLIMITED : headroomBytes) * DISK_BYTES_PER_BYTE,
+        stats.diskBytesInUse() + Math.max(0, stats.diskGrowthBytes()));
     capacity.recordDiskMeasurement(
         nearlyFull && !needsAlarm ? ClusterCapacity.UNLIMITED : maxDeleteBytes, needsAlarm, index);
     if (needsAlarm && !full) {

@@ -134,7 +134,7 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
                 readers,
                 apply::view,
                 apply.pins(),
-                () -> capacity.storeLimit(0).bytes(),
+                capacity::fullAtBytes,
                 !retention.bySpace());
     whileServing.add(new Task(quotas::start, quotas::close));
 
