@@ -1,5 +1,7 @@
 package io.mooring.eventloop;
 
+import io.mooring.base.Budget.Priority;
+import io.mooring.base.Budget;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
@@ -43,6 +45,8 @@ public final class ClientShares {
   /** Heap used by an idle connection. */
   public static final int CONNECTION_BYTES = 8 << 10;
 
+  private static final int RESERVE_DIVISOR = 16;
+
   /** The accounts that make up {@link Resource#MEMORY}. */
   private static final List<MemoryUse> LASTING =
       List.of(
@@ -83,14 +87,14 @@ public final class ClientShares {
    * served.
    */
   public enum Margin {
-    NONE(0),
-    CALL(1.0 / 32),
-    RENEWAL(1.0 / 16);
+    NONE(Priority.ORDINARY),
+    CALL(Priority.RECOVERY),
+    RENEWAL(Priority.REMOVAL);
 
-    private final double fraction;
+    private final Priority priority;
 
-    Margin(double fraction) {
-      this.fraction = fraction;
+    Margin(Priority priority) {
+      this.priority = priority;
     }
   }
 
@@ -232,16 +236,16 @@ public final class ClientShares {
   }
 
   boolean tryAcquire(ClientIdentity holder, MemoryAccount account, long bytes, Margin margin) {
-    long capacityBytes = (long) (capacity(Resource.MEMORY) * (1 + margin.fraction));
+    long capacityBytes = capacity(Resource.MEMORY);
+    Budget budget = Budget.of(capacityBytes).withReserve(capacityBytes / RESERVE_DIVISOR);
     return sharesOf(account)
         .tryAdd(
             holder,
             bytes,
-            headroomBytes -> {
-              long freeBytes = capacityBytes - totalUsage(Resource.MEMORY);
-              boolean fits = freeBytes > headroomBytes && freeBytes >= bytes;
-              return fits ? account.tryAcquire(bytes) : reject(account);
-            });
+            headroomBytes ->
+                budget.admits(totalUsage(Resource.MEMORY) + headroomBytes, 0, bytes, margin.priority)
+                    ? account.tryAcquire(bytes)
+                    : reject(account));
   }
 
   boolean tryAcquireReply(

@@ -1,16 +1,14 @@
 package io.mooring.eventloop;
 
+import io.mooring.base.Budget;
 import io.mooring.base.Check;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongPredicate;
 
 /**
- * Divides one resource among clients using dynamic thresholds, as network switches do with their
- * buffers. Each client that holds some of the resource (a <i>holder</i>) may grow while its usage
- * is less than a multiple of the free capacity. Its <i>headroom</i> is the amount that it must
- * leave free: {@code usage / multiple}. A large holder is thus rejected before the resource runs
- * out, small holders still find room, and nothing needs to be revoked.
+ * Tracks how much of one resource each client holds, and derives its {@link Budget} headroom: the
+ * amount that it must leave free.
  *
  * <p>A request counts against each of its {@link Scope scopes}. Wider scopes have larger multiples,
  * so a leaking connection is stopped before its address is, leaving room for other connections from
@@ -49,10 +47,10 @@ final class FairShares {
     USER(15),
     NAMESPACE(15);
 
-    private final int multiple;
+    private final Budget rule;
 
     Scope(int multiple) {
-      this.multiple = multiple;
+      this.rule = Budget.of(0).sharedWithin(multiple);
     }
   }
 
@@ -77,7 +75,7 @@ final class FairShares {
 
     /** Returns the amount that the holder must leave free. */
     long headroom() {
-      return usage / key.scope.multiple;
+      return key.scope.rule.headroomOf(usage);
     }
   }
 
@@ -146,7 +144,7 @@ final class FairShares {
    */
   boolean tryAddOne(ClientIdentity holder, long limit, long maxFree) {
     return tryAdd(
-        holder, 1, headroom -> Math.min(maxFree, limit + largest.headroom() - total) > headroom);
+        holder, 1, headroom -> Budget.of(Math.min(maxFree, limit + largest.headroom() - total)).admits(headroom, 1));
   }
 
   synchronized void remove(ClientIdentity holder, long amount) {

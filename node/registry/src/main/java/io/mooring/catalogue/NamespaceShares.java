@@ -1,5 +1,7 @@
 package io.mooring.catalogue;
 
+import io.mooring.base.Budget.Priority;
+import io.mooring.base.Budget;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -11,8 +13,8 @@ import java.util.Map;
  *  |◄──────────── pool: first come, first served ────────────►|◄─ reserve ─►|
  * </pre>
  *
- * <p>Once the pool is exhausted, a namespace grows by <i>borrowing</i> from the reserve. Its total
- * debt is limited to a multiple of the memory that remains free. A runaway namespace is therefore
+ * <p>Once the pool is exhausted, a namespace grows by <i>borrowing</i> from the reserve. That is
+ * a {@link Budget} in which a namespace holds only its debt. A runaway namespace is therefore
  * stopped after taking part of the reserve, and every other namespace can still grow, however large
  * it is. All debts are cleared when the pool has free memory again.
  *
@@ -42,12 +44,9 @@ public final class NamespaceShares {
     }
 
     private boolean fits(long bytes, long freeBytes, long reserveBytes, long borrowedBytes) {
-      long freeAfter = freeBytes - bytes;
-      if (bytes <= 0 || freeAfter >= reserveBytes) {
-        return true;
-      }
-      long borrowing = Math.min(bytes, reserveBytes - freeAfter);
-      return freeAfter >= 0 && borrowedBytes + borrowing <= maxBorrowedPerFreeByte * freeAfter;
+      long borrowing = Math.min(bytes, reserveBytes - freeBytes + bytes);
+      Budget budget = Budget.of(freeBytes).sharedWithin(maxBorrowedPerFreeByte);
+      return borrowing <= 0 || budget.admits(0, borrowedBytes + borrowing, bytes, Priority.ORDINARY);
     }
   }
 

@@ -1,7 +1,7 @@
 package io.mooring.service;
 
+import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
-import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -39,11 +39,11 @@ final class InstanceTransactions {
    * its serving and standby keys must succeed even when the store is full. Any other transaction
    * gets {@code NONE}.
    */
-  static Claim claimOf(TxnRequest txn) {
+  static Priority priorityOf(TxnRequest txn) {
     if (txn.getSuccessCount() != 2
         || !txn.getSuccess(0).hasRequestPut()
         || !txn.getSuccess(1).hasRequestDeleteRange()) {
-      return Claim.NONE;
+      return Priority.ORDINARY;
     }
     PutRequest put = txn.getSuccess(0).getRequestPut();
     DeleteRangeRequest delete = txn.getSuccess(1).getRequestDeleteRange();
@@ -53,14 +53,14 @@ final class InstanceTransactions {
             && put.getValue().size() <= Limits.CATALOGUE_ENTRY_BYTES
             && txn.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
     if (!replacesOneKey) {
-      return Claim.NONE;
+      return Priority.ORDINARY;
     }
     String from = delete.getKey().toStringUtf8();
     String to = put.getKey().toStringUtf8();
     if (areKeysOfOneInstance(from, to)) {
-      return Claim.REMOVAL;
+      return Priority.REMOVAL;
     }
-    return areKeysOfOneInstance(to, from) ? Claim.RECOVERY : Claim.NONE;
+    return areKeysOfOneInstance(to, from) ? Priority.RECOVERY : Priority.ORDINARY;
   }
 
   /**

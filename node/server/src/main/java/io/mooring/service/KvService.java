@@ -1,7 +1,7 @@
 package io.mooring.service;
 
+import io.mooring.base.Budget.Priority;
 import io.mooring.admission.Admission;
-import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
@@ -62,9 +62,9 @@ public final class KvService {
   public Future<ReplyBuffer> put(CallContext call, PutRequest request) {
     // An operator must be able to limit the team that has filled the store.
     CallContext context =
-        QuotaScope.isQuotaKey(request.getKey()) ? call.withNoSpaceClaim(Claim.REMOVAL) : call;
+        QuotaScope.isQuotaKey(request.getKey()) ? call.withPriority(Priority.REMOVAL) : call;
     WireError rejection =
-        admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.noSpaceClaim());
+        admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.priority());
     if (rejection == null) {
       rejection = RequestValidation.put(request);
     }
@@ -88,16 +88,16 @@ public final class KvService {
 
   /** Serves KV.Txn. A read-only transaction is served like a range, without a proposal. */
   public Future<ReplyBuffer> txn(CallContext call, TxnRequest request) {
-    Claim statusChangeClaim = InstanceTransactions.claimOf(request);
+    Priority priority = InstanceTransactions.priorityOf(request);
     return txn(
-        statusChangeClaim == Claim.NONE ? call : call.withNoSpaceClaim(statusChangeClaim),
+        priority == Priority.ORDINARY ? call : call.withPriority(priority),
         request,
         limits.maxTxnOps());
   }
 
   /**
    * Runs a transaction that the member itself built, with the context's {@link
-   * CallContext#noSpaceClaim}. {@code max-txn-ops} does not apply, because the originating request
+   * CallContext#priority}. {@code max-txn-ops} does not apply, because the originating request
    * has its own limit and may need several operations per key.
    */
   Future<ReplyBuffer> internalTxn(CallContext context, TxnRequest request) {
@@ -106,7 +106,7 @@ public final class KvService {
 
   private Future<ReplyBuffer> txn(CallContext context, TxnRequest request, int maxOps) {
     WireError rejection =
-        admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.noSpaceClaim());
+        admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.priority());
     if (rejection == null) {
       rejection = RequestValidation.txn(request, maxOps);
     }

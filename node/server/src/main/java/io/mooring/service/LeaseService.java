@@ -93,7 +93,7 @@ public final class LeaseService {
 
   /** Serves Lease.LeaseGrant. */
   public Future<ReplyBuffer> grant(CallContext context, LeaseGrantRequest request) {
-    WireError rejection = admission.checkSpace(context.loop(), LEASE_BYTES, context.noSpaceClaim());
+    WireError rejection = admission.checkSpace(context.loop(), LEASE_BYTES, context.priority());
     if (rejection != null) {
       return Future.failedFuture(rejection.exception());
     }

@@ -131,7 +131,7 @@ public final class Proposer {
     Write write = new Write(context, command);
     Future<Outcome> outcome =
         admission
-            .propose(context.loop(), command, context.deadlineNs(), write, context.noSpaceClaim())
+            .propose(context.loop(), command, context.deadlineNs(), write, context.priority())
             .transform(write);
     if (auditor != null) {
       auditor.recordProposal(context, built, outcome);

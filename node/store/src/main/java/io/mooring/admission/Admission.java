@@ -2,6 +2,7 @@ package io.mooring.admission;
 
 import static io.mooring.admission.ClusterCapacity.UNLIMITED;
 
+import io.mooring.base.Budget.Priority;
 import io.mooring.admission.ClusterCapacity.ClusterLimits;
 import io.mooring.admission.ClusterCapacity.Reservation;
 import io.mooring.api.error.EtcdError;
@@ -45,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * follows etcd, a write is rejected because of:
  *
  * <pre>
- *   checkSpace     a full quota or disk, unless the write has a NoSpaceBypass.Claim
+ *   checkSpace     a full quota or disk, unless the write has a Priority
  *   checkRequest   max-request-bytes; no memory for a large response; a call that has ended
  *   propose        too many leases, users or roles (TableLimits); a namespace or prefix quota, a
  *                  fair share, or an invalid change to a quota (QuotaAdmission); too little heap or
@@ -201,11 +202,11 @@ public final class Admission implements Proposals {
    * Checks that the quota and the disk have space for more data. The first rejection also raises
    * the NOSPACE alarm, which makes every member reject puts until {@link SpaceAlarms} clears it.
    *
-   * @param claim any claim other than {@code NONE} passes this check, and is decided later by
+   * @param priority any priority other than {@code NONE} passes this check, and is decided later by
    *     {@link NoSpaceBypass}
    * @return the error to respond with, or null if the write may proceed
    */
-  public @Nullable WireError checkSpace(Loop loop, long bytes, NoSpaceBypass.Claim claim) {
+  public @Nullable WireError checkSpace(Loop loop, long bytes, Priority priority) {
     SpaceQuota quota = shared.quota;
     boolean overQuota =
         quota.bytes() != 0 && quota.usedBytes(consensus.view()) + bytes >= quota.bytes();
@@ -227,7 +228,7 @@ public final class Admission implements Proposals {
           .propose(loop, SpaceAlarms.command(shared.memberId, AlarmAction.ACTIVATE), Long.MAX_VALUE)
           .onComplete(done -> raisingAlarm = false);
     }
-    return claim == NoSpaceBypass.Claim.NONE ? quota.noSpaceError(consensus.view()) : null;
+    return priority == Priority.ORDINARY ? quota.noSpaceError(consensus.view()) : null;
   }
 
   /**
@@ -274,7 +275,7 @@ public final class Admission implements Proposals {
   public Future<Outcome> propose(Loop loop, Command command, long deadlineNs) {
     return command.hasExpireLeases()
         ? expiries.propose(loop, command, deadlineNs)
-        : propose(loop, command, deadlineNs, null, NoSpaceBypass.Claim.NONE);
+        : propose(loop, command, deadlineNs, null, Priority.ORDINARY);
   }
 
   /**
@@ -287,12 +288,12 @@ public final class Admission implements Proposals {
       Command command,
       long deadlineNs,
       @Nullable ClientWrite write,
-      NoSpaceBypass.Claim claim) {
+      Priority priority) {
     EtcdException tableFull =
-        shared.tables.check(command, claim, consensus.view(), capacity.limits(), loop);
+        shared.tables.check(command, priority, consensus.view(), capacity.limits(), loop);
     return tableFull != null
         ? Future.failedFuture(tableFull)
-        : new PendingCommand(loop, command, deadlineNs, write, claim).begin();
+        : new PendingCommand(loop, command, deadlineNs, write, priority).begin();
   }
 
   /** Returns the cluster's limits, first remeasuring this member's heap if free heap is low. */
@@ -329,7 +330,7 @@ public final class Admission implements Proposals {
     private final CommandFootprint footprint;
     private final long deadlineNs;
     private final @Nullable ClientWrite write;
-    private final NoSpaceBypass.Claim claim;
+    private final Priority priority;
     private boolean measuresLeases;
 
     PendingCommand(
@@ -337,19 +338,19 @@ public final class Admission implements Proposals {
         Command command,
         long deadlineNs,
         @Nullable ClientWrite write,
-        NoSpaceBypass.Claim claim) {
+        Priority priority) {
       this.loop = loop;
       this.command = command;
       this.footprint = CommandFootprint.of(command);
       this.deadlineNs = deadlineNs;
       this.write = write;
-      this.claim = claim;
+      this.priority = priority;
     }
 
     Future<Outcome> begin() {
       QuotaAdmission quotas = shared.quotaAdmission;
       return quotas.appliesTo(footprint)
-          ? quotas.admit(loop, command, footprint, claim, consensus.view(), this::checkSize)
+          ? quotas.admit(loop, command, footprint, priority, consensus.view(), this::checkSize)
           : checkSize();
     }
 
@@ -454,7 +455,7 @@ public final class Admission implements Proposals {
     }
 
     private boolean usesReserve() {
-      return claim != NoSpaceBypass.Claim.NONE && Machine.needsSpace(command);
+      return priority != Priority.ORDINARY && Machine.needsSpace(command);
     }
 
     /** Asks consensus for the write's permit. The limit is null unless the view may be stale. */
@@ -474,7 +475,7 @@ public final class Admission implements Proposals {
         return consensus.propose(loop, command, deadlineNs);
       }
       return usesReserve()
-          ? shared.noSpaceBypass.propose(loop, command, deadlineNs, write, claim)
+          ? shared.noSpaceBypass.propose(loop, command, deadlineNs, write, priority)
           : consensus.propose(loop, command, deadlineNs, write);
     }
 

@@ -1,5 +1,7 @@
 package io.mooring.admission;
 
+import io.mooring.base.SpaceReserve;
+import io.mooring.base.Budget.Priority;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
@@ -17,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Lets a full store accept the puts that are part of a removal, such as moving a dead instance to
  * standby. These puts draw on the space reserved for deletes. The member decides which writes have
- * a {@link Claim}, and clients cannot request one.
+ * a {@link Priority}, and clients cannot request one.
  *
  * <p>Every release rejects a put at apply time while the NOSPACE alarm is raised. Older members
  * would apply a new kind of entry differently, even when replaying the log years later. The command
@@ -37,43 +39,17 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class NoSpaceBypass {
 
-  /** How much of the reserve a write may use, in increasing order. */
-  public enum Claim {
-    /** None. A full store rejects the write. */
-    NONE,
-
-    /**
-     * Half of the reserve, for a write that undoes a removal, such as when a failed instance
-     * recovers. Flapping instances thus leave the other half for instances that die.
-     */
-    RECOVERY,
-
-    /**
-     * The whole reserve, for a write that takes an instance out of service, terminates a session or
-     * deletes a key.
-     */
-    REMOVAL
-  }
-
-  /** The reserve is 1/16 of the store's size when it was first found full. */
-  private static final int RESERVE_DIVISOR = 16;
-
-  private static final long MIN_RESERVE_BYTES = 1 << 20;
-
   /**
    * Several attempts may be needed, because other members can raise their alarms at any time, and
    * concurrent commands can clear them.
    */
   private static final int MAX_ATTEMPTS = 5;
 
-  private static final long NOT_FULL = -1;
-
   private final Consensus consensus;
   private final ClusterCapacity capacity;
   private final SpaceQuota quota;
 
-  /** The store's size when the first claim was made on the reserve. */
-  private final AtomicLong fullAtBytes = new AtomicLong(NOT_FULL);
+  private final SpaceReserve reserve = new SpaceReserve();
 
   NoSpaceBypass(Consensus consensus, ClusterCapacity capacity, SpaceQuota quota) {
     this.consensus = consensus;
@@ -86,27 +62,27 @@ public final class NoSpaceBypass {
    * every write.
    */
   void refillUnlessFull() {
-    if (fullAtBytes.get() != NOT_FULL && !consensus.view().alarms().noSpace()) {
-      fullAtBytes.set(NOT_FULL);
+    if (reserve.isInUse() && !consensus.view().alarms().noSpace()) {
+      reserve.refill();
     }
   }
 
   /** Proposes a command, using the reserve if the store is full. */
   Future<Outcome> propose(
-      Loop loop, Command command, long deadlineNs, ClientWrite write, Claim claim) {
-    Future<Outcome> outcome = attempt(loop, command, deadlineNs, write, claim);
+      Loop loop, Command command, long deadlineNs, ClientWrite write, Priority priority) {
+    Future<Outcome> outcome = attempt(loop, command, deadlineNs, write, priority);
     for (int i = 1; i < MAX_ATTEMPTS; i++) {
       outcome =
           outcome.compose(applied ->
               applied.rejection() == EtcdError.NO_SPACE
-                  ? attempt(loop, command, deadlineNs, write, claim)
+                  ? attempt(loop, command, deadlineNs, write, priority)
                   : Future.succeededFuture(applied));
     }
     return outcome;
   }
 
   private Future<Outcome> attempt(
-      Loop loop, Command command, long deadlineNs, ClientWrite write, Claim claim) {
+      Loop loop, Command command, long deadlineNs, ClientWrite write, Priority priority) {
     View view = consensus.view();
     if (!view.alarms().noSpace()) {
       return consensus.propose(loop, command, deadlineNs, write);
@@ -114,7 +90,7 @@ public final class NoSpaceBypass {
     List<Long> fullMembers =
         view.alarms().list(AlarmType.NOSPACE).stream().map(AlarmMember::getMemberID).toList();
     boolean raisedByOperator = fullMembers.stream().anyMatch(id -> view.members().get(id) == null);
-    if (raisedByOperator || !fitsReserve(view, command.getSerializedSize(), claim)) {
+    if (raisedByOperator || !fitsReserve(view, command.getSerializedSize(), priority)) {
       return Future.failedFuture(EtcdError.NO_SPACE.exception());
     }
     setAlarms(loop, fullMembers, AlarmAction.DEACTIVATE);
@@ -125,18 +101,10 @@ public final class NoSpaceBypass {
     return raised.transform(done -> outcome);
   }
 
-  private boolean fitsReserve(View view, long bytes, Claim claim) {
-    long usedBytes = quota.usedBytes(view);
-    long baseBytes =
-        fullAtBytes.updateAndGet(previous -> previous == NOT_FULL ? usedBytes : previous);
+  private boolean fitsReserve(View view, long bytes, Priority priority) {
     // Half of the space left on the fullest disk is kept for deletes and the compaction that
     // follows.
-    long reserveBytes =
-        Math.min(
-            Math.max(MIN_RESERVE_BYTES, baseBytes / RESERVE_DIVISOR),
-            capacity.availableDiskBytes() / 2);
-    long allowedBytes = claim == Claim.REMOVAL ? reserveBytes : reserveBytes / 2;
-    return Math.max(0, usedBytes - baseBytes) + bytes <= allowedBytes;
+    return reserve.admits(quota.usedBytes(view), bytes, priority, capacity.availableDiskBytes() / 2);
   }
 
   private Future<?> setAlarms(Loop loop, List<Long> memberIds, AlarmAction action) {

@@ -1,7 +1,7 @@
 package io.mooring.admission;
 
+import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
-import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  * the usage is brought up to date and a reader thread looks up the values that the write replaces,
  * so a write that doesn't grow the data passes the size limits.
  *
- * <p>A write with a {@link Claim}, or a transaction that updates a registered instance, is exempt.
+ * <p>A write with a {@link Priority}, or a transaction that updates a registered instance, is exempt.
  * Any client can imitate those, so each account has only a bounded reserve for them.
  *
  * <p>One instance per node. Any thread.
@@ -129,7 +129,7 @@ public final class QuotaAdmission {
       Loop loop,
       Command command,
       CommandFootprint footprint,
-      Claim claim,
+      Priority priority,
       View view,
       Supplier<Future<Outcome>> proceed) {
     QuotaTable table = quotas.table();
@@ -147,7 +147,7 @@ public final class QuotaAdmission {
     for (Charge charge : charges) {
       QuotaAccount account = charge.account;
       if (account.exceedsRate(loop.nowNs())) {
-        if (claim == Claim.NONE && instanceKeyOf(command) == null) {
+        if (priority == Priority.ORDINARY && instanceKeyOf(command) == null) {
           return reject(account, Resource.WRITES, loop);
         }
         fits = false;
@@ -169,7 +169,7 @@ public final class QuotaAdmission {
             decide(
                 loop,
                 charges,
-                claim == Claim.NONE && updatesInstance ? Claim.RECOVERY : claim,
+                priority == Priority.ORDINARY && updatesInstance ? Priority.RECOVERY : priority,
                 proceed));
   }
 
@@ -344,20 +344,19 @@ public final class QuotaAdmission {
   }
 
   private Future<Outcome> decide(
-      Loop loop, List<Charge> charges, Claim claim, Supplier<Future<Outcome>> proceed) {
-    boolean exempt = claim != Claim.NONE;
-    boolean whole = claim == Claim.REMOVAL;
+      Loop loop, List<Charge> charges, Priority priority, Supplier<Future<Outcome>> proceed) {
+    boolean exempt = priority != Priority.ORDINARY;
     for (Charge charge : charges) {
       QuotaAccount account = charge.account;
       long shareBytes = quotas.countsHistory() ? charge.putBytes : charge.bytes;
       Resource exceeded = account.exceededSize(charge.bytes, charge.keys, shareBytes);
-      if (exceeded != null && !(exempt && account.fitsReserve(charge.bytes, whole))) {
+      if (exceeded != null && !account.fitsReserve(charge.bytes, priority)) {
         return reject(account, exceeded, loop);
       }
       // The reserve bounds only live data, so exempt writes that add history are also throttled.
       boolean overRate = account.exceedsRate(loop.nowNs());
       if ((overRate || exceeded == Resource.SHARE)
-          && !(exempt && account.tryExemptWrite(charge.writes, whole, loop.nowNs()))) {
+          && !account.tryExemptWrite(charge.writes, priority, loop.nowNs())) {
         return reject(account, overRate ? Resource.WRITES : Resource.SHARE, loop);
       }
       if (exceeded == null && charge.keys > 0 && !exempt) {

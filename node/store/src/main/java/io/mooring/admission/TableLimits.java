@@ -1,5 +1,7 @@
 package io.mooring.admission;
 
+import io.mooring.base.Budget;
+import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.mooring.admission.ClusterCapacity.ClusterLimits;
@@ -36,13 +38,12 @@ import org.slf4j.LoggerFactory;
  * largest delete gets smaller. With both leases and users at their limits, more than 1/8 of that
  * memory is left.
  *
- * <p>Each limit on leases has a reserve, so that a user who leaks leases is stopped first (G9). The
- * user who holds the most gets none of it, and a user who holds a quarter as many may grant until
- * three quarters of it are used. Without authentication, all clients are one user.
+ * <p>Each limit on leases is a {@link Budget} whose holders are users, so that one who leaks leases
+ * is stopped first (G9). Without authentication, all clients are one user.
  *
  * <p>Lease owners are not stored, so a member forgets them when it restarts or installs a Raft
  * snapshot. Such leases count toward the limit but not against any user. A leak therefore resumes,
- * but takes only 1/9 of the remaining reserve before it is the largest holder again.
+ * but takes only 1/9 of the remaining room before it is the largest holder again.
  *
  * <p>The check uses this member's view, so commands in flight can exceed a limit. They are bounded
  * by the memory for calls and for the Raft log. One instance per member; any thread.
@@ -68,18 +69,18 @@ public final class TableLimits {
 
   /**
    * Leases may not borrow the last 1/8 of the memory for a revision, which deletes need. One of
-   * these units is the reserve for users who hold few leases.
+   * these units is the room for users who hold few leases.
    */
   private static final int DELETE_UNITS = 4;
 
   /** The minimum for each limit, even if the revision limit is tiny. */
   private static final long MIN_LIMIT_BYTES = 1 << 20;
 
-  /** Users who hold few leases may exceed the lease limit by 1/32. */
-  private static final int LEASE_RESERVE_DIVISOR = 32;
+  /** Users who hold few leases may exceed the lease limit by 1/32. The reserve is as large. */
+  private static final int LEASE_ROOM_DIVISOR = 32;
 
-  /** The reserve in a heap-resident store that is full of leases is 1/8 of that store. */
-  private static final int STORE_RESERVE_DIVISOR = 8;
+  /** A heap-resident store that is full of leases keeps 1/8 for other users. */
+  private static final int STORE_ROOM_DIVISOR = 8;
 
   /**
    * The largest holder is assumed to have at least 1/256 of all leases. Otherwise, while the owners
@@ -87,8 +88,8 @@ public final class TableLimits {
    */
   private static final int ASSUMED_LARGEST_DIVISOR = 256;
 
-  /** A grant with a {@link NoSpaceBypass.Claim} may exceed the lease limit by 1/16. */
-  private static final int CLAIM_DIVISOR = 16;
+  /** The resolution at which the free fraction of a store is compared. */
+  private static final long STORE_PARTS = 1L << 30;
 
   /**
    * A new password hash up to this size doesn't count as growth, because it replaces one of about
@@ -123,10 +124,10 @@ public final class TableLimits {
 
   /** Returns the error for a command that would grow a table beyond its limit, or null. */
   @Nullable EtcdException check(
-      Command command, NoSpaceBypass.Claim claim, View view, ClusterLimits limits, Loop loop) {
+      Command command, Priority priority, View view, ClusterLimits limits, Loop loop) {
     String details =
         switch (command.getBodyCase()) {
-          case LEASE_GRANT -> checkLeases(command.getUser(), claim, view, limits);
+          case LEASE_GRANT -> checkLeases(command.getUser(), priority, view, limits);
           case AUTH -> checkAuth(command.getAuth(), view.auth(), limits);
           case ALARM -> checkAlarms(command, view);
           case ADD_MEMBER ->
@@ -148,16 +149,17 @@ public final class TableLimits {
   }
 
   private @Nullable String checkLeases(
-      String user, NoSpaceBypass.Claim claim, View view, ClusterLimits limits) {
+      String user, Priority priority, View view, ClusterLimits limits) {
     LeaseTable leases = view.leases();
     long count = leases.size();
     long maxRevisionHeapBytes = limits.diskEngineMaxRevisionBytes();
     long limit = unitsToBytes(maxRevisionHeapBytes, LEASE_UNITS) / LEASE_BYTES;
-    boolean claims = claim != NoSpaceBypass.Claim.NONE;
+    long room = limit / LEASE_ROOM_DIVISOR;
+    boolean ordinary = priority == Priority.ORDINARY;
     boolean overLimit =
-        claims
-            ? count >= limit + limit / CLAIM_DIVISOR
-            : isExhaustedFor(user, leases, limit - count, (double) limit / LEASE_RESERVE_DIVISOR);
+        ordinary
+            ? isExhaustedFor(user, leases, limit - count, room)
+            : !Budget.of(limit + room).withReserve(room).admits(count, 0, 1, priority);
     if (overLimit) {
       return "leases: the limit is "
           + limit
@@ -165,13 +167,13 @@ public final class TableLimits {
           + "; revoke unused leases, attach several keys to one lease, or raise -Xmx on all members"
           + new AdmissionErrors(memberId, limits).limitedBySuffix(limits.diskEngineMemberId());
     }
-    if (claims) {
+    if (!ordinary) {
       return null;
     }
     boolean borrows = count * LEASE_BYTES >= unitsToBytes(maxRevisionHeapBytes, FREE_UNITS);
     long deleteBytes = unitsToBytes(limits.maxRevisionHeapBytes(), DELETE_UNITS);
     long spareBytes = limits.maxDeleteHeapBytes() - deleteBytes;
-    if (borrows && isExhaustedFor(user, leases, spareBytes, (double) deleteBytes / DELETE_UNITS)) {
+    if (borrows && isExhaustedFor(user, leases, spareBytes, deleteBytes / DELETE_UNITS)) {
       return "leases: clients and "
           + count
           + " leases are using it"
@@ -191,23 +193,18 @@ public final class TableLimits {
   /**
    * Returns whether a user must stop granting leases.
    *
-   * @param spare how much of a resource is left before its reserve; negative within the reserve
+   * @param spare how much of a resource is left below its limit; negative above it
+   * @param room how much lies above the limit for users who hold few leases
    */
-  private static boolean isExhaustedFor(
-      String user, LeaseTable leases, double spare, double reserve) {
-    if (spare > 0) {
-      return false;
-    }
-    if (user.isEmpty()) {
-      return true;
-    }
+  private static boolean isExhaustedFor(String user, LeaseTable leases, long spare, long room) {
     long largest = Math.max(leases.largestCount(), leases.size() / ASSUMED_LARGEST_DIVISOR + 1);
-    return -spare >= reserve * (1 - (double) leases.countOf(user) / largest);
+    long held = user.isEmpty() ? largest : leases.countOf(user);
+    return !Budget.of(spare).sharedAbove(room, largest).admits(0, held, 1, Priority.ORDINARY);
   }
 
   /**
    * A heap-resident engine has no separate limit for leases, and a full store stops all users. Its
-   * reserve therefore lies within the store, and exists only if there is another user to keep it
+   * room therefore lies within the store, and exists only if there is another user to keep it
    * for.
    */
   private boolean crowdsHeapResidentStore(String user, View view, ClusterLimits limits) {
@@ -216,9 +213,9 @@ public final class TableLimits {
     if (user.isEmpty() || leaseBytes < unitsToBytes(heapBytes, FREE_UNITS)) {
       return false;
     }
-    double reserve = Math.min(1, (double) leaseBytes / heapBytes) / STORE_RESERVE_DIVISOR;
+    long room = (long) (STORE_PARTS * Math.min(1, (double) leaseBytes / heapBytes) / STORE_ROOM_DIVISOR);
     AuthTable auth = view.auth();
-    return isExhaustedFor(user, view.leases(), freeStoreFraction(view) - reserve, reserve)
+    return isExhaustedFor(user, view.leases(), (long) (STORE_PARTS * freeStoreFraction(view)) - room, room)
         && auth.userNames().stream()
             .anyMatch(other ->
                 !other.equals(user) && !Authorizer.isRoot(auth, Caller.neverOutdated(other)));

@@ -1,6 +1,9 @@
 package io.mooring.quota;
 
 
+import io.mooring.base.SpaceReserve;
+import io.mooring.base.Budget.Priority;
+import io.mooring.base.Budget;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -29,15 +32,12 @@ public final class QuotaAccount {
   /** The bucket holds this much time's worth of writes. */
   private static final long BURST_NS = 10 * SECOND_NS;
 
+  private static final Budget BURST = Budget.of(BURST_NS);
+
   // Exempt writes have a bucket of their own on each node, so that they cannot be used to evade a
   // limit. It is large enough to drain a whole fleet.
   private static final long EXEMPT_WRITES_PER_SECOND = 100;
   private static final long EXEMPT_BURST_WRITES = 10_000;
-
-  // Exempt writes may exceed a size limit by 1/16 of the usage, and by at least 1 MiB.
-  private static final int RESERVE_DIVISOR = 16;
-  private static final long MIN_RESERVE_BYTES = 1 << 20;
-  private static final long RESERVE_UNUSED = -1;
 
   // Positions in the counters. The apply thread is the only one to update the first four.
   private static final int CHANGES = 0;
@@ -79,8 +79,7 @@ public final class QuotaAccount {
   private final AtomicLong exemptRefilledAtNs;
   private final AtomicLong rejections = new AtomicLong();
 
-  /** The size of the live keys when an exempt write first exceeded a size limit. */
-  private volatile long reserveBaseBytes = RESERVE_UNUSED;
+  private final SpaceReserve reserve = new SpaceReserve();
 
   // Written only by the periodic check.
   private long sampledWrites;
@@ -105,7 +104,7 @@ public final class QuotaAccount {
     if (!changed.equals(limits)) {
       limits = changed;
       counters.set(REFILLED_AT_NS, nowNs);
-      reserveBaseBytes = RESERVE_UNUSED;
+      reserve.refill();
     }
   }
 
@@ -228,50 +227,35 @@ public final class QuotaAccount {
 
   private boolean exceeds(Resource resource, long growth, int inFlight) {
     long limit = limit(resource);
-    return limit > 0 && growth > 0 && used(resource) + counters.get(inFlight) + growth > limit;
+    return limit > 0 && !Budget.of(limit).admits(used(resource) + counters.get(inFlight), growth);
   }
 
   public boolean exceedsRate(long nowNs) {
     long rate = limits.writes();
-    return rate > 0
-        && Math.max(0, counters.get(REFILLED_AT_NS) - nowNs)
-                + counters.get(WRITES_IN_FLIGHT) * SECOND_NS / rate
-            >= BURST_NS;
+    if (rate == 0) {
+      return false;
+    }
+    long backlogNs = Math.max(0, counters.get(REFILLED_AT_NS) - nowNs);
+    return !BURST.admits(backlogNs + counters.get(WRITES_IN_FLIGHT) * SECOND_NS / rate, 1);
   }
 
-  /**
-   * Returns whether an exempt write that exceeds a size limit fits in the reserve.
-   *
-   * @param whole whether it may use the whole reserve instead of half
-   */
-  public boolean fitsReserve(long bytes, boolean whole) {
-    long usedBytes = used(Resource.BYTES);
-    long baseBytes = reserveBaseBytes;
-    if (baseBytes == RESERVE_UNUSED || usedBytes < baseBytes) {
-      baseBytes = usedBytes;
-      reserveBaseBytes = baseBytes;
-    }
-    long reserveBytes = Math.max(MIN_RESERVE_BYTES, baseBytes / RESERVE_DIVISOR);
-    return bytes <= 0
-        || usedBytes + counters.get(BYTES_IN_FLIGHT) + bytes - baseBytes
-            <= reserveBytes / (whole ? 1 : 2);
+  /** Returns whether a write that exceeds a size limit fits in the reserve. */
+  public boolean fitsReserve(long bytes, Priority priority) {
+    long withInFlight = bytes <= 0 ? 0 : bytes + counters.get(BYTES_IN_FLIGHT);
+    return priority != Priority.ORDINARY
+        && reserve.admits(used(Resource.BYTES), withInFlight, priority, Long.MAX_VALUE);
   }
 
   /** Makes the whole reserve available again, because growth fits within the limits. */
   public void refillReserve() {
-    if (reserveBaseBytes != RESERVE_UNUSED) {
-      reserveBaseBytes = RESERVE_UNUSED;
-    }
+    reserve.refill();
   }
 
-  /**
-   * Takes tokens from the bucket for exempt writes, and returns false if it has too few.
-   *
-   * @param whole whether the write may use the whole bucket instead of half
-   */
-  public boolean tryExemptWrite(long cost, boolean whole, long nowNs) {
+  /** Takes tokens from the rate limit's reserve, and returns false if it has too few. */
+  public boolean tryExemptWrite(long cost, Priority priority, long nowNs) {
     long writeNs = SECOND_NS / Math.max(EXEMPT_WRITES_PER_SECOND, limits.writes());
-    if (exemptRefilledAtNs.get() - nowNs >= EXEMPT_BURST_WRITES * writeNs / (whole ? 1 : 2)) {
+    Budget exempt = Budget.of(0).withReserve(EXEMPT_BURST_WRITES * writeNs);
+    if (!exempt.admits(Math.max(0, exemptRefilledAtNs.get() - nowNs), 0, 1, priority)) {
       return false;
     }
     exemptRefilledAtNs.updateAndGet(atNs -> nowNs + Math.max(0, atNs - nowNs) + cost * writeNs);

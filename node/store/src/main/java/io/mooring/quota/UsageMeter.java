@@ -1,5 +1,6 @@
 package io.mooring.quota;
 
+import io.mooring.base.Budget;
 import java.util.List;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.MvccEngine;
@@ -27,9 +28,8 @@ import org.jspecify.annotations.Nullable;
  * therefore pins only the last revision that it has read. It starts over when the set of accounts
  * or the engine changes, and the accounts keep their previous measurements in the meantime.
  *
- * <p>An account's <em>fair share</em> is 7/8 of the space that the other accounts leave. As the
- * store fills up, the largest account reaches its share first, and each one that does leaves 1/8 of
- * its space to the smaller ones.
+ * <p>An account's <em>fair share</em> is what the store's {@link Budget} lets it have: 7/8 of the
+ * space that the others leave.
  *
  * <p>Not thread-safe. Blocks.
  */
@@ -38,7 +38,7 @@ final class UsageMeter {
   private static final int MAX_STEP_RECORDS = 4_096;
   private static final long MAX_STEP_BYTES = 8 << 20;
   private static final long PIN_NS = TimeUnit.SECONDS.toNanos(30);
-  private static final int HEADROOM_DIVISOR = 8;
+  private static final int SHARE_MULTIPLE = 7;
   private static final Applied NOTHING_APPLIED = new Applied(0, 0, 0);
 
   private static final class Tally {
@@ -226,10 +226,11 @@ final class UsageMeter {
       double kept = (double) Math.max(0, storeBytes - liveBytes) / historyBytes;
       tallies.values().forEach(tally -> tally.historyBytes = (long) (tally.historyBytes * kept));
     }
-    long freeBytes = limitBytes - (countsHistory ? storeBytes : liveBytes);
+    long usedBytes = countsHistory ? storeBytes : liveBytes;
+    Budget store = Budget.of(limitBytes).sharedWithin(SHARE_MULTIPLE);
     tallies.forEach((account, tally) -> {
-      long spaceBytes = freeBytes + tally.bytes + tally.historyBytes;
-      long shareBytes = hasShare(account, claimants) ? Math.max(1, spaceBytes - spaceBytes / HEADROOM_DIVISOR) : 0;
+      long otherBytes = usedBytes - tally.bytes - tally.historyBytes;
+      long shareBytes = hasShare(account, claimants) ? Math.max(1, store.shareBeside(otherBytes)) : 0;
       account.publish(
           new Measured(tally.bytes, tally.keys, tally.historyBytes, shareBytes, tally.covers));
     });

@@ -3,7 +3,7 @@ package io.mooring.admission;
 import static io.mooring.machine.Commands.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.base.Budget.Priority;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
@@ -20,7 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Writes with a claim on the reserve pass the alarm NOSPACE, within bounds. */
+/** Writes with a priority on the reserve pass the alarm NOSPACE, within bounds. */
 class NoSpaceBypassTest extends AdmissionFixture {
 
   private static final Command SMALL = put("k", new byte[1], 0);
@@ -51,7 +51,7 @@ class NoSpaceBypassTest extends AdmissionFixture {
   }
 
   /** Returns the refusal of a write, or null. */
-  private WireError refusalOf(Command command, Claim claim) {
+  private WireError refusalOf(Command command, Priority priority) {
     ClientWrite write =
         new ClientWrite() {
           @Override
@@ -59,7 +59,7 @@ class NoSpaceBypassTest extends AdmissionFixture {
             return false;
           }
         };
-    Future<Outcome> outcome = admission.propose(loop, command, Long.MAX_VALUE, write, claim);
+    Future<Outcome> outcome = admission.propose(loop, command, Long.MAX_VALUE, write, priority);
     scheduler.runReady();
     return outcome.failed()
         ? ((EtcdException) outcome.cause()).error()
@@ -69,7 +69,7 @@ class NoSpaceBypassTest extends AdmissionFixture {
   @Test
   @Covers("G3")
   void aRemovalPassesInEntriesThatEveryReleaseAppliesAlike() {
-    assertThat(refusalOf(SMALL, Claim.REMOVAL)).isNull();
+    assertThat(refusalOf(SMALL, Priority.REMOVAL)).isNull();
     assertThat(log)
         .containsExactly(
             alarm(MEMBER, AlarmAction.DEACTIVATE),
@@ -77,33 +77,33 @@ class NoSpaceBypassTest extends AdmissionFixture {
             SMALL,
             alarm(MEMBER, AlarmAction.ACTIVATE),
             alarm(OTHER_MEMBER, AlarmAction.ACTIVATE));
-    assertThat(refusalOf(SMALL, Claim.NONE)).isEqualTo(EtcdError.NO_SPACE);
+    assertThat(refusalOf(SMALL, Priority.ORDINARY)).isEqualTo(EtcdError.NO_SPACE);
   }
 
   @Test
   void anAlarmBetweenTheEntriesOnlyRepeatsTheWrite() {
     long revision = view().revision();
     interferences = 2;
-    assertThat(refusalOf(SMALL, Claim.REMOVAL)).isNull();
+    assertThat(refusalOf(SMALL, Priority.REMOVAL)).isNull();
     assertThat(view().revision()).isEqualTo(revision + 1);
     assertThat(view().alarms().list(AlarmType.NOSPACE)).hasSize(2);
   }
 
   @Test
   void recoveriesLeaveHalfOfTheReserveToRemovalsAndBothEnd() {
-    assertThat(writesUntilRefused("a", Claim.RECOVERY)).isEqualTo(5);
-    assertThat(writesUntilRefused("b", Claim.REMOVAL)).isEqualTo(5);
+    assertThat(writesUntilRefused("a", Priority.RECOVERY)).isEqualTo(5);
+    assertThat(writesUntilRefused("b", Priority.REMOVAL)).isEqualTo(5);
 
     apply(alarm(MEMBER, AlarmAction.DEACTIVATE));
     apply(alarm(OTHER_MEMBER, AlarmAction.DEACTIVATE));
-    assertThat(admission.checkSpace(loop, 1, Claim.NONE)).isNull();
+    assertThat(admission.checkSpace(loop, 1, Priority.ORDINARY)).isNull();
     apply(alarm(MEMBER, AlarmAction.ACTIVATE));
-    assertThat(writesUntilRefused("c", Claim.REMOVAL)).as("in the next alarm").isEqualTo(10);
+    assertThat(writesUntilRefused("c", Priority.REMOVAL)).as("in the next alarm").isEqualTo(10);
   }
 
-  private int writesUntilRefused(String prefix, Claim claim) {
+  private int writesUntilRefused(String prefix, Priority priority) {
     int count = 0;
-    while (count < 100 && refusalOf(put(prefix + count, new byte[100_000], 0), claim) == null) {
+    while (count < 100 && refusalOf(put(prefix + count, new byte[100_000], 0), priority) == null) {
       count++;
     }
     return count;
@@ -112,14 +112,14 @@ class NoSpaceBypassTest extends AdmissionFixture {
   @Test
   void aDiskWithoutSpaceForDeletesHasNoReserve() {
     capacity.recordDiskMeasurement(0, true, 0);
-    assertThat(refusalOf(SMALL, Claim.REMOVAL)).isEqualTo(EtcdError.NO_SPACE);
+    assertThat(refusalOf(SMALL, Priority.REMOVAL)).isEqualTo(EtcdError.NO_SPACE);
     assertThat(log).isEmpty();
   }
 
   @Test
   void theAlarmOfAnOperatorStays() {
     apply(alarm(77, AlarmAction.ACTIVATE));
-    assertThat(refusalOf(SMALL, Claim.REMOVAL)).isEqualTo(EtcdError.NO_SPACE);
+    assertThat(refusalOf(SMALL, Priority.REMOVAL)).isEqualTo(EtcdError.NO_SPACE);
     assertThat(log).isEmpty();
   }
 }

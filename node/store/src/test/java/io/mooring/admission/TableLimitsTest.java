@@ -2,6 +2,7 @@ package io.mooring.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
 import io.mooring.api.authpb.Permission;
 import io.mooring.api.authpb.UserAddOptions;
@@ -87,7 +88,7 @@ class TableLimitsTest extends AdmissionFixture {
     assertThat(send(grant(-1)).failed()).isTrue();
     assertThat(
             admission
-                .propose(loop, grant(-1), Long.MAX_VALUE, null, NoSpaceBypass.Claim.REMOVAL)
+                .propose(loop, grant(-1), Long.MAX_VALUE, null, Priority.REMOVAL)
                 .cause())
         .as("a lease that takes an instance out of service")
         .isNull();

@@ -1,6 +1,6 @@
 package io.mooring.catalogue.control;
 
-import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.base.Budget.Priority;
 import io.mooring.api.registry.InstanceRecord;
 import io.mooring.api.registry.OverrideValue;
 import io.mooring.catalogue.HealthCheck;
@@ -169,7 +169,7 @@ final class InstanceKeys {
     }
     deleteIfPresent(other, write);
     deleteAliveKeysNotIn(desired, write);
-    return write.claiming(claimOf(desired, value));
+    return write.withPriority(priorityOf(desired, value));
   }
 
   /**
@@ -177,15 +177,15 @@ final class InstanceKeys {
    * instances, but the statuses of existing ones must stay accurate. An instance that is out of
    * service may also be modified, because its value determines when it returns.
    */
-  private Claim claimOf(InstanceDraft desired, InstanceRecord value) {
+  private Priority priorityOf(InstanceDraft desired, InstanceRecord value) {
     if (before == null) {
       boolean isFailingNode = name.service().containsNodes() && !value.isServing();
-      return isFailingNode ? Claim.RECOVERY : Claim.NONE;
+      return isFailingNode ? Priority.RECOVERY : Priority.ORDINARY;
     }
     if (serving.exists() && !value.isServing()) {
-      return Claim.REMOVAL;
+      return Priority.REMOVAL;
     }
-    return !serving.exists() || haveChecksChanged(before, desired) ? Claim.RECOVERY : Claim.NONE;
+    return !serving.exists() || haveChecksChanged(before, desired) ? Priority.RECOVERY : Priority.ORDINARY;
   }
 
   private static boolean haveChecksChanged(InstanceDraft before, InstanceDraft desired) {

@@ -1,6 +1,6 @@
 package io.mooring.catalogue.control;
 
-import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.base.Budget.Priority;
 import io.mooring.api.registry.OverrideValue;
 import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
@@ -115,14 +115,14 @@ public final class OverrideWriter {
     if (newValue.isEmpty()) {
       return write.delete(stored.key());
     }
-    return write.put(stored.key(), newValue).claiming(claimOf(stored.text(), newValue));
+    return write.put(stored.key(), newValue).withPriority(priorityOf(stored.text(), newValue));
   }
 
-  private static Claim claimOf(String before, String after) {
+  private static Priority priorityOf(String before, String after) {
     if (drains(after)) {
-      return drains(before) ? Claim.RECOVERY : Claim.REMOVAL;
+      return drains(before) ? Priority.RECOVERY : Priority.REMOVAL;
     }
-    return after.length() < before.length() ? Claim.RECOVERY : Claim.NONE;
+    return after.length() < before.length() ? Priority.RECOVERY : Priority.ORDINARY;
   }
 
   private static boolean drains(String override) {

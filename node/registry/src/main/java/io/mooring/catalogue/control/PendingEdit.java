@@ -1,6 +1,6 @@
 package io.mooring.catalogue.control;
 
-import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.base.Budget.Priority;
 import io.mooring.admission.QuotaAdmission;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
@@ -53,7 +53,7 @@ final class PendingEdit {
      *
      * @param reusableId a lease with this TTL that the instance already has, or 0
      */
-    Future<Long> renewOrGrant(long reusableId, long ttlSeconds, Claim claim);
+    Future<Long> renewOrGrant(long reusableId, long ttlSeconds, Priority priority);
   }
 
   private final Loop loop;
@@ -182,26 +182,26 @@ final class PendingEdit {
               ? before.leaseId()
               : 0;
       attached.add(
-          obtainLease(source, leaseId, desired.ownLeaseTtlSeconds(), Claim.NONE)
+          obtainLease(source, leaseId, desired.ownLeaseTtlSeconds(), Priority.ORDINARY)
               .map(desired::setLease));
     }
     for (HealthCheck check : desired.renewingChecks()) {
       HealthCheck earlier = before == null ? null : before.check(check.id());
       long leaseId = earlier == null ? 0 : earlier.leaseId();
       // An expired check needs a new lease to recover, even if the store is full.
-      Claim claim = earlier == null ? Claim.NONE : Claim.RECOVERY;
+      Priority priority = earlier == null ? Priority.ORDINARY : Priority.RECOVERY;
       attached.add(
-          obtainLease(source, leaseId, check.ttlSeconds(), claim)
+          obtainLease(source, leaseId, check.ttlSeconds(), priority)
               .map(lease -> desired.putCheck(check.withLease(lease))));
     }
     return Future.all(attached);
   }
 
   /** A lease can be reused only if it has the requested TTL. */
-  private Future<Long> obtainLease(LeaseSource source, long leaseId, long ttlSeconds, Claim claim) {
+  private Future<Long> obtainLease(LeaseSource source, long leaseId, long ttlSeconds, Priority priority) {
     Lease lease = consensus.view().leases().get(leaseId);
     boolean reusable = lease != null && lease.ttlSeconds() == Math.max(minTtlSeconds, ttlSeconds);
-    return source.renewOrGrant(reusable ? leaseId : 0, ttlSeconds, claim);
+    return source.renewOrGrant(reusable ? leaseId : 0, ttlSeconds, priority);
   }
 
   private static void restartRemovalTimers(InstanceDraft desired, InstanceDraft before) {

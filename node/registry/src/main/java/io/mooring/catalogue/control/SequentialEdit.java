@@ -1,6 +1,6 @@
 package io.mooring.catalogue.control;
 
-import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.base.Budget.Priority;
 import io.mooring.catalogue.RegistrationAdmission;
 import io.mooring.catalogue.store.Transactions;
 import io.vertx.core.Future;
@@ -45,14 +45,14 @@ final class SequentialEdit {
   }
 
   /** Renews the lease if it is still alive, and otherwise grants a new one. Returns its ID. */
-  private Future<Long> renewOrGrant(long leaseId, long ttlSeconds, Claim claim) {
+  private Future<Long> renewOrGrant(long leaseId, long ttlSeconds, Priority priority) {
     return renewal
         .apply(leaseId)
         .compose(alive ->
             alive
                 ? Future.succeededFuture(leaseId)
                 : transactions
-                    .grant(edit.requester(), ttlSeconds, claim)
+                    .grant(edit.requester(), ttlSeconds, priority)
                     .onSuccess(edit::recordGrant));
   }
 }

@@ -1,6 +1,6 @@
 package io.mooring.catalogue.store;
 
-import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.base.Budget.Priority;
 import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.Loop;
 import io.mooring.service.call.CallContext;
@@ -111,9 +111,9 @@ public final class Requester {
     return password == null ? "" : password.fingerprint();
   }
 
-  /** Returns the context for a write that may use a full store's reserve, up to the given claim. */
-  CallContext context(Claim claim) {
-    return claim == Claim.NONE ? context : context.withNoSpaceClaim(claim);
+  /** Returns the context for a write that may use a full store's reserve, up to the given priority. */
+  CallContext context(Priority priority) {
+    return priority == Priority.ORDINARY ? context : context.withPriority(priority);
   }
 
   /** Returns the context to pass to the member's services. */

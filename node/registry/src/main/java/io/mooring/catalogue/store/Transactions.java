@@ -1,6 +1,6 @@
 package io.mooring.catalogue.store;
 
-import io.mooring.admission.NoSpaceBypass.Claim;
+import io.mooring.base.Budget.Priority;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
@@ -129,7 +129,7 @@ public final class Transactions {
   /** Executes a transaction once, without retrying. */
   public Future<Result> commit(Requester requester, TxnBuilder transaction) {
     return client
-        .txn(requester.context(transaction.claim()), transaction.request())
+        .txn(requester.context(transaction.priority()), transaction.request())
         .map(Result::of);
   }
 
@@ -174,20 +174,20 @@ public final class Transactions {
   /**
    * Grants a lease, and returns its ID.
    *
-   * @param claim the claim of the write that needs the lease
+   * @param priority the priority of the write that needs the lease
    */
-  public Future<Long> grant(Requester requester, long ttlSeconds, Claim claim) {
-    return client.grant(requester.context(claim), ttlSeconds);
+  public Future<Long> grant(Requester requester, long ttlSeconds, Priority priority) {
+    return client.grant(requester.context(priority), ttlSeconds);
   }
 
-  /** Grants a lease with no claim on the reserve, so a full store rejects it. */
+  /** Grants a lease with no priority on the reserve, so a full store rejects it. */
   public Future<Long> grant(Requester requester, long ttlSeconds) {
-    return grant(requester, ttlSeconds, Claim.NONE);
+    return grant(requester, ttlSeconds, Priority.ORDINARY);
   }
 
   /** Grants a lease for a transaction that is marked {@link TxnBuilder#onReserve}. */
   public Future<Long> grantOnReserve(Requester requester, long ttlSeconds) {
-    return grant(requester, ttlSeconds, Claim.REMOVAL);
+    return grant(requester, ttlSeconds, Priority.REMOVAL);
   }
 
   /**
@@ -203,9 +203,9 @@ public final class Transactions {
    * immediately afterward can use the lease in the same Raft round. If the grant is rejected, lost
    * or overtaken, that transaction fails with {@code LEASE_NOT_FOUND} and has no effect.
    */
-  public long beginGrant(Requester requester, long ttlSeconds, Claim claim) {
+  public long beginGrant(Requester requester, long ttlSeconds, Priority priority) {
     long leaseId = leaseIds.next(requester.context().loop().nowNs());
-    var _ = client.grant(requester.context(claim), leaseId, ttlSeconds);
+    var _ = client.grant(requester.context(priority), leaseId, ttlSeconds);
     return leaseId;
   }
 

@@ -1,7 +1,7 @@
 package io.mooring.catalogue.store;
 
+import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
-import io.mooring.admission.NoSpaceBypass.Claim;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -21,11 +21,11 @@ public final class TxnBuilder {
 
   private final TxnRequest.Builder request = TxnRequest.newBuilder();
 
-  /** The highest claim on the reserve that every step qualifies for. */
-  private Claim claimOfSteps = Claim.REMOVAL;
+  /** The highest priority on the reserve that every step qualifies for. */
+  private Priority priorityOfSteps = Priority.REMOVAL;
 
-  /** The explicit claim, which takes precedence; null if none was set. */
-  private @Nullable Claim explicitClaim;
+  /** The explicit priority, which takes precedence; null if none was set. */
+  private @Nullable Priority explicitPriority;
 
   /** Requires that a key is unchanged since it was read, whether it was present or absent. */
   public TxnBuilder ifUnchanged(StoredKey found) {
@@ -77,7 +77,7 @@ public final class TxnBuilder {
 
   /** Puts a key attached to a lease, or to none if {@code leaseId} is 0. */
   public TxnBuilder put(String key, ByteString value, long leaseId) {
-    limitClaimTo(Claim.NONE);
+    limitPriorityTo(Priority.ORDINARY);
     return addPut(key, value, leaseId);
   }
 
@@ -110,7 +110,7 @@ public final class TxnBuilder {
    * outer transaction.
    */
   public TxnBuilder nested(TxnBuilder inner) {
-    limitClaimTo(inner.claim());
+    limitPriorityTo(inner.priority());
     request.addSuccess(inner.asStep());
     return this;
   }
@@ -120,7 +120,7 @@ public final class TxnBuilder {
    * own conditions.
    */
   public TxnBuilder otherwise(TxnBuilder alternative) {
-    limitClaimTo(alternative.claim());
+    limitPriorityTo(alternative.priority());
     if (alternative.request.getCompareCount() == 0) {
       request.addAllFailure(alternative.request.getSuccessList());
     } else {
@@ -133,23 +133,23 @@ public final class TxnBuilder {
    * Sets how much of a full store's reserve the puts may use. Use this for puts that take something
    * out of service or return it to service.
    */
-  public TxnBuilder claiming(Claim claim) {
-    explicitClaim = claim;
+  public TxnBuilder withPriority(Priority priority) {
+    explicitPriority = priority;
     return this;
   }
 
   /** Lets the puts succeed in a full store, because they are part of a removal or a release. */
   public TxnBuilder onReserve() {
-    return claiming(Claim.REMOVAL);
+    return withPriority(Priority.REMOVAL);
   }
 
-  Claim claim() {
-    return explicitClaim == null ? claimOfSteps : explicitClaim;
+  Priority priority() {
+    return explicitPriority == null ? priorityOfSteps : explicitPriority;
   }
 
-  private void limitClaimTo(Claim claim) {
-    if (claim.compareTo(claimOfSteps) < 0) {
-      claimOfSteps = claim;
+  private void limitPriorityTo(Priority priority) {
+    if (priority.compareTo(priorityOfSteps) < 0) {
+      priorityOfSteps = priority;
     }
   }
 

@@ -1,5 +1,6 @@
 package io.mooring.service.call;
 
+import io.mooring.base.Budget.Priority;
 import io.mooring.admission.NoSpaceBypass;
 import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.ClientIdentity;
@@ -78,7 +79,7 @@ public sealed class CallContext {
 
   /** Returns a copy of this context with the given {@link #removalPurpose}. */
   public final CallContext withRemovalPurpose(Command.Purpose purpose) {
-    CallContext copy = withNoSpaceClaim(noSpaceClaim());
+    CallContext copy = withPriority(priority());
     copy.removalPurpose = purpose;
     return copy;
   }
@@ -120,31 +121,31 @@ public sealed class CallContext {
    * Returns how much of the store's space reserve this call's writes may use when the store is
    * full. An ordinary client call may use none.
    */
-  public NoSpaceBypass.Claim noSpaceClaim() {
-    return NoSpaceBypass.Claim.NONE;
+  public Priority priority() {
+    return Priority.ORDINARY;
   }
 
-  /** Returns a copy of this context with the given {@link #noSpaceClaim}. */
-  public final CallContext withNoSpaceClaim(NoSpaceBypass.Claim claim) {
-    CallContext claiming = new WithNoSpaceClaim(this, claim);
-    claiming.origin = origin;
-    claiming.removalPurpose = removalPurpose;
-    return claiming;
+  /** Returns a copy of this context with the given {@link #priority}. */
+  public final CallContext withPriority(Priority priority) {
+    CallContext copy = new WithPriority(this, priority);
+    copy.origin = origin;
+    copy.removalPurpose = removalPurpose;
+    return copy;
   }
 
-  private static final class WithNoSpaceClaim extends CallContext {
+  private static final class WithPriority extends CallContext {
     private final CallContext call;
-    private final NoSpaceBypass.Claim claim;
+    private final Priority priority;
 
-    WithNoSpaceClaim(CallContext call, NoSpaceBypass.Claim claim) {
+    WithPriority(CallContext call, Priority priority) {
       super(call.loop, call.deadlineNs, call.credentials, call.requireLeader);
       this.call = call;
-      this.claim = claim;
+      this.priority = priority;
     }
 
     @Override
-    public NoSpaceBypass.Claim noSpaceClaim() {
-      return claim;
+    public Priority priority() {
+      return priority;
     }
 
     @Override

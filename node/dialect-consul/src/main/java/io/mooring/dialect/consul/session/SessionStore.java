@@ -1,5 +1,7 @@
 package io.mooring.dialect.consul.session;
 
+import io.mooring.base.Budget.Priority;
+import io.mooring.base.Budget;
 import io.mooring.api.error.Code;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Consistency;
@@ -46,7 +48,7 @@ public final class SessionStore {
   static final int LOCKS_PER_STEP = 32;
 
   /** Holders with few sessions may exceed a session limit by 1/8. */
-  private static final int RESERVE_DIVISOR = 8;
+  private static final int ROOM_DIVISOR = 8;
 
   /** Limits a page to 1 MiB of maximum-size sessions. */
   private static final int SESSIONS_PER_PAGE = 256;
@@ -97,15 +99,15 @@ public final class SessionStore {
   }
 
   /**
-   * Checks one limit. Above it lies a reserve, of which a holder may use less the more sessions it
-   * has, so that a leak stops its own user or namespace first (G9).
+   * Checks one limit, so that a leak stops its own user or namespace first (G9).
    *
    * @param held the sessions of the caller's user in a namespace, or of its namespace in the
    *     cluster
    */
   private static void requireRoom(String scope, int limit, long count, long held) {
-    double share = Math.min(1, (double) held / ConsulLimits.NAMESPACE_SESSIONS);
-    if (count >= limit + (1 - share) * limit / RESERVE_DIVISOR) {
+    long largest = ConsulLimits.NAMESPACE_SESSIONS;
+    Budget budget = Budget.of(limit).sharedAbove(limit / ROOM_DIVISOR, largest);
+    if (!budget.admits(count, Math.min(held, largest), 1, Priority.ORDINARY)) {
       throw Exchange.error(
           Code.RESOURCE_EXHAUSTED,
           "session limit reached: this " + scope + " already has " + limit + " sessions");

@@ -26,8 +26,8 @@ enum PlantedBug {
       "it.registry.model.RegistryModelIT#theDeadLeaveAFullStore",
       "G3: .* is UP",
       "catalogue.control.InstanceKeys",
-      "return Claim.REMOVAL;",
-      "return Claim.NONE;"),
+      "return Priority.REMOVAL;",
+      "return Priority.ORDINARY;"),
 
   /** A client that has been away for longer than the window gets an ordinary delta. */
   G4_DELTA_AFTER_AN_ABSENCE(
@@ -74,8 +74,8 @@ enum PlantedBug {
       "catalogue.CatalogueIndexTest#aNamespaceThatRunsAwayLeavesTheOthersTheirInstancesAndCapacity",
       "Assertion",
       "catalogue.NamespaceShares",
-      "return freeAfter >= 0 && borrowedBytes + borrowing <= maxBorrowedPerFreeByte * freeAfter;",
-      "return freeAfter >= 0;"),
+      "Budget.of(freeBytes).sharedWithin(maxBorrowedPerFreeByte);",
+      "Budget.of(freeBytes);"),
 
   /** A plain listener beside client certificates is taken for harmless. */
   G10_PLAIN_LISTENER_IN_SILENCE(
