@@ -30,10 +30,13 @@ public enum MooringError {
    */
   REPLICA_FULL(Code.UNAVAILABLE, "mooring: this read replica is out of space"),
   /**
-   * Temporary files do not fit in their directory, a store does not fit in the heap, or a write
-   * does not fit in a quota. The details say which.
+   * Temporary files do not fit in their directory, or a store or table does not fit in the heap.
+   * The details say which.
    */
   TOO_LITTLE_SPACE("mooring: too little space in "),
+  /** A write exceeds a quota or fair share. Clients see it as {@link #TOO_LITTLE_SPACE}. */
+  QUOTA_EXCEEDED("mooring: too little space in "),
+
   /**
    * A namespace or prefix has exceeded its write rate. The request may be retried. The details name
    * the quota.
@@ -70,6 +73,16 @@ public enum MooringError {
 
   /** Returns the error to send to a client, with {@code details} appended to its text. */
   public WireError error(String details) {
-    return new TransportError(code, text + details);
+    return new TransportError(code, text + details, this);
+  }
+
+  /** Returns whether this process created an error from this constant. */
+  public boolean is(WireError error) {
+    return error instanceof TransportError detailed && detailed.kind() == this;
+  }
+
+  /** Returns whether this process created a failure from this constant. */
+  public boolean caused(Throwable failure) {
+    return failure instanceof EtcdException rejection && is(rejection.error());
   }
 }

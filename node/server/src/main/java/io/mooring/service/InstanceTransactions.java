@@ -1,5 +1,9 @@
 package io.mooring.service;
 
+import io.mooring.machine.CommandFootprint;
+import io.mooring.api.internalpb.Command;
+import java.util.regex.Pattern;
+import java.util.List;
 import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.Compare;
@@ -15,6 +19,9 @@ import io.mooring.base.Limits;
  * writes its own keys, so a member can identify these transactions only by their structure.
  */
 final class InstanceTransactions {
+
+  private static final int MAX_KEY_BYTES = 1_024;
+  private static final Pattern SERVICE_AND_ID = Pattern.compile("[^/]+/[^/]+");
 
   private InstanceTransactions() {}
 
@@ -37,7 +44,7 @@ final class InstanceTransactions {
   /**
    * Returns how much of the store's space reserve a transaction may use. Moving an instance between
    * its serving and standby keys must succeed even when the store is full. Any other transaction
-   * gets {@code NONE}.
+   * is {@code ORDINARY}.
    */
   static Priority priorityOf(TxnRequest txn) {
     if (txn.getSuccessCount() != 2
@@ -75,6 +82,29 @@ final class InstanceTransactions {
                 && compare.getTarget() == Compare.CompareTarget.MOD
                 && compare.getResult() == Compare.CompareResult.EQUAL
                 && compare.getModRevision() > 0);
+  }
+
+  /**
+   * If a transaction puts only an instance and its TTL checks, returns the key that it puts,
+   * followed by the instance's other key. After a member has moved an instance, the Java client
+   * puts the key that it last knew, and finds out about the move only if that transaction runs.
+   */
+  static List<ByteString> instanceKeysOf(Command command) {
+    List<PutRequest> puts = command.hasTxn() ? CommandFootprint.of(command).puts() : List.of();
+    if (puts.isEmpty() || puts.stream().anyMatch(put -> put.getKey().size() > MAX_KEY_BYTES)) {
+      return List.of();
+    }
+    String key = puts.getFirst().getKey().toStringUtf8();
+    NamespaceKeys keys = NamespaceKeys.ofKey(key);
+    boolean serving = key.startsWith(keys.serving());
+    if (!key.startsWith(keys.instances(serving))
+        || !puts.stream().skip(1).allMatch(put -> put.getKey().toStringUtf8().startsWith(keys.alive()))) {
+      return List.of();
+    }
+    String name = key.substring(keys.instances(serving).length());
+    return SERVICE_AND_ID.matcher(name).matches()
+        ? List.of(puts.getFirst().getKey(), ByteString.copyFromUtf8(keys.instances(!serving) + name))
+        : List.of();
   }
 
   private static boolean areKeysOfOneInstance(String serving, String standby) {

@@ -1,5 +1,7 @@
 package io.mooring.service;
 
+import com.google.protobuf.ByteString;
+import java.util.List;
 import com.google.protobuf.MessageLite;
 import io.mooring.admission.Admission;
 import io.mooring.admission.QuotaAdmission;
@@ -158,6 +160,11 @@ public final class Proposer {
     @Override
     public boolean isAbandoned() {
       return call.isAbandoned();
+    }
+
+    @Override
+    public List<ByteString> recordKeys() {
+      return InstanceTransactions.instanceKeysOf(command);
     }
 
     @Override

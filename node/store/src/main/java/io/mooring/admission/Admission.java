@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * follows etcd, a write is rejected because of:
  *
  * <pre>
- *   checkSpace     a full quota or disk, unless the write has a Priority
+ *   checkSpace     a full quota or disk, unless the write has a priority
  *   checkRequest   max-request-bytes; no memory for a large response; a call that has ended
  *   propose        too many leases, users or roles (TableLimits); a namespace or prefix quota, a
  *                  fair share, or an invalid change to a quota (QuotaAdmission); too little heap or
@@ -202,7 +202,7 @@ public final class Admission implements Proposals {
    * Checks that the quota and the disk have space for more data. The first rejection also raises
    * the NOSPACE alarm, which makes every member reject puts until {@link SpaceAlarms} clears it.
    *
-   * @param priority any priority other than {@code NONE} passes this check, and is decided later by
+   * @param priority any priority other than {@code ORDINARY} passes this check, and is decided later by
    *     {@link NoSpaceBypass}
    * @return the error to respond with, or null if the write may proceed
    */
@@ -289,11 +289,22 @@ public final class Admission implements Proposals {
       long deadlineNs,
       @Nullable ClientWrite write,
       Priority priority) {
+    if (write != null && priority == Priority.ORDINARY && takesNothing(command)) {
+      return consensus.propose(loop, command, deadlineNs, write);
+    }
     EtcdException tableFull =
         shared.tables.check(command, priority, consensus.view(), capacity.limits(), loop);
     return tableFull != null
         ? Future.failedFuture(tableFull)
         : new PendingCommand(loop, command, deadlineNs, write, priority).begin();
+  }
+
+  /** Returns whether a command is a put that no further limit applies to, as most writes are. */
+  private boolean takesNothing(Command command) {
+    return command.hasPut()
+        && command.getPut().getLease() == 0
+        && command.getSerializedSize() <= Limits.REQUEST_BYTES
+        && !shared.quotaAdmission.appliesTo(command.getPut());
   }
 
   /** Returns the cluster's limits, first remeasuring this member's heap if free heap is low. */
@@ -324,34 +335,17 @@ public final class Admission implements Proposals {
   }
 
   /** A command going through admission, which is proposed only if it fits. */
-  private final class PendingCommand {
-    private final Loop loop;
-    private final Command command;
-    private final CommandFootprint footprint;
-    private final long deadlineNs;
-    private final @Nullable ClientWrite write;
-    private final Priority priority;
+  private final class PendingCommand extends Permit {
+
     private boolean measuresLeases;
 
-    PendingCommand(
-        Loop loop,
-        Command command,
-        long deadlineNs,
-        @Nullable ClientWrite write,
-        Priority priority) {
-      this.loop = loop;
-      this.command = command;
-      this.footprint = CommandFootprint.of(command);
-      this.deadlineNs = deadlineNs;
-      this.write = write;
-      this.priority = priority;
+    PendingCommand(Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write, Priority priority) {
+      super(loop, command, deadlineNs, write, priority);
     }
 
     Future<Outcome> begin() {
       QuotaAdmission quotas = shared.quotaAdmission;
-      return quotas.appliesTo(footprint)
-          ? quotas.admit(loop, command, footprint, priority, consensus.view(), this::checkSize)
-          : checkSize();
+      return quotas.appliesTo(footprint) ? quotas.admit(this, consensus.view(), this::checkSize) : checkSize();
     }
 
     private Future<Outcome> checkSize() {
@@ -371,8 +365,7 @@ public final class Admission implements Proposals {
           capacity.reserve((long) LARGE_PUT_FACTOR * command.getSerializedSize());
       return reservation == null
           ? Future.failedFuture(errors.insufficientDisk(command, 0, capacity.availableDiskBytes()))
-          : reserveTransactionMemory()
-              .onComplete(done -> reservation.releaseAfterProposal(consensus));
+          : holding(() -> reservation.releaseAfterProposal(consensus), this::reserveTransactionMemory);
     }
 
     private boolean isVeryLarge() {
@@ -387,9 +380,7 @@ public final class Admission implements Proposals {
       if (!shared.transactionMemory.tryAcquireOrIfEmpty(bytes)) {
         return Future.failedFuture(BackPressure.Reason.TRANSACTIONS.exception());
       }
-      return Future.succeededFuture(this)
-          .compose(PendingCommand::enterLeaseWindow)
-          .andThen(done -> shared.transactionMemory.release(bytes));
+      return holding(() -> shared.transactionMemory.release(bytes), this::enterLeaseWindow);
     }
 
     private Future<Outcome> enterLeaseWindow() {
@@ -539,7 +530,7 @@ public final class Admission implements Proposals {
       if (reservation == null) { // Another command has taken the space in the meantime.
         return checkLimits(consensus.view());
       }
-      return send(null).onComplete(done -> reservation.releaseAfterProposal(consensus));
+      return holding(() -> reservation.releaseAfterProposal(consensus), () -> send(null));
     }
   }
 }

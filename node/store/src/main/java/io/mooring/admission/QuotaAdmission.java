@@ -1,5 +1,9 @@
 package io.mooring.admission;
 
+import io.mooring.quota.QuotaAccount.Usage;
+import io.vertx.core.Promise;
+import io.mooring.base.BackPressure;
+import io.mooring.raft.ClientWrite;
 import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
@@ -48,10 +52,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A write that would fit even if it only created keys passes immediately. For any other write,
  * the usage is brought up to date and a reader thread looks up the values that the write replaces,
- * so a write that doesn't grow the data passes the size limits.
+ * so a write that doesn't grow the data passes the size limits. If the answer then depends on writes
+ * in flight or on a scan of the keys, the write waits for them.
  *
- * <p>A write with a {@link Priority}, or a transaction that updates a registered instance, is exempt.
- * Any client can imitate those, so each account has only a bounded reserve for them.
+ * <p>A write with a {@link Priority}, or one that {@linkplain ClientWrite#recordKeys updates a
+ * record}, draws on the account's reserve. Any client can imitate those, so the reserve is bounded.
  *
  * <p>One instance per node. Any thread.
  */
@@ -62,22 +67,11 @@ public final class QuotaAdmission {
   /** The typical size of a stored version's revisions, lease and field tags. */
   private static final int VERSION_OVERHEAD_BYTES = 24;
 
-  /** An update of an instance is exempt only if it adds at most this much. */
+  /** An update of a record draws on the reserve only if it adds at most this much. */
   private static final int MAX_UPDATE_GROWTH_BYTES = 1_024;
 
-  private static final int MAX_INSTANCE_KEY_BYTES = 1_024;
-  private static final Pattern INSTANCE_KEY =
-      Pattern.compile("(/namespaces/[^/]+)?/(?:services|mooring/registry/standby)(/[^/]+/[^/]+)");
-  private static final Pattern TTL_CHECK_KEY =
-      Pattern.compile("(/namespaces/[^/]+)?/mooring/registry/alive/.+");
-
-  private static final String QUOTA_OF = "the quota of ";
-  private static final String STORE_FOR = "the store for ";
-  private static final List<String> ERROR_PREFIXES =
-      List.of(
-          MooringError.TOO_LITTLE_SPACE.error(QUOTA_OF).text(),
-          MooringError.TOO_LITTLE_SPACE.error(STORE_FOR).text(),
-          MooringError.WRITE_RATE_EXCEEDED.error().text());
+  private static final long RECHECK_NS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long MAX_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Quotas quotas;
   private final ReaderPool readers;
@@ -107,70 +101,62 @@ public final class QuotaAdmission {
 
   /** Returns whether a write failed because it exceeded a quota or fair share. */
   public static boolean isRejection(Throwable failure) {
-    return failure instanceof EtcdException rejection
-        && ERROR_PREFIXES.stream().anyMatch(rejection.error().text()::startsWith);
+    return MooringError.QUOTA_EXCEEDED.caused(failure) || MooringError.WRITE_RATE_EXCEEDED.caused(failure);
   }
 
   /** Returns whether a command must go through {@link #admit}. Allocates nothing. */
   boolean appliesTo(CommandFootprint footprint) {
-    if (!quotas.table().isEmpty()) {
-      return !footprint.puts().isEmpty() || !footprint.deletes().isEmpty();
-    }
     for (int i = 0; i < footprint.puts().size(); i++) {
-      if (QuotaScope.isQuotaKey(footprint.puts().get(i).getKey())) {
+      if (appliesTo(footprint.puts().get(i))) {
         return true;
       }
     }
-    return false;
+    return !footprint.deletes().isEmpty() && !quotas.table().isEmpty();
+  }
+
+  boolean appliesTo(PutRequest put) {
+    return !quotas.table().isEmpty() || QuotaScope.isQuotaKey(put.getKey());
   }
 
   /** Calls {@code proceed} if the command is within its quotas, and fails otherwise. */
-  Future<Outcome> admit(
-      Loop loop,
-      Command command,
-      CommandFootprint footprint,
-      Priority priority,
-      View view,
-      Supplier<Future<Outcome>> proceed) {
+  Future<Outcome> admit(Permit permit, View view, Supplier<Future<Outcome>> proceed) {
     QuotaTable table = quotas.table();
-    WireError invalid = checkQuotaKeys(command, footprint, table, view);
+    WireError invalid = checkQuotaKeys(permit.command, permit.footprint, table, view);
     if (invalid != null) {
       return Future.failedFuture(invalid.exception());
     }
-    List<Charge> charges = chargesOf(footprint.puts(), table);
+    List<Charge> charges = chargesOf(permit.footprint.puts(), table);
     // An unauthorized command is rejected when it is applied. Until then, it must neither use up a
     // quota nor reveal one.
-    if (charges.isEmpty() || !Admission.isPermitted(command, view)) {
+    if (charges.isEmpty() || !Admission.isPermitted(permit.command, view)) {
       return proceed.get();
     }
+    long nowNs = permit.loop.nowNs();
     boolean fits = true;
     for (Charge charge : charges) {
       QuotaAccount account = charge.account;
-      if (account.exceedsRate(loop.nowNs())) {
-        if (priority == Priority.ORDINARY && instanceKeyOf(command) == null) {
-          return reject(account, Resource.WRITES, loop);
+      if (account.exceedsRate(nowNs)) {
+        if (permit.priority == Priority.ORDINARY && recordKeysOf(permit).isEmpty()) {
+          return reject(account, Resource.WRITES, nowNs);
         }
         fits = false;
-      } else if (account.certainlyFits(charge.bytes, charge.keys)) {
+      } else if (account.certainlyFits(charge.bytes, charge.keys, nowNs)) {
         account.refillReserve();
       } else {
         fits &= !account.isMeasured() && quotas.isScanning();
       }
     }
     if (fits) {
-      return send(charges, proceed);
+      return send(permit, charges, proceed);
     }
-    boolean upToDate = charges.stream().allMatch(charge -> charge.account.isUpToDate());
-    return (upToDate ? Future.<Void>succeededFuture() : quotas.catchUp(loop))
-        .compose(ready ->
-            readers.submit(
-                loop, () -> measure(command, charges, table, view), EtcdError.TOO_MANY_REQUESTS))
-        .compose(updatesInstance ->
-            decide(
-                loop,
-                charges,
-                priority == Priority.ORDINARY && updatesInstance ? Priority.RECOVERY : priority,
-                proceed));
+    long giveUpNs = Math.min(permit.deadlineNs, nowNs + MAX_WAIT_NS);
+    return readers
+        .submit(permit.loop, () -> measure(permit, charges, table, view), EtcdError.TOO_MANY_REQUESTS)
+        .compose(priority -> catchUpAndDecide(permit, charges, priority, giveUpNs, proceed));
+  }
+
+  private static List<ByteString> recordKeysOf(Permit permit) {
+    return permit.write == null ? List.of() : permit.write.recordKeys();
   }
 
   /**
@@ -241,29 +227,13 @@ public final class QuotaAdmission {
     return 2L * key.size() + valueBytes + VERSION_OVERHEAD_BYTES;
   }
 
-  /** Returns the instance key if a transaction puts only that and its TTL checks, or else null. */
-  private static @Nullable ByteString instanceKeyOf(Command command) {
-    if (!command.hasTxn()) {
-      return null;
-    }
-    List<PutRequest> puts = CommandFootprint.of(command).puts();
-    ByteString key = puts.get(0).getKey();
-    return matches(INSTANCE_KEY, key)
-            && puts.stream().skip(1).allMatch(put -> matches(TTL_CHECK_KEY, put.getKey()))
-        ? key
-        : null;
-  }
-
-  private static boolean matches(Pattern pattern, ByteString key) {
-    return key.size() <= MAX_INSTANCE_KEY_BYTES && pattern.matcher(key.toStringUtf8()).matches();
-  }
-
   /**
    * Lowers each charge to the growth of the command's larger branch. Runs on a reader thread.
    *
-   * @return whether the command only updates a registered instance
+   * @return the command's priority, which is at least {@code RECOVERY} if it only updates a record
    */
-  private boolean measure(Command command, List<Charge> charges, QuotaTable table, View view) {
+  private Priority measure(Permit permit, List<Charge> charges, QuotaTable table, View view) {
+    Command command = permit.command;
     List<List<RequestOp>> branches =
         command.hasPut()
             ? List.of(List.of(RequestOp.newBuilder().setRequestPut(command.getPut()).build()))
@@ -281,26 +251,18 @@ public final class QuotaAdmission {
           charge.keys = Math.max(charge.keys, inBranch.keys);
         }
       }
-      ByteString instanceKey = instanceKeyOf(command);
-      if (instanceKey == null) {
-        return false;
+      List<ByteString> record = recordKeysOf(permit);
+      if (permit.priority != Priority.ORDINARY || record.isEmpty()) {
+        return permit.priority;
       }
-      // After a member moves an instance, the Java client puts the key that it last knew. It finds
-      // out about the move only if that transaction runs and its compares fail.
-      long movedBytes = sizeOf(otherKeyOf(instanceKey), snapshot);
+      long movedBytes = record.stream().skip(1).mapToLong(key -> sizeOf(key, snapshot)).sum();
       long maxKeys = Long.signum(movedBytes);
       long maxBytes = movedBytes + MAX_UPDATE_GROWTH_BYTES;
-      return (movedBytes > 0 || sizeOf(instanceKey, snapshot) > 0)
-          && charges.stream().allMatch(it -> it.keys <= maxKeys && it.bytes <= maxBytes);
+      boolean isUpdate =
+          (movedBytes > 0 || sizeOf(record.getFirst(), snapshot) > 0)
+              && charges.stream().allMatch(it -> it.keys <= maxKeys && it.bytes <= maxBytes);
+      return isUpdate ? Priority.RECOVERY : Priority.ORDINARY;
     }
-  }
-
-  /** Returns the standby key for an instance's serving key, and vice versa. */
-  private static ByteString otherKeyOf(ByteString instanceKey) {
-    String key = instanceKey.toStringUtf8();
-    String serving = INSTANCE_KEY.matcher(key).replaceFirst("$1/services$2");
-    String standby = INSTANCE_KEY.matcher(key).replaceFirst("$1/mooring/registry/standby$2");
-    return ByteString.copyFromUtf8(key.equals(serving) ? standby : serving);
   }
 
   /**
@@ -343,32 +305,53 @@ public final class QuotaAdmission {
     return payload == null ? 0 : storedBytes(key, KeyValueCodec.value(payload).size());
   }
 
+  private Future<Outcome> catchUpAndDecide(
+      Permit permit, List<Charge> charges, Priority priority, long giveUpNs, Supplier<Future<Outcome>> proceed) {
+    boolean upToDate = charges.stream().allMatch(charge -> charge.account.isUpToDate());
+    return (upToDate ? Future.<Void>succeededFuture() : quotas.catchUp(permit.loop))
+        .compose(_ -> decide(permit, charges, priority, giveUpNs, proceed));
+  }
+
   private Future<Outcome> decide(
-      Loop loop, List<Charge> charges, Priority priority, Supplier<Future<Outcome>> proceed) {
-    boolean exempt = priority != Priority.ORDINARY;
+      Permit permit, List<Charge> charges, Priority priority, long giveUpNs, Supplier<Future<Outcome>> proceed) {
+    long nowNs = permit.loop.nowNs();
+    boolean ordinary = priority == Priority.ORDINARY;
+    boolean undecided = false;
     for (Charge charge : charges) {
       QuotaAccount account = charge.account;
       long shareBytes = quotas.countsHistory() ? charge.putBytes : charge.bytes;
-      Resource exceeded = account.exceededSize(charge.bytes, charge.keys, shareBytes);
+      Resource exceeded = account.exceededSize(Usage.MEASURED, charge.bytes, charge.keys, shareBytes);
       if (exceeded != null && !account.fitsReserve(charge.bytes, priority)) {
-        return reject(account, exceeded, loop);
+        return reject(account, exceeded, nowNs);
       }
       // The reserve bounds only live data, so exempt writes that add history are also throttled.
-      boolean overRate = account.exceedsRate(loop.nowNs());
+      boolean overRate = account.exceedsRate(nowNs);
       if ((overRate || exceeded == Resource.SHARE)
-          && !account.tryExemptWrite(charge.writes, priority, loop.nowNs())) {
-        return reject(account, overRate ? Resource.WRITES : Resource.SHARE, loop);
+          && !account.tryExemptWrite(charge.writes, priority, nowNs)) {
+        return reject(account, overRate ? Resource.WRITES : Resource.SHARE, nowNs);
       }
-      if (exceeded == null && charge.keys > 0 && !exempt) {
+      Usage possible = quotas.isScanning() ? Usage.WORST_CASE : Usage.WITH_NEW_KEYS;
+      if (ordinary && account.exceededSize(possible, charge.bytes, charge.keys, shareBytes) != null) {
+        account.measureWritesUntil(nowNs + 10 * RECHECK_NS);
+        undecided = true;
+      } else if (ordinary && charge.keys > 0) {
         account.refillReserve();
       }
     }
-    return send(charges, proceed);
+    if (!undecided) {
+      return send(permit, charges, proceed);
+    }
+    if (nowNs >= giveUpNs) {
+      return Future.failedFuture(BackPressure.Reason.WAITING_WRITES.exception());
+    }
+    Promise<Void> later = permit.loop.promise();
+    permit.loop.timer(RECHECK_NS, later::complete);
+    return later.future().compose(_ -> catchUpAndDecide(permit, charges, priority, giveUpNs, proceed));
   }
 
-  private static Future<Outcome> send(List<Charge> charges, Supplier<Future<Outcome>> proceed) {
+  private static Future<Outcome> send(Permit permit, List<Charge> charges, Supplier<Future<Outcome>> proceed) {
     addInFlight(charges, 1);
-    return proceed.get().andThen(done -> addInFlight(charges, -1));
+    return permit.holding(() -> addInFlight(charges, -1), proceed);
   }
 
   private static void addInFlight(List<Charge> charges, int sign) {
@@ -377,18 +360,18 @@ public final class QuotaAdmission {
     }
   }
 
-  private Future<Outcome> reject(QuotaAccount account, Resource resource, Loop loop) {
+  private Future<Outcome> reject(QuotaAccount account, Resource resource, long nowNs) {
     account.recordRejection();
-    String quota = QUOTA_OF + account.scope() + ": ";
+    String quota = "the quota of " + account.scope() + ": ";
     String usage = account.used(resource) + " of " + account.limit(resource);
-    String advice = "; delete keys, or raise the limit with mooring quota set";
+    String advice = "; delete keys, or have root raise the limit with mooring quota set";
     WireError error =
         switch (resource) {
-          case BYTES -> MooringError.TOO_LITTLE_SPACE.error(quota + usage + " bytes used" + advice);
-          case KEYS -> MooringError.TOO_LITTLE_SPACE.error(quota + usage + " keys used" + advice);
+          case BYTES -> MooringError.QUOTA_EXCEEDED.error(quota + usage + " bytes used" + advice);
+          case KEYS -> MooringError.QUOTA_EXCEEDED.error(quota + usage + " keys used" + advice);
           case SHARE ->
-              MooringError.TOO_LITTLE_SPACE.error(
-                  STORE_FOR
+              MooringError.QUOTA_EXCEEDED.error(
+                  "the store for "
                       + account.scope()
                       + ": "
                       + usage
@@ -404,7 +387,7 @@ public final class QuotaAdmission {
                       + account.used(resource)
                       + "); retry later");
         };
-    if (warningThrottle.tryAcquire(loop.nowNs())) {
+    if (warningThrottle.tryAcquire(nowNs)) {
       LOG.warn("rejecting writes: {}", error.text());
     }
     return Future.failedFuture(error.exception());

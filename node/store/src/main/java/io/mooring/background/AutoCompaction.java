@@ -362,7 +362,7 @@ public final class AutoCompaction {
             outcome -> onSpaceCompactionResult(required, outcome),
             cause -> {
               long newest = consensus.view().revision();
-              return isOutOfDiskSpace(cause) && revision < newest
+              return MooringError.NO_DISK_SPACE.caused(cause) && revision < newest
                   ? compactForSpace(
                       new RequiredCompaction(newest - (newest - revision) / 2, required.limit()))
                   : Future.failedFuture(cause);
@@ -393,11 +393,6 @@ public final class AutoCompaction {
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
     Command command = Command.newBuilder().setByMember(true).setCompaction(request).build();
     return proposals.propose(loop, command, loop.nowNs() + timeoutNs);
-  }
-
-  private static boolean isOutOfDiskSpace(Throwable cause) {
-    return cause instanceof EtcdException rejected
-        && MooringError.of(rejected.error().text()).orElse(null) == MooringError.NO_DISK_SPACE;
   }
 
   private static String describeFailure(Throwable cause) {

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   measured    exact, but up to one check old; published by {@link UsageMeter}
- *   applied     the puts since then, counted by the apply thread as if each created a key
+ *   applied     the puts since then, counted by the apply thread. It knows which ones create keys,
+ *               but not the size of the values that the others replace
  *   in flight   the puts that this node has admitted, and that have not completed
  * </pre>
  *
@@ -39,18 +40,28 @@ public final class QuotaAccount {
   private static final long EXEMPT_WRITES_PER_SECOND = 100;
   private static final long EXEMPT_BURST_WRITES = 10_000;
 
-  // Positions in the counters. The apply thread is the only one to update the first four.
+  // Positions in the counters. The apply thread is the only one to update the first six.
   private static final int CHANGES = 0;
-  private static final int PUTS = 1;
-  private static final int PUT_BYTES = 2;
-  private static final int WRITES_APPLIED = 3;
-  private static final int REFILLED_AT_NS = 4;
-  private static final int BYTES_IN_FLIGHT = 5;
-  private static final int KEYS_IN_FLIGHT = 6;
-  private static final int WRITES_IN_FLIGHT = 7;
+  private static final int NEW_KEYS = 1;
+  private static final int NEW_KEY_BYTES = 2;
+  private static final int PUT_BYTES = 3;
+  private static final int WRITES_APPLIED = 4;
+  private static final int REFILLED_AT_NS = 5;
+  private static final int BYTES_IN_FLIGHT = 6;
+  private static final int KEYS_IN_FLIGHT = 7;
+  private static final int WRITES_IN_FLIGHT = 8;
 
   /** The running totals of applied changes. */
-  record Applied(long changes, long puts, long putBytes) {}
+  record Applied(long changes, long newKeys, long newKeyBytes, long putBytes) {}
+
+  /** An estimate of the usage, in increasing order. */
+  public enum Usage {
+    MEASURED,
+    /** Adds the writes in flight, and the keys that were created since the measurement. */
+    WITH_NEW_KEYS,
+    /** Also assumes that the other puts since the measurement replaced empty values. */
+    WORST_CASE
+  }
 
   /**
    * The result of a measurement.
@@ -81,6 +92,8 @@ public final class QuotaAccount {
 
   private final SpaceReserve reserve = new SpaceReserve();
 
+  private volatile long measureWritesUntilNs;
+
   // Written only by the periodic check.
   private long sampledWrites;
   private volatile double writesPerSecond;
@@ -88,6 +101,7 @@ public final class QuotaAccount {
   QuotaAccount(QuotaScope scope, long nowNs) {
     this.scope = scope;
     counters.set(REFILLED_AT_NS, nowNs);
+    this.measureWritesUntilNs = nowNs;
     this.exemptRefilledAtNs = new AtomicLong(nowNs);
   }
 
@@ -120,8 +134,11 @@ public final class QuotaAccount {
    * @param revisionCost the writes in its revision so far, which bound the bucket's debt. A node
    *     that catches up applies old writes in a burst, and must not then reject new ones for long
    */
-  void recordPut(long storedBytes, long cost, long revisionCost, long nowNs) {
-    counters.setRelease(PUTS, counters.getPlain(PUTS) + 1);
+  void recordPut(long storedBytes, boolean creates, long cost, long revisionCost, long nowNs) {
+    if (creates) {
+      counters.setRelease(NEW_KEYS, counters.getPlain(NEW_KEYS) + 1);
+      counters.setRelease(NEW_KEY_BYTES, counters.getPlain(NEW_KEY_BYTES) + storedBytes);
+    }
     counters.setRelease(PUT_BYTES, counters.getPlain(PUT_BYTES) + storedBytes);
     counters.setRelease(WRITES_APPLIED, counters.getPlain(WRITES_APPLIED) + cost);
     recordChange();
@@ -136,7 +153,7 @@ public final class QuotaAccount {
   }
 
   Applied applied() {
-    return new Applied(counters.get(CHANGES), counters.get(PUTS), counters.get(PUT_BYTES));
+    return new Applied(counters.get(CHANGES), counters.get(NEW_KEYS), counters.get(NEW_KEY_BYTES), counters.get(PUT_BYTES));
   }
 
   // Measurements.
@@ -197,37 +214,53 @@ public final class QuotaAccount {
 
   // Admission.
 
-  /** Returns whether puts of this size fit even if they, and all unmeasured ones, create keys. */
-  public boolean certainlyFits(long bytes, long keys) {
-    Measured last = measured;
-    if (last == null) {
-      return false;
-    }
-    long addedBytes = bytes + counters.get(PUT_BYTES) - last.covers.putBytes;
-    long addedKeys = keys + counters.get(PUTS) - last.covers.puts;
-    return exceededSize(addedBytes, addedKeys, addedBytes) == null;
+  /** Returns whether puts of this size may pass without looking up what they replace. */
+  public boolean certainlyFits(long bytes, long keys, long nowNs) {
+    return isMeasured()
+        && nowNs - measureWritesUntilNs >= 0
+        && exceededSize(Usage.WORST_CASE, bytes, keys, bytes) == null;
+  }
+
+  /**
+   * Makes {@link #certainlyFits} false for a while. Otherwise a stream of overwrites, which count
+   * as new keys while they are in flight, could keep a write waiting for room that exists.
+   */
+  public void measureWritesUntil(long untilNs) {
+    measureWritesUntilNs = untilNs;
   }
 
   /**
    * Returns the size limit that this growth would exceed, or null. Nothing exceeds a limit before
    * the first measurement.
    */
-  public @Nullable Resource exceededSize(long bytes, long keys, long shareBytes) {
-    if (!isMeasured()) {
+  public @Nullable Resource exceededSize(Usage usage, long bytes, long keys, long shareBytes) {
+    Measured last = measured;
+    if (last == null) {
       return null;
     }
-    if (exceeds(Resource.BYTES, bytes, BYTES_IN_FLIGHT)) {
+    long addedBytes = 0;
+    long addedKeys = 0;
+    if (usage != Usage.MEASURED) {
+      // A write is counted as applied before it stops being in flight, so read in this order.
+      addedBytes = counters.get(BYTES_IN_FLIGHT);
+      addedKeys = counters.get(KEYS_IN_FLIGHT);
+      addedKeys += counters.get(NEW_KEYS) - last.covers.newKeys;
+      addedBytes +=
+          usage == Usage.WORST_CASE
+              ? counters.get(PUT_BYTES) - last.covers.putBytes
+              : counters.get(NEW_KEY_BYTES) - last.covers.newKeyBytes;
+    }
+    if (exceeds(limits.bytes(), last.bytes + addedBytes, bytes)) {
       return Resource.BYTES;
     }
-    if (exceeds(Resource.KEYS, keys, KEYS_IN_FLIGHT)) {
+    if (exceeds(limits.keys(), last.keys + addedKeys, keys)) {
       return Resource.KEYS;
     }
-    return exceeds(Resource.SHARE, shareBytes, BYTES_IN_FLIGHT) ? Resource.SHARE : null;
+    return exceeds(last.shareBytes, last.bytes + last.historyBytes + addedBytes, shareBytes) ? Resource.SHARE : null;
   }
 
-  private boolean exceeds(Resource resource, long growth, int inFlight) {
-    long limit = limit(resource);
-    return limit > 0 && !Budget.of(limit).admits(used(resource) + counters.get(inFlight), growth);
+  private static boolean exceeds(long limit, long used, long growth) {
+    return limit > 0 && !Budget.of(limit).admits(used, growth);
   }
 
   public boolean exceedsRate(long nowNs) {

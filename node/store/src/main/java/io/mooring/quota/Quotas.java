@@ -207,9 +207,10 @@ public final class Quotas {
             accounts.forEach(QuotaAccount::recordChange);
           } else {
             long cost = QuotaAccount.writesFor(key.length + KeyValueCodec.value(event.kv()).size());
+            boolean creates = KeyValueCodec.version(event.kv()) == 1;
             revisionCost += cost;
             for (QuotaAccount account : accounts) {
-              account.recordPut(key.length + event.kv().length, cost, revisionCost, nowNs);
+              account.recordPut(key.length + event.kv().length, creates, cost, revisionCost, nowNs);
             }
           }
         }

@@ -39,7 +39,7 @@ final class UsageMeter {
   private static final long MAX_STEP_BYTES = 8 << 20;
   private static final long PIN_NS = TimeUnit.SECONDS.toNanos(30);
   private static final int SHARE_MULTIPLE = 7;
-  private static final Applied NOTHING_APPLIED = new Applied(0, 0, 0);
+  private static final Applied NOTHING_APPLIED = new Applied(0, 0, 0, 0);
 
   private static final class Tally {
     long bytes;

@@ -166,9 +166,8 @@ public final class Transactions {
   /** Returns whether a write was rejected because the store is full, for any reason. */
   public static boolean isStoreFull(Throwable cause) {
     return EtcdException.is(cause, EtcdError.NO_SPACE)
-        || (cause instanceof EtcdException rejected
-            && MooringError.of(rejected.error().text()).orElse(null)
-                == MooringError.TOO_LITTLE_SPACE);
+        || MooringError.TOO_LITTLE_SPACE.caused(cause)
+        || MooringError.QUOTA_EXCEEDED.caused(cause);
   }
 
   /**

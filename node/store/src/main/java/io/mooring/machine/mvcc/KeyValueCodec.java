@@ -87,15 +87,25 @@ public final class KeyValueCodec {
     return UnsafeByteOperations.unsafeWrap(payload, at + varintSize(size), size);
   }
 
+  /** Returns a payload's version, without parsing the rest. */
+  public static long version(byte[] payload) {
+    int at = fieldOffset(payload, VERSION);
+    return at == NO_VALUE ? 0 : readVarint(payload, at);
+  }
+
   /** Returns the offset of the value's length prefix in a payload, or {@link #NO_VALUE}. */
   static int valueFieldOffset(byte[] payload) {
+    return fieldOffset(payload, VALUE);
+  }
+
+  private static int fieldOffset(byte[] payload, int wantedTag) {
     Check.that(payload.length > 0 && payload[0] == KEY, "payload is not a key-value");
     int keySize = (int) readVarint(payload, 1);
     int at = 1 + varintSize(keySize) + keySize;
     while (at < payload.length) {
       int tag = payload[at++];
-      if (tag == VALUE) {
-        return at;
+      if (tag == wantedTag || tag == VALUE) {
+        return tag == wantedTag ? at : NO_VALUE;
       }
       Check.that((tag & 7) == 0, "payload has an unknown field", tag);
       at += varintSize(readVarint(payload, at));

@@ -208,7 +208,7 @@ public final class ConsulApi implements WebApi {
       return HttpReply.text(403, "Permission denied");
     }
     if (error == EtcdError.TOO_MANY_REQUESTS
-        || MooringError.of(error.text()).orElse(null) == MooringError.WRITE_RATE_EXCEEDED) {
+        || MooringError.WRITE_RATE_EXCEEDED.is(error)) {
       return HttpReply.text(429, error.text());
     }
     if (error.equals(InstanceOwnership.OWNED_BY_APPLICATION)) {
