@@ -119,6 +119,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     opened.ledger.reclaim(isCaughtUp, nowNs);
     opened.reclaimer.check(raft.leaderId() != 0);
     opened.shares.check(nowNs);
+    core.store().limitWarnings().clearQuiet(nowNs);
   }
 
   /**

@@ -264,7 +264,8 @@ final class RegistryComponents {
             catalogue,
             probePolicy,
             undrainers,
-            readers),
+            readers,
+            core.store().limitWarnings()),
         catalogueService(hub, loopServices),
         newRegistrar(loop),
         new StoreAccess(

@@ -29,6 +29,8 @@ record PublicPages(RemoteCluster cluster, String url) {
   private static final Pattern CORRUPT_MEMBER =
       samplePattern("mooring_member_damaged\\{member=\"(\\w+)\",state=\"(\\w+)\"} 1");
 
+  private static final Pattern WARNING = samplePattern("mooring_danger\\{danger=\"([\\w-]+)\"} 1");
+
   /** A member's release and storage engine. Each string is empty if unknown. */
   record Build(String release, String engine) {
     static final Build UNKNOWN = new Build("", "");
@@ -63,15 +65,16 @@ record PublicPages(RemoteCluster cluster, String url) {
    *
    * @param history null if the member does not report it
    * @param quota null if the member does not report it
+   * @param warnings the IDs of the active health warnings
    */
-  record Metrics(Integrity integrity, @Nullable History history, @Nullable Quota quota) {
-    static final Metrics UNKNOWN = new Metrics(Integrity.UNKNOWN, null, null);
+  record Metrics(Integrity integrity, @Nullable History history, @Nullable Quota quota, List<String> warnings) {
+    static final Metrics UNKNOWN = new Metrics(Integrity.UNKNOWN, null, null, List.of());
   }
 
   Metrics readMetrics() {
     try {
       String metrics = MemberHttp.readText(open("/metrics"));
-      return new Metrics(integrity(metrics), history(metrics), quota(metrics));
+      return new Metrics(integrity(metrics), history(metrics), quota(metrics), WARNING.matcher(metrics).results().map(line -> line.group(1)).toList());
     } catch (IOException e) {
       return Metrics.UNKNOWN;
     }

@@ -1,5 +1,7 @@
 package io.mooring.cli.inspect;
 
+import java.util.stream.Collectors;
+import io.mooring.base.LimitWarnings;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
@@ -43,9 +45,10 @@ import picocli.CommandLine;
       "Show the role, version, revision, size and storage engine of each member.",
       "",
       "Queries the given endpoints, then the remaining members at their client URLs. The summary"
-          + " shows how much of the quota is used, how much history is retained and how many member"
+          + " shows how much of the quota is used, how much history is retained, the health warnings, and how many member"
           + " failures the cluster can tolerate. Exits with 1 if any member is unreachable, has no"
-          + " leader or has an active alarm.",
+          + " leader, has an active alarm, or rejects the writes of a namespace or user that has used"
+          + " up its share.",
       "",
       "Read replicas are listed separately, with their lag in Raft entries. They affect the exit"
           + " status only if they are among the given endpoints."
@@ -112,6 +115,14 @@ public final class StatusCommand extends ClientCommand {
         reports.stream().filter(report -> replicas.stream().anyMatch(report::isFrom)).toList();
     replicaEndpoints.forEach(
         report -> errors(report, cluster).forEach(error -> problems.add(describe(error, members))));
+    List<MemberReport> allReports = List.copyOf(reports);
+    allReports.stream()
+        .filter(report -> report.metrics.warnings().contains(LimitWarnings.Kind.SHARE.id()))
+        .forEach(report ->
+            problems.add(
+                report.url
+                    + ": a namespace or user has used up its share, and its writes are rejected; run"
+                    + " mooring quota, or see the server log"));
     reports.removeAll(replicaEndpoints);
     TextTable table =
         new TextTable(
@@ -165,6 +176,7 @@ public final class StatusCommand extends ClientCommand {
                     + quotaLine(reports)
                     + historyLine(reports)
                     + verificationLine(reports, members)
+                    + warningLines(allReports, members)
                     + tolerance.describe());
       }
     }
@@ -273,6 +285,18 @@ public final class StatusCommand extends ClientCommand {
     return minutes < 120 ? minutes + " min" : minutes / 60 + " h";
   }
 
+  /** Returns a line for each member that has health warnings. */
+  private static String warningLines(List<MemberReport> reports, List<Member> members) {
+    return reports.stream()
+        .filter(report -> !report.metrics.warnings().isEmpty())
+        .map(report -> {
+          String name = name(report, members);
+          return "Health warnings on %s: %s.\n"
+              .formatted(SafeText.of(name.isEmpty() ? report.url : name), String.join(", ", report.metrics.warnings()));
+        })
+        .collect(Collectors.joining());
+  }
+
   /** Returns a line with the age of each store's last verification, or "" if none is known. */
   private static String verificationLine(List<MemberReport> reports, List<Member> members) {
     StringJoiner line = new StringJoiner(", ", "Stores verified: ", ".\n").setEmptyValue("");
@@ -367,6 +391,9 @@ public final class StatusCommand extends ClientCommand {
       object
           .put("oldest_revision", history.oldestRevision())
           .put("history_seconds", history.seconds());
+    }
+    if (!report.metrics.warnings().isEmpty()) {
+      object.put("warnings", report.metrics.warnings());
     }
     Quota quota = report.metrics.quota();
     if (quota != null) {

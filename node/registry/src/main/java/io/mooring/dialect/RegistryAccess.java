@@ -1,5 +1,6 @@
 package io.mooring.dialect;
 
+import io.mooring.base.LimitWarnings;
 import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
@@ -54,7 +55,8 @@ public final class RegistryAccess {
       Catalogue catalogue,
       ProbePolicy policy,
       Map<String, OverrideWriter.Undrainer> undrainers,
-      ReaderPool readers) {}
+      ReaderPool readers,
+      LimitWarnings limitWarnings) {}
 
   /** A catalog view, combined with the permissions of the caller who reads it. Thread-safe. */
   public record CatalogReading(
@@ -271,6 +273,11 @@ public final class RegistryAccess {
   /** Returns this member's applied revision. */
   public long revision() {
     return member.consensus.view().revision();
+  }
+
+  /** Tells operators that a namespace or user has used up its share of something. */
+  public void reportShareReached(String reason) {
+    member.limitWarnings.record(LimitWarnings.Kind.SHARE, reason, loop.nowNs());
   }
 
   public RevisionGaps revisionGaps() {

@@ -4,6 +4,8 @@ import static io.mooring.auth.Accounts.NO_DEADLINE;
 import static io.mooring.auth.Accounts.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.base.HealthWarnings;
+import io.mooring.base.LimitWarnings;
 import io.mooring.admission.Admission;
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.SpaceQuota;
@@ -131,7 +133,7 @@ class LoginStormTest {
                         accounts.consensus::view),
                     SpaceQuota.NONE,
                     new MemoryAccount(64 << 20),
-                    () -> false),
+                    () -> false, new LimitWarnings(new HealthWarnings())),
                 1),
             null);
     CredentialCache logins = new CredentialCache(accounts.consensus, passwords);

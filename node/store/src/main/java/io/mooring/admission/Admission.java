@@ -2,6 +2,7 @@ package io.mooring.admission;
 
 import static io.mooring.admission.ClusterCapacity.UNLIMITED;
 
+import io.mooring.base.LimitWarnings;
 import io.mooring.base.Budget.Priority;
 import io.mooring.admission.ClusterCapacity.ClusterLimits;
 import io.mooring.admission.ClusterCapacity.Reservation;
@@ -160,7 +161,8 @@ public final class Admission implements Proposals {
         ClusterCapacity capacity,
         SpaceQuota quota,
         MemoryAccount transactionMemory,
-        BooleanSupplier diskFull) {
+        BooleanSupplier diskFull,
+        LimitWarnings warnings) {
       this.memberId = memberId;
       this.consensus = consensus;
       this.readers = readers;
@@ -169,8 +171,8 @@ public final class Admission implements Proposals {
       this.diskFull = diskFull;
       this.transactionMemory = transactionMemory;
       this.noSpaceBypass = new NoSpaceBypass(consensus, capacity, quota);
-      this.tables = new TableLimits(memberId, capacity);
-      this.quotaAdmission = new QuotaAdmission(quotas, readers);
+      this.tables = new TableLimits(memberId, capacity, warnings);
+      this.quotaAdmission = new QuotaAdmission(quotas, readers, warnings);
     }
 
     /** Whether this is a read replica that is out of space while the members are not. */

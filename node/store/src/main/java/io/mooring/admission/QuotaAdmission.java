@@ -1,5 +1,7 @@
 package io.mooring.admission;
 
+import io.mooring.base.LimitWarnings.Kind;
+import io.mooring.base.LimitWarnings;
 import io.mooring.quota.QuotaAccount.Usage;
 import io.vertx.core.Promise;
 import io.mooring.base.BackPressure;
@@ -75,9 +77,11 @@ public final class QuotaAdmission {
 
   private final Quotas quotas;
   private final ReaderPool readers;
-  private final LogThrottle warningThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
+  private final LimitWarnings warnings;
+  private final LogThrottle rateLogThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
 
-  QuotaAdmission(Quotas quotas, ReaderPool readers) {
+  QuotaAdmission(Quotas quotas, ReaderPool readers, LimitWarnings warnings) {
+    this.warnings = warnings;
     this.quotas = quotas;
     this.readers = readers;
   }
@@ -387,7 +391,9 @@ public final class QuotaAdmission {
                       + account.used(resource)
                       + "); retry later");
         };
-    if (warningThrottle.tryAcquire(nowNs)) {
+    if (resource != Resource.WRITES) {
+      warnings.record(resource == Resource.SHARE ? Kind.SHARE : Kind.QUOTA, error.text(), nowNs);
+    } else if (rateLogThrottle.tryAcquire(nowNs)) { // a rate limit only slows its writers down
       LOG.warn("rejecting writes: {}", error.text());
     }
     return Future.failedFuture(error.exception());

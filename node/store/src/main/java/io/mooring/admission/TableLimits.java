@@ -1,5 +1,7 @@
 package io.mooring.admission;
 
+import io.mooring.api.error.WireError;
+import io.mooring.base.LimitWarnings;
 import io.mooring.base.Budget;
 import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
@@ -50,7 +52,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class TableLimits {
 
-  private static final Logger LOG = LoggerFactory.getLogger(TableLimits.class);
 
   /**
    * Heap per lease: its table entry, its cached permission check, and the leader's deadline and
@@ -97,11 +98,12 @@ public final class TableLimits {
    */
   private static final int PASSWORD_HASH_BYTES = 256;
 
-  private final LogThrottle warningThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
+  private final LimitWarnings warnings;
   private final long memberId;
   private final ClusterCapacity capacity;
 
-  TableLimits(long memberId, ClusterCapacity capacity) {
+  TableLimits(long memberId, ClusterCapacity capacity, LimitWarnings warnings) {
+    this.warnings = warnings;
     this.memberId = memberId;
     this.capacity = capacity;
   }
@@ -142,10 +144,9 @@ public final class TableLimits {
     if (details == null) {
       return null;
     }
-    if (warningThrottle.tryAcquire(loop.nowNs())) {
-      LOG.warn("rejecting requests: too little space in the heap for {}", details);
-    }
-    return MooringError.TOO_LITTLE_SPACE.error("the heap for " + details).exception();
+    WireError error = MooringError.TOO_LITTLE_SPACE.error("the heap for " + details);
+    warnings.record(LimitWarnings.Kind.SHARE, error.text(), loop.nowNs());
+    return error.exception();
   }
 
   private @Nullable String checkLeases(

@@ -1,5 +1,6 @@
 package io.mooring.store;
 
+import io.mooring.base.LimitWarnings;
 import io.mooring.admission.Admission;
 import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.admission.SpaceQuota;
@@ -42,6 +43,7 @@ public final class ReplicatedStore {
   private final SnapshotService snapshots;
   private final RaftDriver raft;
   private final Admission.Shared admission;
+  private final LimitWarnings limitWarnings;
   private final StateComparison comparison;
   private final RepairService repairs;
   private final OutageHistory outages;
@@ -95,6 +97,7 @@ public final class ReplicatedStore {
             environment.fatal());
     peers.connect(raft, snapshots.sink());
 
+    limitWarnings = new LimitWarnings(environment.warnings());
     admission =
         new Admission.Shared(
             config.memberId(),
@@ -103,7 +106,8 @@ public final class ReplicatedStore {
             restored.capacity(),
             config.quota(),
             ledger.account(MemoryUse.TRANSACTIONS),
-            disk::isFull);
+            disk::isFull,
+            limitWarnings);
 
     Loop peerLoop = threads.loop(LoopRole.PEER);
     comparison =
@@ -229,6 +233,10 @@ public final class ReplicatedStore {
   /** The admission state that all loops share. */
   public Admission.Shared admission() {
     return admission;
+  }
+
+  public LimitWarnings limitWarnings() {
+    return limitWarnings;
   }
 
   public SpaceQuota quota() {

@@ -1,5 +1,7 @@
 package io.mooring.admission;
 
+import io.mooring.base.HealthWarnings;
+import io.mooring.base.LimitWarnings;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.MvccEngine;
@@ -85,7 +87,7 @@ abstract class AdmissionFixture implements FakeConsensus {
                 capacity,
                 SpaceQuota.NONE,
                 new MemoryAccount(MemoryUse.TRANSACTIONS.limitBytes(3 * revisionBytes)),
-                () -> false),
+                () -> false, new LimitWarnings(new HealthWarnings())),
             1);
   }
 

@@ -2,6 +2,8 @@ package io.mooring.net.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.base.HealthWarnings;
+import io.mooring.base.LimitWarnings;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.mooring.admission.Admission;
@@ -166,7 +168,7 @@ public final class MemberFixture implements AutoCloseable {
             passwords,
             new CredentialCache(consensus, passwords),
             () -> 1_700_000_000L,
-            () -> false);
+            () -> false, new LimitWarnings(new HealthWarnings()));
     this.wire = new WireFixture(RESOURCES.processors(), this::routes, this::pages);
   }
 

@@ -158,7 +158,7 @@ class SamplesTest {
         new RegistryAccess(
             name,
             loop,
-            new RegistryAccess.Shared(null, null, null, null, null, Map.of(), null),
+            new RegistryAccess.Shared(null, null, null, null, null, Map.of(), null, null),
             null,
             new InstanceRegistrar(loop, null, null, null, null, null, 0),
             new StoreAccess(loop, null, null, null, null));
