@@ -157,6 +157,9 @@ public final class QuotaCommand extends ClientCommand {
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       QuotaScope scope = scope();
+      if (scope.name().contains("*")) {
+        throw UsageException.invalid("PREFIX", scope.name(), "is matched literally, so omit the *");
+      }
       if (bytes == null && keys == null && writes == null) {
         throw UsageException.invalid("specify at least one of --bytes, --keys and --writes");
       }

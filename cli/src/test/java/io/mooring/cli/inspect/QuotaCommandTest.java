@@ -73,7 +73,7 @@ class QuotaCommandTest {
   void theUsageMatchesDuAfterEveryKindOfChange(String engine) {
     start(engine);
     putAll(10_000, i -> Put.of(PAY + "many/" + i, "v" + i)); // more than one step of the scan
-    terminal.output("quota set -n pay --keys 1000000");
+    assertThat(terminal.output("quota set -n pay --keys 1000000 --bytes 1.2GiB -w json")).contains("1288490188");
     for (int round = 0; round < 5; round++) {
       String value = "x".repeat(round * 7);
       putAll(100, i -> Put.of(PAY + "many/" + i * 101, value));
@@ -393,6 +393,7 @@ class QuotaCommandTest {
             "-n pay --bytes 1GB", "KiB",
             "-n pay --bytes=-1", "KiB",
             "-n pay --keys none", "quota delete",
+            "/jobs/* --keys 1", "literally",
             "-n pay jobs --keys 1", "slash")
         .forEach((options, message) ->
             assertThatThrownBy(() -> terminal.run("quota set " + options))

@@ -54,7 +54,7 @@ public final class ValueParser {
 
   /**
    * Parses a size in bytes, with an optional binary unit: {@code 8GiB}, {@code 1.5 Mi}. {@code GB}
-   * is not accepted, because it is ambiguous.
+   * is not accepted, because it is ambiguous. With a unit, the size is rounded down to whole bytes.
    */
   public static @Nullable Long bytes(String text) {
     String size = text.strip().toLowerCase(Locale.ROOT);
@@ -80,7 +80,8 @@ public final class ValueParser {
       return null;
     }
     BigDecimal value = new BigDecimal(decimal).multiply(BigDecimal.valueOf(factor));
-    return value.stripTrailingZeros().scale() > 0 ? null : (Long) clampToLong(value.toBigInteger());
+    boolean hasFraction = factor == 1 && value.stripTrailingZeros().scale() > 0;
+    return hasFraction ? null : (Long) clampToLong(value.toBigInteger());
   }
 
   private static long clampToLong(BigInteger value) {
