@@ -1,7 +1,6 @@
 package io.mooring.member;
 
 import io.mooring.api.registry.NamespaceKeys;
-import io.mooring.quota.KeyLayout;
 import io.mooring.background.ClusterReporter;
 import io.mooring.background.CompactionSampleFile;
 import io.mooring.background.MembershipWarnings;
@@ -18,6 +17,7 @@ import io.mooring.lease.LeaseVerticle;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.metrics.StoreMetrics;
 import io.mooring.outage.GuardedPrefix;
+import io.mooring.quota.KeyLayout;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftStatus;
 import io.mooring.store.StoreTasks;

@@ -67,14 +67,22 @@ record PublicPages(RemoteCluster cluster, String url) {
    * @param quota null if the member does not report it
    * @param warnings the IDs of the active health warnings
    */
-  record Metrics(Integrity integrity, @Nullable History history, @Nullable Quota quota, List<String> warnings) {
+  record Metrics(
+      Integrity integrity,
+      @Nullable History history,
+      @Nullable Quota quota,
+      List<String> warnings) {
     static final Metrics UNKNOWN = new Metrics(Integrity.UNKNOWN, null, null, List.of());
   }
 
   Metrics readMetrics() {
     try {
       String metrics = MemberHttp.readText(open("/metrics"));
-      return new Metrics(integrity(metrics), history(metrics), quota(metrics), WARNING.matcher(metrics).results().map(line -> line.group(1)).toList());
+      return new Metrics(
+          integrity(metrics),
+          history(metrics),
+          quota(metrics),
+          WARNING.matcher(metrics).results().map(line -> line.group(1)).toList());
     } catch (IOException e) {
       return Metrics.UNKNOWN;
     }

@@ -1,6 +1,5 @@
 package io.mooring.cli.inspect;
 
-import java.util.stream.Collectors;
 import io.mooring.base.LimitWarnings;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Hints;
@@ -34,6 +33,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -292,7 +292,9 @@ public final class StatusCommand extends ClientCommand {
         .map(report -> {
           String name = name(report, members);
           return "Health warnings on %s: %s.\n"
-              .formatted(SafeText.of(name.isEmpty() ? report.url : name), String.join(", ", report.metrics.warnings()));
+              .formatted(
+                  SafeText.of(name.isEmpty() ? report.url : name),
+                  String.join(", ", report.metrics.warnings()));
         })
         .collect(Collectors.joining());
   }

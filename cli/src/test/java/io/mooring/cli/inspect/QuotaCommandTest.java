@@ -25,16 +25,20 @@ import io.vertx.core.json.JsonObject;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -43,6 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class QuotaCommandTest {
 
   private static final String PAY = "/namespaces/pay/";
+  private static final String KEEP_HISTORY = "--auto-compaction-by-space=false";
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   @TempDir Path directory;
@@ -73,7 +78,8 @@ class QuotaCommandTest {
   void theUsageMatchesDuAfterEveryKindOfChange(String engine) {
     start(engine);
     putAll(10_000, i -> Put.of(PAY + "many/" + i, "v" + i)); // more than one step of the scan
-    assertThat(terminal.output("quota set -n pay --keys 1000000 --bytes 1.2GiB -w json")).contains("1288490188");
+    assertThat(terminal.output("quota set -n pay --keys 1000000 --bytes 1.2GiB -w json"))
+        .contains("1288490188");
     for (int round = 0; round < 5; round++) {
       String value = "x".repeat(round * 7);
       putAll(100, i -> Put.of(PAY + "many/" + i * 101, value));
@@ -304,7 +310,8 @@ class QuotaCommandTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theLargestNamespaceIsStoppedBeforeTheStoreIsFull(boolean overwrites) {
-    start("memory", "--quota-backend-bytes=8MiB");
+    start("memory", "--quota-backend-bytes=8MiB", KEEP_HISTORY);
+    store.put(PAY + "services/s/i", "");
     String value = "x".repeat(50_000);
     for (int i = 0; i < 20; i++) {
       store.put(PAY + i, value);
@@ -329,13 +336,85 @@ class QuotaCommandTest {
     }
     store.put("/namespaces/small/config", "1");
     assertThat(terminal.output("alarm list")).isEmpty();
+    assertThat(terminal.run("status")).isOne();
+    assertThat(terminal.out() + terminal.err()).contains("share-reached", "has used up its share");
+  }
+
+  /** Each command makes the namespace {@code test} claim a share, except for the first two. */
+  @ParameterizedTest
+  @CsvSource({
+    "put /namespaces/test/other 1, false",
+    "put /services/s/i 1, false",
+    "put /namespaces/test/services/s/i 1, true",
+    "quota set -n test --keys 10, true",
+    "auth namespace test, true"
+  })
+  void roomIsKeptOnlyForANamespaceThatIsInUse(String command, boolean keepsRoom) {
+    start("memory", "--quota-backend-bytes=4MiB");
+    store.put("/namespaces/a-b/stray", "1");
+    store.put("/namespaces/default/stray", "1");
+    store.put("/namespaces/test/stray", "1");
+    terminal.output(command);
+    assertThat(fillInTwoSteps(i -> "/plain/" + i))
+        .hasMessageContaining(
+            keepsRoom ? "the store for namespace default" : "database space exceeded");
+  }
+
+  @Test
+  void aHotLoopUnderASizeLimitCannotFillTheStoreWithHistory() {
+    start("memory", "--quota-backend-bytes=4MiB", KEEP_HISTORY);
+    terminal.output("quota set /registry/events/ --bytes 1MiB");
+    assertThat(fillInTwoSteps(_ -> "/registry/events/hot"))
+        .hasMessageContaining("the store for prefix /registry/events/");
+    store.put("/registry/pods/a", "x".repeat(100_000));
+    assertThat(terminal.output("alarm list")).isEmpty();
+  }
+
+  /** Fills a 4 MiB store, but lets the member measure it once it is more than half full. */
+  private Throwable fillInTwoSteps(IntFunction<String> keys) {
+    IntConsumer write = i -> store.put(keys.apply(i), "x".repeat(50_000));
+    assertThat(repeatUntilRejected(60, write)).isNull();
+    await().atMost(PATIENCE).until(() -> !terminal.output("quota").contains("scanning"));
+    return repeatUntilRejected(60, i -> write.accept(60 + i));
+  }
+
+  @Test
+  void concurrentWritesFillAKeyLimitExactly() {
+    start("memory");
+    terminal.output("quota set -n pay --keys 100");
+    IntStream.range(0, 60).forEach(i -> store.put(PAY + i, ""));
+    List<CompletableFuture<Boolean>> overwrites = new ArrayList<>();
+    List<CompletableFuture<Boolean>> creations = new ArrayList<>();
+    for (int i = 0; i < 400; i++) {
+      overwrites.add(client.put(PAY + i % 60, "").handle((_, error) -> error == null));
+      if (i >= 320) {
+        creations.add(client.put(PAY + i, "").handle((_, error) -> error == null));
+      }
+    }
+    assertThat(overwrites).allMatch(CompletableFuture::join);
+    assertThat(creations).filteredOn(CompletableFuture::join).hasSize(40);
+    assertThat(terminal.output("status")).contains("quota-reached");
+  }
+
+  @Test
+  void aLimitStillAppliesWhileANewQuotaIsScanned() {
+    start("memory");
+    putAll(30_000, i -> Put.of("/many/" + i, ""));
+    terminal.output("quota set -n pay --keys 3");
+    store.put(PAY + "first", "");
+    store.put("/mooring/quotas/prefixes//many/", "{\"keys\":100000}");
+    List<CompletableFuture<Boolean>> creations =
+        IntStream.range(0, 20)
+            .mapToObj(i -> client.put(PAY + i, "").handle((_, error) -> error == null))
+            .toList();
+    assertThat(creations).filteredOn(CompletableFuture::join).hasSize(2);
   }
 
   @Test
   void historyThatIsCompactedOnDemandDoesNotKeepTheMeterRunning() {
     start("memory", "--quota-backend-bytes=32MiB", "--auto-compaction-by-space");
     String value = "x".repeat(100_000);
-    store.put("/namespaces/small/config", "1");
+    store.put("/namespaces/small/services/s/i", "");
     IntConsumer overwrite = i -> store.put(PAY + "hot", value);
     assertThat(repeatUntilRejected(180, overwrite)).isNull();
     terminal.output("quota"); // waits for a measurement, which pins a revision
@@ -354,7 +433,7 @@ class QuotaCommandTest {
   void historyDoesNotRestartTheMeterThatAQuotaDependsOn() {
     start("memory", "--quota-backend-bytes=32MiB", "--auto-compaction-by-space");
     terminal.output("quota set -n pay --keys 10");
-    store.put("/namespaces/small/config", "1");
+    store.put("/namespaces/small/services/s/i", "");
     String value = "x".repeat(100_000);
     assertThat(repeatUntilRejected(180, i -> store.put(PAY + "hot", value))).isNull();
 

@@ -136,7 +136,8 @@ record AttemptFailure(
     return switch (error) {
       case MESSAGE_TOO_LARGE, DECOMPRESSED_TOO_LARGE ->
           Classification.rejected(Reason.INVALID_REQUEST);
-      case NO_DISK_SPACE, TOO_LITTLE_SPACE, QUOTA_EXCEEDED -> Classification.rejected(Reason.NO_SPACE);
+      case NO_DISK_SPACE, TOO_LITTLE_SPACE, QUOTA_EXCEEDED ->
+          Classification.rejected(Reason.NO_SPACE);
       case REVISION_SKIPPED -> Classification.rejected(Reason.COMPACTED);
       case REPLICA_FULL -> Classification.notApplied(Remedy.OTHER_MEMBER);
       case TOO_MANY_LARGE_REQUESTS, TOO_MANY_REPLY_BYTES, TOO_MANY_WATCHERS, WRITE_RATE_EXCEEDED ->

@@ -132,7 +132,9 @@ final class RestoreDetector {
   private CompletableFuture<Boolean> checkCompactedWrite(Write write, Throwable error) {
     return StatusException.is(error, EtcdError.COMPACTED)
         ? testModRevision(write.key, 0, mod -> mod == 0 || mod >= write.revision)
-            .thenCombine(GapProbe.wasSkipped(transport, write.key, write.revision), (plausible, skipped) -> plausible && !skipped)
+            .thenCombine(
+                GapProbe.wasSkipped(transport, write.key, write.revision),
+                (plausible, skipped) -> plausible && !skipped)
         : CompletableFuture.failedFuture(error);
   }
 

@@ -1,8 +1,8 @@
 package io.mooring.eventloop;
 
-import io.mooring.base.Budget.Priority;
-import io.mooring.base.Budget;
 import io.mooring.base.BackPressure;
+import io.mooring.base.Budget;
+import io.mooring.base.Budget.Priority;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.LogThrottle;
@@ -243,7 +243,8 @@ public final class ClientShares {
             holder,
             bytes,
             headroomBytes ->
-                budget.admits(totalUsage(Resource.MEMORY) + headroomBytes, 0, bytes, margin.priority)
+                budget.admits(
+                        totalUsage(Resource.MEMORY) + headroomBytes, 0, bytes, margin.priority)
                     ? account.tryAcquire(bytes)
                     : reject(account));
   }

@@ -144,7 +144,10 @@ final class FairShares {
    */
   boolean tryAddOne(ClientIdentity holder, long limit, long maxFree) {
     return tryAdd(
-        holder, 1, headroom -> Budget.of(Math.min(maxFree, limit + largest.headroom() - total)).admits(headroom, 1));
+        holder,
+        1,
+        headroom ->
+            Budget.of(Math.min(maxFree, limit + largest.headroom() - total)).admits(headroom, 1));
   }
 
   synchronized void remove(ClientIdentity holder, long amount) {

@@ -48,7 +48,8 @@ class BudgetTest {
       if (budget.admits(used, held[holder], amount, priority)) {
         held[holder] += amount;
         used += amount;
-        assertThat(used).isLessThanOrEqualTo(amount > 0 && priority == ORDINARY ? limit : limit + reserve);
+        assertThat(used)
+            .isLessThanOrEqualTo(amount > 0 && priority == ORDINARY ? limit : limit + reserve);
       } else {
         assertThat(amount).as("a rejected amount").isPositive();
       }

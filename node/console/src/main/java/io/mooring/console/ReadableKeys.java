@@ -1,9 +1,9 @@
 package io.mooring.console;
 
-import io.mooring.api.storage.RevisionGaps;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.eventloop.Loop;
@@ -138,7 +138,8 @@ final class ReadableKeys {
    * @param requested 0 for the newest
    */
   long resolveRevision(long requested) {
-    WireError rejection = RangeQuery.checkRevision(requested, newestRevision(), oldestRevision(), gaps());
+    WireError rejection =
+        RangeQuery.checkRevision(requested, newestRevision(), oldestRevision(), gaps());
     if (rejection != null) {
       throw rejection.exception();
     }

@@ -1,7 +1,7 @@
 package io.mooring.catalogue;
 
-import io.mooring.base.Budget.Priority;
 import io.mooring.base.Budget;
+import io.mooring.base.Budget.Priority;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -13,10 +13,10 @@ import java.util.Map;
  *  |◄──────────── pool: first come, first served ────────────►|◄─ reserve ─►|
  * </pre>
  *
- * <p>Once the pool is exhausted, a namespace grows by <i>borrowing</i> from the reserve. That is
- * a {@link Budget} in which a namespace holds only its debt. A runaway namespace is therefore
- * stopped after taking part of the reserve, and every other namespace can still grow, however large
- * it is. All debts are cleared when the pool has free memory again.
+ * <p>Once the pool is exhausted, a namespace grows by <i>borrowing</i> from the reserve. That is a
+ * {@link Budget} in which a namespace holds only its debt. A runaway namespace is therefore stopped
+ * after taking part of the reserve, and every other namespace can still grow, however large it is.
+ * All debts are cleared when the pool has free memory again.
  *
  * <p>Not thread-safe, but any thread may use a {@link Snapshot}.
  */
@@ -46,7 +46,8 @@ public final class NamespaceShares {
     private boolean fits(long bytes, long freeBytes, long reserveBytes, long borrowedBytes) {
       long borrowing = Math.min(bytes, reserveBytes - freeBytes + bytes);
       Budget budget = Budget.of(freeBytes).sharedWithin(maxBorrowedPerFreeByte);
-      return borrowing <= 0 || budget.admits(0, borrowedBytes + borrowing, bytes, Priority.ORDINARY);
+      return borrowing <= 0
+          || budget.admits(0, borrowedBytes + borrowing, bytes, Priority.ORDINARY);
     }
   }
 

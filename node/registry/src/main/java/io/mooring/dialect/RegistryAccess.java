@@ -1,11 +1,11 @@
 package io.mooring.dialect;
 
-import io.mooring.base.LimitWarnings;
-import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.storage.RevisionGaps;
+import io.mooring.base.LimitWarnings;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;

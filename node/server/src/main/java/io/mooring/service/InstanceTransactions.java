@@ -1,18 +1,18 @@
 package io.mooring.service;
 
-import io.mooring.machine.CommandFootprint;
-import io.mooring.api.internalpb.Command;
-import java.util.regex.Pattern;
-import java.util.List;
-import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.internalpb.Command;
 import io.mooring.api.registry.NamespaceKeys;
+import io.mooring.base.Budget.Priority;
 import io.mooring.base.Limits;
+import io.mooring.machine.CommandFootprint;
+import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * Recognizes the transactions that change an instance's status or deregister it. The Java client
@@ -43,8 +43,8 @@ final class InstanceTransactions {
 
   /**
    * Returns how much of the store's space reserve a transaction may use. Moving an instance between
-   * its serving and standby keys must succeed even when the store is full. Any other transaction
-   * is {@code ORDINARY}.
+   * its serving and standby keys must succeed even when the store is full. Any other transaction is
+   * {@code ORDINARY}.
    */
   static Priority priorityOf(TxnRequest txn) {
     if (txn.getSuccessCount() != 2
@@ -98,12 +98,15 @@ final class InstanceTransactions {
     NamespaceKeys keys = NamespaceKeys.ofKey(key);
     boolean serving = key.startsWith(keys.serving());
     if (!key.startsWith(keys.instances(serving))
-        || !puts.stream().skip(1).allMatch(put -> put.getKey().toStringUtf8().startsWith(keys.alive()))) {
+        || !puts.stream()
+            .skip(1)
+            .allMatch(put -> put.getKey().toStringUtf8().startsWith(keys.alive()))) {
       return List.of();
     }
     String name = key.substring(keys.instances(serving).length());
     return SERVICE_AND_ID.matcher(name).matches()
-        ? List.of(puts.getFirst().getKey(), ByteString.copyFromUtf8(keys.instances(!serving) + name))
+        ? List.of(
+            puts.getFirst().getKey(), ByteString.copyFromUtf8(keys.instances(!serving) + name))
         : List.of();
   }
 

@@ -1,6 +1,5 @@
 package io.mooring.service;
 
-import io.mooring.base.Budget.Priority;
 import io.mooring.admission.Admission;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
@@ -9,6 +8,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.Budget.Priority;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
@@ -97,8 +97,8 @@ public final class KvService {
 
   /**
    * Runs a transaction that the member itself built, with the context's {@link
-   * CallContext#priority}. {@code max-txn-ops} does not apply, because the originating request
-   * has its own limit and may need several operations per key.
+   * CallContext#priority}. {@code max-txn-ops} does not apply, because the originating request has
+   * its own limit and may need several operations per key.
    */
   Future<ReplyBuffer> internalTxn(CallContext context, TxnRequest request) {
     return txn(context, request, Integer.MAX_VALUE);

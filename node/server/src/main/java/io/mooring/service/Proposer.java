@@ -1,7 +1,6 @@
 package io.mooring.service;
 
 import com.google.protobuf.ByteString;
-import java.util.List;
 import com.google.protobuf.MessageLite;
 import io.mooring.admission.Admission;
 import io.mooring.admission.QuotaAdmission;
@@ -23,6 +22,7 @@ import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

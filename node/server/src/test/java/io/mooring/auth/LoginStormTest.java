@@ -4,13 +4,13 @@ import static io.mooring.auth.Accounts.NO_DEADLINE;
 import static io.mooring.auth.Accounts.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.base.HealthWarnings;
-import io.mooring.base.LimitWarnings;
 import io.mooring.admission.Admission;
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.HealthWarnings;
+import io.mooring.base.LimitWarnings;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.diagnostics.ServiceStats;
@@ -133,7 +133,8 @@ class LoginStormTest {
                         accounts.consensus::view),
                     SpaceQuota.NONE,
                     new MemoryAccount(64 << 20),
-                    () -> false, new LimitWarnings(new HealthWarnings())),
+                    () -> false,
+                    new LimitWarnings(new HealthWarnings())),
                 1),
             null);
     CredentialCache logins = new CredentialCache(accounts.consensus, passwords);

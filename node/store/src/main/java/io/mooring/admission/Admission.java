@@ -2,8 +2,6 @@ package io.mooring.admission;
 
 import static io.mooring.admission.ClusterCapacity.UNLIMITED;
 
-import io.mooring.base.LimitWarnings;
-import io.mooring.base.Budget.Priority;
 import io.mooring.admission.ClusterCapacity.ClusterLimits;
 import io.mooring.admission.ClusterCapacity.Reservation;
 import io.mooring.api.error.EtcdError;
@@ -16,11 +14,12 @@ import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.BackPressure;
+import io.mooring.base.Budget.Priority;
+import io.mooring.base.LimitWarnings;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.CommandFootprint;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -204,8 +203,8 @@ public final class Admission implements Proposals {
    * Checks that the quota and the disk have space for more data. The first rejection also raises
    * the NOSPACE alarm, which makes every member reject puts until {@link SpaceAlarms} clears it.
    *
-   * @param priority any priority other than {@code ORDINARY} passes this check, and is decided later by
-   *     {@link NoSpaceBypass}
+   * @param priority any priority other than {@code ORDINARY} passes this check, and is decided
+   *     later by {@link NoSpaceBypass}
    * @return the error to respond with, or null if the write may proceed
    */
   public @Nullable WireError checkSpace(Loop loop, long bytes, Priority priority) {
@@ -286,11 +285,7 @@ public final class Admission implements Proposals {
    * @param write null for a command issued by the member itself
    */
   public Future<Outcome> propose(
-      Loop loop,
-      Command command,
-      long deadlineNs,
-      @Nullable ClientWrite write,
-      Priority priority) {
+      Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write, Priority priority) {
     if (write != null && priority == Priority.ORDINARY && takesNothing(command)) {
       return consensus.propose(loop, command, deadlineNs, write);
     }
@@ -341,13 +336,20 @@ public final class Admission implements Proposals {
 
     private boolean measuresLeases;
 
-    PendingCommand(Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write, Priority priority) {
+    PendingCommand(
+        Loop loop,
+        Command command,
+        long deadlineNs,
+        @Nullable ClientWrite write,
+        Priority priority) {
       super(loop, command, deadlineNs, write, priority);
     }
 
     Future<Outcome> begin() {
       QuotaAdmission quotas = shared.quotaAdmission;
-      return quotas.appliesTo(footprint) ? quotas.admit(this, consensus.view(), this::checkSize) : checkSize();
+      return quotas.appliesTo(footprint)
+          ? quotas.admit(this, consensus.view(), this::checkSize)
+          : checkSize();
     }
 
     private Future<Outcome> checkSize() {
@@ -367,7 +369,8 @@ public final class Admission implements Proposals {
           capacity.reserve((long) LARGE_PUT_FACTOR * command.getSerializedSize());
       return reservation == null
           ? Future.failedFuture(errors.insufficientDisk(command, 0, capacity.availableDiskBytes()))
-          : holding(() -> reservation.releaseAfterProposal(consensus), this::reserveTransactionMemory);
+          : holding(
+              () -> reservation.releaseAfterProposal(consensus), this::reserveTransactionMemory);
     }
 
     private boolean isVeryLarge() {

@@ -1,12 +1,12 @@
 package io.mooring.admission;
 
-import io.mooring.base.SpaceReserve;
-import io.mooring.base.Budget.Priority;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.Budget.Priority;
+import io.mooring.base.SpaceReserve;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -14,7 +14,6 @@ import io.mooring.raft.ClientWrite;
 import io.mooring.raft.Consensus;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Lets a full store accept the puts that are part of a removal, such as moving a dead instance to
@@ -104,7 +103,8 @@ public final class NoSpaceBypass {
   private boolean fitsReserve(View view, long bytes, Priority priority) {
     // Half of the space left on the fullest disk is kept for deletes and the compaction that
     // follows.
-    return reserve.admits(quota.usedBytes(view), bytes, priority, capacity.availableDiskBytes() / 2);
+    return reserve.admits(
+        quota.usedBytes(view), bytes, priority, capacity.availableDiskBytes() / 2);
   }
 
   private Future<?> setAlarms(Loop loop, List<Long> memberIds, AlarmAction action) {

@@ -32,7 +32,8 @@ class Permit {
   /** Null until something is taken, which most commands never do. */
   private @Nullable List<Runnable> releases;
 
-  Permit(Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write, Priority priority) {
+  Permit(
+      Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write, Priority priority) {
     this.loop = loop;
     this.command = command;
     this.footprint = CommandFootprint.of(command);
@@ -54,6 +55,8 @@ class Permit {
     List<Runnable> all = new ArrayList<>(2);
     all.add(release);
     releases = all;
-    return Future.succeededFuture(rest).compose(Supplier::get).andThen(_ -> all.forEach(Runnable::run));
+    return Future.succeededFuture(rest)
+        .compose(Supplier::get)
+        .andThen(_ -> all.forEach(Runnable::run));
   }
 }

@@ -1,16 +1,8 @@
 package io.mooring.admission;
 
-import io.mooring.base.LimitWarnings.Kind;
-import io.mooring.base.LimitWarnings;
-import io.mooring.quota.QuotaAccount.Usage;
-import io.vertx.core.Promise;
-import io.mooring.base.BackPressure;
-import io.mooring.raft.ClientWrite;
-import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
-import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
@@ -20,8 +12,11 @@ import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
+import io.mooring.base.BackPressure;
+import io.mooring.base.Budget.Priority;
+import io.mooring.base.LimitWarnings;
+import io.mooring.base.LimitWarnings.Kind;
 import io.mooring.base.LogThrottle;
-import io.mooring.eventloop.Loop;
 import io.mooring.machine.CommandFootprint;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -32,18 +27,20 @@ import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
 import io.mooring.quota.QuotaAccount;
 import io.mooring.quota.QuotaAccount.Resource;
+import io.mooring.quota.QuotaAccount.Usage;
 import io.mooring.quota.QuotaScope;
 import io.mooring.quota.QuotaTable;
 import io.mooring.quota.Quotas;
+import io.mooring.raft.ClientWrite;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,8 +51,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A write that would fit even if it only created keys passes immediately. For any other write,
  * the usage is brought up to date and a reader thread looks up the values that the write replaces,
- * so a write that doesn't grow the data passes the size limits. If the answer then depends on writes
- * in flight or on a scan of the keys, the write waits for them.
+ * so a write that doesn't grow the data passes the size limits. If the answer then depends on
+ * writes in flight or on a scan of the keys, the write waits for them.
  *
  * <p>A write with a {@link Priority}, or one that {@linkplain ClientWrite#recordKeys updates a
  * record}, draws on the account's reserve. Any client can imitate those, so the reserve is bounded.
@@ -105,7 +102,8 @@ public final class QuotaAdmission {
 
   /** Returns whether a write failed because it exceeded a quota or fair share. */
   public static boolean isRejection(Throwable failure) {
-    return MooringError.QUOTA_EXCEEDED.caused(failure) || MooringError.WRITE_RATE_EXCEEDED.caused(failure);
+    return MooringError.QUOTA_EXCEEDED.caused(failure)
+        || MooringError.WRITE_RATE_EXCEEDED.caused(failure);
   }
 
   /** Returns whether a command must go through {@link #admit}. Allocates nothing. */
@@ -155,7 +153,8 @@ public final class QuotaAdmission {
     }
     long giveUpNs = Math.min(permit.deadlineNs, nowNs + MAX_WAIT_NS);
     return readers
-        .submit(permit.loop, () -> measure(permit, charges, table, view), EtcdError.TOO_MANY_REQUESTS)
+        .submit(
+            permit.loop, () -> measure(permit, charges, table, view), EtcdError.TOO_MANY_REQUESTS)
         .compose(priority -> catchUpAndDecide(permit, charges, priority, giveUpNs, proceed));
   }
 
@@ -310,21 +309,30 @@ public final class QuotaAdmission {
   }
 
   private Future<Outcome> catchUpAndDecide(
-      Permit permit, List<Charge> charges, Priority priority, long giveUpNs, Supplier<Future<Outcome>> proceed) {
+      Permit permit,
+      List<Charge> charges,
+      Priority priority,
+      long giveUpNs,
+      Supplier<Future<Outcome>> proceed) {
     boolean upToDate = charges.stream().allMatch(charge -> charge.account.isUpToDate());
     return (upToDate ? Future.<Void>succeededFuture() : quotas.catchUp(permit.loop))
         .compose(_ -> decide(permit, charges, priority, giveUpNs, proceed));
   }
 
   private Future<Outcome> decide(
-      Permit permit, List<Charge> charges, Priority priority, long giveUpNs, Supplier<Future<Outcome>> proceed) {
+      Permit permit,
+      List<Charge> charges,
+      Priority priority,
+      long giveUpNs,
+      Supplier<Future<Outcome>> proceed) {
     long nowNs = permit.loop.nowNs();
     boolean ordinary = priority == Priority.ORDINARY;
     boolean undecided = false;
     for (Charge charge : charges) {
       QuotaAccount account = charge.account;
       long shareBytes = quotas.countsHistory() ? charge.putBytes : charge.bytes;
-      Resource exceeded = account.exceededSize(Usage.MEASURED, charge.bytes, charge.keys, shareBytes);
+      Resource exceeded =
+          account.exceededSize(Usage.MEASURED, charge.bytes, charge.keys, shareBytes);
       if (exceeded != null && !account.fitsReserve(charge.bytes, priority)) {
         return reject(account, exceeded, nowNs);
       }
@@ -335,7 +343,8 @@ public final class QuotaAdmission {
         return reject(account, overRate ? Resource.WRITES : Resource.SHARE, nowNs);
       }
       Usage possible = quotas.isScanning() ? Usage.WORST_CASE : Usage.WITH_NEW_KEYS;
-      if (ordinary && account.exceededSize(possible, charge.bytes, charge.keys, shareBytes) != null) {
+      if (ordinary
+          && account.exceededSize(possible, charge.bytes, charge.keys, shareBytes) != null) {
         account.measureWritesUntil(nowNs + 10 * RECHECK_NS);
         undecided = true;
       } else if (ordinary && charge.keys > 0) {
@@ -350,10 +359,13 @@ public final class QuotaAdmission {
     }
     Promise<Void> later = permit.loop.promise();
     permit.loop.timer(RECHECK_NS, later::complete);
-    return later.future().compose(_ -> catchUpAndDecide(permit, charges, priority, giveUpNs, proceed));
+    return later
+        .future()
+        .compose(_ -> catchUpAndDecide(permit, charges, priority, giveUpNs, proceed));
   }
 
-  private static Future<Outcome> send(Permit permit, List<Charge> charges, Supplier<Future<Outcome>> proceed) {
+  private static Future<Outcome> send(
+      Permit permit, List<Charge> charges, Supplier<Future<Outcome>> proceed) {
     addInFlight(charges, 1);
     return permit.holding(() -> addInFlight(charges, -1), proceed);
   }

@@ -1,20 +1,19 @@
 package io.mooring.admission;
 
-import io.mooring.api.error.WireError;
-import io.mooring.base.LimitWarnings;
-import io.mooring.base.Budget;
-import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.mooring.admission.ClusterCapacity.ClusterLimits;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.Budget;
+import io.mooring.base.Budget.Priority;
+import io.mooring.base.LimitWarnings;
 import io.mooring.base.Limits;
-import io.mooring.base.LogThrottle;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
@@ -24,10 +23,7 @@ import io.mooring.machine.cluster.MemberTable;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.read.StoreStats;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Limits the replicated tables that every engine keeps on the heap: leases, users and roles, alarms
@@ -51,7 +47,6 @@ import org.slf4j.LoggerFactory;
  * by the memory for calls and for the Raft log. One instance per member; any thread.
  */
 public final class TableLimits {
-
 
   /**
    * Heap per lease: its table entry, its cached permission check, and the leader's deadline and
@@ -205,8 +200,7 @@ public final class TableLimits {
 
   /**
    * A heap-resident engine has no separate limit for leases, and a full store stops all users. Its
-   * room therefore lies within the store, and exists only if there is another user to keep it
-   * for.
+   * room therefore lies within the store, and exists only if there is another user to keep it for.
    */
   private boolean crowdsHeapResidentStore(String user, View view, ClusterLimits limits) {
     long leaseBytes = view.leases().size() * LEASE_BYTES;
@@ -214,9 +208,11 @@ public final class TableLimits {
     if (user.isEmpty() || leaseBytes < unitsToBytes(heapBytes, FREE_UNITS)) {
       return false;
     }
-    long room = (long) (STORE_PARTS * Math.min(1, (double) leaseBytes / heapBytes) / STORE_ROOM_DIVISOR);
+    long room =
+        (long) (STORE_PARTS * Math.min(1, (double) leaseBytes / heapBytes) / STORE_ROOM_DIVISOR);
     AuthTable auth = view.auth();
-    return isExhaustedFor(user, view.leases(), (long) (STORE_PARTS * freeStoreFraction(view)) - room, room)
+    return isExhaustedFor(
+            user, view.leases(), (long) (STORE_PARTS * freeStoreFraction(view)) - room, room)
         && auth.userNames().stream()
             .anyMatch(other ->
                 !other.equals(user) && !Authorizer.isRoot(auth, Caller.neverOutdated(other)));

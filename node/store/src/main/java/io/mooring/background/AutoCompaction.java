@@ -1,6 +1,5 @@
 package io.mooring.background;
 
-import io.mooring.machine.View;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
@@ -14,6 +13,7 @@ import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import io.mooring.machine.Outcome;
+import io.mooring.machine.View;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
 import io.mooring.raft.RaftStatus;

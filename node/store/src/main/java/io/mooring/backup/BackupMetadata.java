@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param gaps as recorded by Mooring. An etcd that was restored from its backup keeps this entry,
  *     but may have used the revisions since
  */
-record BackupMetadata(long finishedCompaction, long compactRevision, String storageVersion, RevisionGaps gaps) {
+record BackupMetadata(
+    long finishedCompaction, long compactRevision, String storageVersion, RevisionGaps gaps) {
 
   static final String GAPS_KEY = "mooringRevisionGaps";
 
@@ -34,7 +35,10 @@ record BackupMetadata(long finishedCompaction, long compactRevision, String stor
     long scheduled = revision(values.get("scheduledCompactRev"));
     byte[] version = values.getOrDefault("storageVersion", new byte[0]);
     return new BackupMetadata(
-        finished, Math.max(finished, scheduled), new String(version, StandardCharsets.UTF_8), RevisionGaps.decode(values.get(GAPS_KEY)));
+        finished,
+        Math.max(finished, scheduled),
+        new String(version, StandardCharsets.UTF_8),
+        RevisionGaps.decode(values.get(GAPS_KEY)));
   }
 
   /**
@@ -62,7 +66,9 @@ record BackupMetadata(long finishedCompaction, long compactRevision, String stor
     return gaps.count(revision - 1, revision) == 1
         ? gaps
         : new RevisionGaps(
-            gaps.gaps().stream().filter(gap -> revision <= gap.after() || revision > gap.resumed()).toList());
+            gaps.gaps().stream()
+                .filter(gap -> revision <= gap.after() || revision > gap.resumed())
+                .toList());
   }
 
   static String text(ByteBuffer source) {

@@ -1,7 +1,5 @@
 package io.mooring.backup;
 
-import java.util.function.LongUnaryOperator;
-import io.mooring.api.storage.RevisionGaps;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.mooring.api.authpb.Role;
@@ -15,6 +13,7 @@ import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.Version;
@@ -39,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongConsumer;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,7 +92,8 @@ public final class DatabaseLoader {
    * @param historyDropped whether all revisions were marked as compacted because some are missing
    *     from the database. A member would treat a history with gaps as corrupt
    */
-  public record Loaded(EngineState state, long savedRevision, boolean bumped, boolean historyDropped) {}
+  public record Loaded(
+      EngineState state, long savedRevision, boolean bumped, boolean historyDropped) {}
 
   /**
    * Creates a loader.

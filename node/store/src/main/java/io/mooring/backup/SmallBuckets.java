@@ -1,11 +1,11 @@
 package io.mooring.backup;
 
-import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.authpb.Role;
 import io.mooring.api.authpb.User;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.util.Buffers;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;

@@ -1,7 +1,5 @@
 package io.mooring.machine;
 
-import io.mooring.api.storage.Table;
-import io.mooring.api.storage.RevisionGaps;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
@@ -22,7 +20,9 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.Table;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;

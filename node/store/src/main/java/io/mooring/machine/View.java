@@ -1,8 +1,8 @@
 package io.mooring.machine;
 
-import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.cluster.AlarmTable;
 import io.mooring.machine.cluster.MemberTable;

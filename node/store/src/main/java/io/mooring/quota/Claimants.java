@@ -3,7 +3,6 @@ package io.mooring.quota;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import io.mooring.api.authpb.Permission;
 import io.mooring.api.storage.Snapshot;
@@ -11,6 +10,7 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.util.Buffers;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.mvcc.KeyRange;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -32,7 +32,8 @@ record Claimants(List<QuotaScope> some, boolean hasNamespaces) {
   static Claimants find(QuotaTable table, AuthTable auth, KeyLayout layout, Snapshot snapshot) {
     Stream<QuotaScope> byRole =
         auth.roleNames().stream()
-            .flatMap(name -> Objects.requireNonNull(auth.role(name)).getKeyPermissionList().stream())
+            .flatMap(
+                name -> Objects.requireNonNull(auth.role(name)).getKeyPermissionList().stream())
             .filter(permission -> permission.getPermType() != Permission.Type.READ)
             .map(permission -> KeyRange.of(permission.getKey(), permission.getRangeEnd()))
             .filter(range -> !table.isUnowned(range.from()))
@@ -55,7 +56,8 @@ record Claimants(List<QuotaScope> some, boolean hasNamespaces) {
   /** Returns the next namespace that has keys, or null. The default namespace comes first. */
   private static @Nullable QuotaScope nextNamespace(QuotaScope last, Snapshot snapshot) {
     KeyRange all = QuotaScope.NAMESPACE_KEYS;
-    byte[] from = last.equals(QuotaScope.DEFAULT) ? all.from() : (last.root() + '0').getBytes(UTF_8);
+    byte[] from =
+        last.equals(QuotaScope.DEFAULT) ? all.from() : (last.root() + '0').getBytes(UTF_8);
     for (int skipped = 0; skipped < QuotaTable.MAX_NAMESPACES; skipped++) {
       byte[] key = firstKey(new KeyRange(from, all.to(), false), snapshot);
       if (key == null) {

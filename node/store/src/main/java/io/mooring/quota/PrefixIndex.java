@@ -2,16 +2,15 @@ package io.mooring.quota;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.stream.Stream;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import io.mooring.machine.mvcc.KeyRange;
 import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
  * Finds the accounts whose prefixes a key starts with. Every put searches it, so the prefixes are

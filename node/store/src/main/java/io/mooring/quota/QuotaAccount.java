@@ -1,9 +1,8 @@
 package io.mooring.quota;
 
-
-import io.mooring.base.SpaceReserve;
-import io.mooring.base.Budget.Priority;
 import io.mooring.base.Budget;
+import io.mooring.base.Budget.Priority;
+import io.mooring.base.SpaceReserve;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -153,7 +152,11 @@ public final class QuotaAccount {
   }
 
   Applied applied() {
-    return new Applied(counters.get(CHANGES), counters.get(NEW_KEYS), counters.get(NEW_KEY_BYTES), counters.get(PUT_BYTES));
+    return new Applied(
+        counters.get(CHANGES),
+        counters.get(NEW_KEYS),
+        counters.get(NEW_KEY_BYTES),
+        counters.get(PUT_BYTES));
   }
 
   // Measurements.
@@ -256,7 +259,9 @@ public final class QuotaAccount {
     if (exceeds(limits.keys(), last.keys + addedKeys, keys)) {
       return Resource.KEYS;
     }
-    return exceeds(last.shareBytes, last.bytes + last.historyBytes + addedBytes, shareBytes) ? Resource.SHARE : null;
+    return exceeds(last.shareBytes, last.bytes + last.historyBytes + addedBytes, shareBytes)
+        ? Resource.SHARE
+        : null;
   }
 
   private static boolean exceeds(long limit, long used, long growth) {

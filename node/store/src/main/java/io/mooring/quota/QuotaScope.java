@@ -2,12 +2,12 @@ package io.mooring.quota;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys that a quota applies to: a namespace or a key prefix. The scope determines the key that

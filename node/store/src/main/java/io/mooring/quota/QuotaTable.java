@@ -2,8 +2,6 @@ package io.mooring.quota;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.Objects;
-import java.util.stream.Stream;
 import com.google.protobuf.ByteString;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.VersionCursor;
@@ -16,13 +14,15 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps each key to its accounts: one for every quota that covers it, and one for its namespace.
- * A namespace without a quota has an account only while fair shares are measured. The
- * set of quotas is immutable, and accounts carry over to the next table. Thread-safe.
+ * Maps each key to its accounts: one for every quota that covers it, and one for its namespace. A
+ * namespace without a quota has an account only while fair shares are measured. The set of quotas
+ * is immutable, and accounts carry over to the next table. Thread-safe.
  */
 public final class QuotaTable {
 
@@ -133,7 +133,8 @@ public final class QuotaTable {
   /** Returns the namespace of each quota that lies within one. */
   Stream<QuotaScope> namespacesWithQuotas() {
     return quotas.keySet().stream()
-        .map(scope -> scope.isNamespace() ? scope : QuotaScope.namespaceContaining(scope.ranges().getFirst()))
+        .map(scope ->
+            scope.isNamespace() ? scope : QuotaScope.namespaceContaining(scope.ranges().getFirst()))
         .filter(Objects::nonNull);
   }
 

@@ -1,16 +1,15 @@
 package io.mooring.quota;
 
-import io.mooring.base.LogThrottle;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
-import io.mooring.api.storage.VersionCursor;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.apply.EventBatch;
 import io.mooring.apply.EventSink;
 import io.mooring.apply.RevisionEvents;
+import io.mooring.base.LogThrottle;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import io.mooring.machine.View;
@@ -322,7 +321,8 @@ public final class Quotas {
       }
       QuotaTable current = table();
       long atPutBytes = putBytes.get();
-      boolean complete = meter.step(current, claimants, engine, limitBytes.getAsLong(), loop.nowNs());
+      boolean complete =
+          meter.step(current, claimants, engine, limitBytes.getAsLong(), loop.nowNs());
       if (complete && current.hasShares() && !countsHistory) {
         lastLiveSize = new LiveSize(meter.liveBytes(), atPutBytes);
       }

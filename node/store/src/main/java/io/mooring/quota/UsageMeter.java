@@ -1,7 +1,5 @@
 package io.mooring.quota;
 
-import io.mooring.base.Budget;
-import java.util.List;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
@@ -9,14 +7,15 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.util.Buffers;
+import io.mooring.base.Budget;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.quota.QuotaAccount.Applied;
 import io.mooring.quota.QuotaAccount.Measured;
 import io.mooring.read.ChangeSizes;
 import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -76,7 +75,8 @@ final class UsageMeter {
    * @return whether the accounts are now up to date
    */
   @SuppressWarnings("ReferenceEquality") // a layout is only an identity
-  boolean step(QuotaTable current, Claimants claimants, MvccEngine engine, long limitBytes, long stepNs) {
+  boolean step(
+      QuotaTable current, Claimants claimants, MvccEngine engine, long limitBytes, long stepNs) {
     PinRegistry.Pin held = pin;
     boolean continues =
         held != null && !held.broken() && held.isOf(engine) && current.layout == table.layout;
@@ -217,7 +217,10 @@ final class UsageMeter {
   private void publish(Claimants claimants, long storeBytes, long limitBytes) {
     // Every key is in one namespace, whereas prefixes overlap.
     List<Tally> namespaces =
-        tallies.keySet().stream().filter(it -> it.scope().isNamespace()).map(this::tallyOf).toList();
+        tallies.keySet().stream()
+            .filter(it -> it.scope().isNamespace())
+            .map(this::tallyOf)
+            .toList();
     liveBytes = namespaces.stream().mapToLong(tally -> tally.bytes).sum();
     // Attributing a compaction exactly would mean reading the history again, so assume that it
     // removed the same fraction of every account's history.
@@ -230,7 +233,8 @@ final class UsageMeter {
     Budget store = Budget.of(limitBytes).sharedWithin(SHARE_MULTIPLE);
     tallies.forEach((account, tally) -> {
       long otherBytes = usedBytes - tally.bytes - tally.historyBytes;
-      long shareBytes = hasShare(account, claimants) ? Math.max(1, store.shareBeside(otherBytes)) : 0;
+      long shareBytes =
+          hasShare(account, claimants) ? Math.max(1, store.shareBeside(otherBytes)) : 0;
       account.publish(
           new Measured(tally.bytes, tally.keys, tally.historyBytes, shareBytes, tally.covers));
     });

@@ -165,7 +165,8 @@ public final class RangeReader {
   public Future<ReplyBuffer> read(
       RangeQuery query, long requestedRevision, View view, long deadlineNs, ClientIdentity client) {
     WireError rejection =
-        RangeQuery.checkRevision(requestedRevision, view.revision(), view.compactRevision(), view.gaps());
+        RangeQuery.checkRevision(
+            requestedRevision, view.revision(), view.compactRevision(), view.gaps());
     if (rejection != null) {
       return Future.failedFuture(rejection.exception());
     }
@@ -556,7 +557,8 @@ public final class RangeReader {
   public Future<StreamedRange> stream(
       RangeQuery query, long requestedRevision, View view, int chunkBytes, ClientIdentity client) {
     WireError rejection =
-        RangeQuery.checkRevision(requestedRevision, view.revision(), view.compactRevision(), view.gaps());
+        RangeQuery.checkRevision(
+            requestedRevision, view.revision(), view.compactRevision(), view.gaps());
     if (rejection != null) {
       return Future.failedFuture(rejection.exception());
     }

@@ -1,12 +1,12 @@
 package io.mooring.store;
 
-import io.mooring.base.LimitWarnings;
 import io.mooring.admission.Admission;
 import io.mooring.admission.DiskSpaceMonitor;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.background.CompactionSampleFile;
+import io.mooring.base.LimitWarnings;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.damage.RepairService;

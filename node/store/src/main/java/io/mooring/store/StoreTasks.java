@@ -1,6 +1,5 @@
 package io.mooring.store;
 
-import io.mooring.quota.KeyLayout;
 import io.mooring.admission.Admission;
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpaceMonitor;
@@ -25,6 +24,7 @@ import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.outage.GuardedPrefix;
+import io.mooring.quota.KeyLayout;
 import io.mooring.quota.Quotas;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.LeaseKeysReader;

@@ -1,8 +1,8 @@
 package io.mooring.verify;
 
-import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.VersionReader;
 import java.nio.ByteBuffer;
 import java.util.function.LongSupplier;

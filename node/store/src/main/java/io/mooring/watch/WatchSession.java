@@ -1,8 +1,8 @@
 package io.mooring.watch;
 
-import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.error.MooringError;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.eventloop.ClientIdentity;

@@ -1,7 +1,5 @@
 package io.mooring.admission;
 
-import io.mooring.base.HealthWarnings;
-import io.mooring.base.LimitWarnings;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.MvccEngine;
@@ -10,6 +8,8 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.ordered.HeapStore;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.base.HealthWarnings;
+import io.mooring.base.LimitWarnings;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryUse;
 import io.mooring.eventloop.Loop;
@@ -87,7 +87,8 @@ abstract class AdmissionFixture implements FakeConsensus {
                 capacity,
                 SpaceQuota.NONE,
                 new MemoryAccount(MemoryUse.TRANSACTIONS.limitBytes(3 * revisionBytes)),
-                () -> false, new LimitWarnings(new HealthWarnings())),
+                () -> false,
+                new LimitWarnings(new HealthWarnings())),
             1);
   }
 

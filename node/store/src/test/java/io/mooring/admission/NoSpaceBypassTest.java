@@ -3,7 +3,6 @@ package io.mooring.admission;
 import static io.mooring.machine.Commands.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.base.Budget.Priority;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
@@ -11,6 +10,7 @@ import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.Budget.Priority;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.raft.ClientWrite;
@@ -20,7 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Writes with a priority on the reserve pass the alarm NOSPACE, within bounds. */
+/** Writes with a priority pass the alarm NOSPACE, within bounds. */
 class NoSpaceBypassTest extends AdmissionFixture {
 
   private static final Command SMALL = put("k", new byte[1], 0);

@@ -67,6 +67,19 @@ class StoreLimitTest extends AdmissionFixture {
   }
 
   @Test
+  void sharesFollowTheRealLimitOfTheMembersThatArePresent() {
+    grow("a");
+    capacity.recordDiskHeadroom(10 * MIB);
+    capacity.recordDiskRoom(30 * MIB, 3 * MIB / 2); // the engine compresses to half
+    capacity.recordDiskMeasurement(UNLIMITED, false, 0);
+    assertThat(capacity.fullAtBytes()).isBetween(63 * MIB, 65 * MIB);
+    report(50 * MIB, 20 * MIB);
+    assertThat(capacity.fullAtBytes()).isEqualTo(50 * MIB);
+    outliveReports();
+    assertThat(capacity.fullAtBytes()).isBetween(63 * MIB, 65 * MIB);
+  }
+
+  @Test
   void aMemberThatCannotHoldTheLiveDataCostsNoHistoryUntilItStopsTheWrites() {
     report(10 * MIB, UNLIMITED);
     assertThat(capacity.storeLimit(20 * MIB).bytes()).isEqualTo(160 * MIB);

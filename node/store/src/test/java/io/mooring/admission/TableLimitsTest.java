@@ -2,7 +2,6 @@ package io.mooring.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
 import io.mooring.api.authpb.Permission;
 import io.mooring.api.authpb.UserAddOptions;
@@ -20,6 +19,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.internalpb.UpdateMember;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.Budget.Priority;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
@@ -86,10 +86,7 @@ class TableLimitsTest extends AdmissionFixture {
     assertAccepted(revoke(1));
     assertAccepted(grant(1));
     assertThat(send(grant(-1)).failed()).isTrue();
-    assertThat(
-            admission
-                .propose(loop, grant(-1), Long.MAX_VALUE, null, Priority.REMOVAL)
-                .cause())
+    assertThat(admission.propose(loop, grant(-1), Long.MAX_VALUE, null, Priority.REMOVAL).cause())
         .as("a lease that takes an instance out of service")
         .isNull();
   }

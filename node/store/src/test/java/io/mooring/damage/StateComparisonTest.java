@@ -2,12 +2,12 @@ package io.mooring.damage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.CompareResponse;
 import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;

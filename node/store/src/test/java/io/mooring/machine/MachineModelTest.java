@@ -187,7 +187,8 @@ class MachineModelTest {
       RangeRequest request = commands.range();
       View view = fixture.view();
       WireError refusal =
-          RangeQuery.checkRevision(request.getRevision(), view.revision(), view.compactRevision(), view.gaps());
+          RangeQuery.checkRevision(
+              request.getRevision(), view.revision(), view.compactRevision(), view.gaps());
       WireError expected = null;
       if (request.getRevision() > model.revision()) {
         expected = EtcdError.FUTURE_REVISION;

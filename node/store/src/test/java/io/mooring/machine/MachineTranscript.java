@@ -109,7 +109,8 @@ final class MachineTranscript {
     WireError refused = RequestValidation.range(request);
     if (refused == null) {
       refused =
-          RangeQuery.checkRevision(request.getRevision(), view.revision(), view.compactRevision(), view.gaps());
+          RangeQuery.checkRevision(
+              request.getRevision(), view.revision(), view.compactRevision(), view.gaps());
     }
     if (refused != null) {
       refusal(refused, out);

@@ -1,8 +1,8 @@
 package io.mooring.catalogue.control;
 
-import io.mooring.base.Budget.Priority;
 import io.mooring.api.registry.InstanceRecord;
 import io.mooring.api.registry.OverrideValue;
+import io.mooring.base.Budget.Priority;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
@@ -185,7 +185,9 @@ final class InstanceKeys {
     if (serving.exists() && !value.isServing()) {
       return Priority.REMOVAL;
     }
-    return !serving.exists() || haveChecksChanged(before, desired) ? Priority.RECOVERY : Priority.ORDINARY;
+    return !serving.exists() || haveChecksChanged(before, desired)
+        ? Priority.RECOVERY
+        : Priority.ORDINARY;
   }
 
   private static boolean haveChecksChanged(InstanceDraft before, InstanceDraft desired) {

@@ -87,12 +87,12 @@ final class OptimisticEdit {
     return edit.decide(
         keys,
         admission::admitQuietly,
-        (reusableId, ttlSeconds, claim) -> {
+        (reusableId, ttlSeconds, priority) -> {
           if (reusableId != 0) {
             toRenew.add(reusableId);
             return access.authorizeRenewal(requester.context(), reusableId).map(reusableId);
           }
-          long leaseId = transactions.beginGrant(requester, ttlSeconds, claim);
+          long leaseId = transactions.beginGrant(requester, ttlSeconds, priority);
           edit.recordGrant(leaseId);
           return Future.succeededFuture(leaseId);
         });

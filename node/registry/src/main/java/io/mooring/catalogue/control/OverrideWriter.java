@@ -1,7 +1,7 @@
 package io.mooring.catalogue.control;
 
-import io.mooring.base.Budget.Priority;
 import io.mooring.api.registry.OverrideValue;
+import io.mooring.base.Budget.Priority;
 import io.mooring.catalogue.InstanceDraft;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.store.Consistency;

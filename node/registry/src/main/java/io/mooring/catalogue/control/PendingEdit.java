@@ -1,10 +1,10 @@
 package io.mooring.catalogue.control;
 
-import io.mooring.base.Budget.Priority;
 import io.mooring.admission.QuotaAdmission;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
+import io.mooring.base.Budget.Priority;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceDraft;
@@ -198,7 +198,8 @@ final class PendingEdit {
   }
 
   /** A lease can be reused only if it has the requested TTL. */
-  private Future<Long> obtainLease(LeaseSource source, long leaseId, long ttlSeconds, Priority priority) {
+  private Future<Long> obtainLease(
+      LeaseSource source, long leaseId, long ttlSeconds, Priority priority) {
     Lease lease = consensus.view().leases().get(leaseId);
     boolean reusable = lease != null && lease.ttlSeconds() == Math.max(minTtlSeconds, ttlSeconds);
     return source.renewOrGrant(reusable ? leaseId : 0, ttlSeconds, priority);

@@ -1,7 +1,7 @@
 package io.mooring.catalogue.store;
 
-import io.mooring.base.Budget.Priority;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.Budget.Priority;
 import io.mooring.eventloop.Loop;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.CredentialCache;
@@ -111,7 +111,7 @@ public final class Requester {
     return password == null ? "" : password.fingerprint();
   }
 
-  /** Returns the context for a write that may use a full store's reserve, up to the given priority. */
+  /** Returns the context for a write with the given priority. */
   CallContext context(Priority priority) {
     return priority == Priority.ORDINARY ? context : context.withPriority(priority);
   }

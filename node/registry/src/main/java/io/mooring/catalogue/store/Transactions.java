@@ -1,6 +1,5 @@
 package io.mooring.catalogue.store;
 
-import io.mooring.base.Budget.Priority;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
@@ -10,6 +9,7 @@ import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.ResponseOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
+import io.mooring.base.Budget.Priority;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.local.LocalClient;
@@ -179,7 +179,7 @@ public final class Transactions {
     return client.grant(requester.context(priority), ttlSeconds);
   }
 
-  /** Grants a lease with no priority on the reserve, so a full store rejects it. */
+  /** Grants a lease with ordinary priority, so a full store rejects it. */
   public Future<Long> grant(Requester requester, long ttlSeconds) {
     return grant(requester, ttlSeconds, Priority.ORDINARY);
   }

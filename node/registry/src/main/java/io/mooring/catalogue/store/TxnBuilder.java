@@ -1,12 +1,12 @@
 package io.mooring.catalogue.store;
 
-import io.mooring.base.Budget.Priority;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.base.Budget.Priority;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * Each method modifies this object and returns it. Not thread-safe.
  *
  * <p>A full store rejects a transaction only if it {@linkplain #put puts} a value without {@link
- * #claiming} the reserve. Deletes are therefore always accepted, along with any marker keys that
- * they {@link #touch}.
+ * #withPriority using} the reserve. Deletes are therefore always accepted, along with any marker
+ * keys that they {@link #touch}.
  */
 public final class TxnBuilder {
 
   private final TxnRequest.Builder request = TxnRequest.newBuilder();
 
-  /** The highest priority on the reserve that every step qualifies for. */
+  /** The highest priority that every step qualifies for. */
   private Priority priorityOfSteps = Priority.REMOVAL;
 
   /** The explicit priority, which takes precedence; null if none was set. */

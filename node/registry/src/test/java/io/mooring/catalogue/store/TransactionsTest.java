@@ -2,9 +2,9 @@ package io.mooring.catalogue.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.base.Budget.Priority;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.Budget.Priority;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.mvcc.InlineReadBudget;
@@ -117,9 +117,12 @@ class TransactionsTest {
     TxnBuilder marks = new TxnBuilder().delete("a").touch("mark");
     TxnBuilder release = new TxnBuilder().put("a", "1").onReserve();
 
-    assertThat(new TxnBuilder().nested(marks).nested(release).priority()).isEqualTo(Priority.REMOVAL);
-    assertThat(new TxnBuilder().nested(release).put("b", "1").priority()).isEqualTo(Priority.ORDINARY);
-    assertThat(marks.otherwise(new TxnBuilder().put("b", "1")).priority()).isEqualTo(Priority.ORDINARY);
+    assertThat(new TxnBuilder().nested(marks).nested(release).priority())
+        .isEqualTo(Priority.REMOVAL);
+    assertThat(new TxnBuilder().nested(release).put("b", "1").priority())
+        .isEqualTo(Priority.ORDINARY);
+    assertThat(marks.otherwise(new TxnBuilder().put("b", "1")).priority())
+        .isEqualTo(Priority.ORDINARY);
   }
 
   @Test

@@ -1,8 +1,7 @@
 package io.mooring.service.call;
 
-import io.mooring.base.Budget.Priority;
-import io.mooring.admission.NoSpaceBypass;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.Budget.Priority;
 import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import org.jspecify.annotations.Nullable;

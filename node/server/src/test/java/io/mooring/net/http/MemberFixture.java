@@ -2,8 +2,6 @@ package io.mooring.net.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.base.HealthWarnings;
-import io.mooring.base.LimitWarnings;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.mooring.admission.Admission;
@@ -20,6 +18,8 @@ import io.mooring.auth.PasswordHasher;
 import io.mooring.auth.SimpleTokens;
 import io.mooring.backup.StoreScans;
 import io.mooring.base.ChunkPool;
+import io.mooring.base.HealthWarnings;
+import io.mooring.base.LimitWarnings;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemoryAccount;
@@ -135,7 +135,8 @@ public final class MemberFixture implements AutoCloseable {
             capacity,
             quota,
             ledger.account(MemoryUse.TRANSACTIONS),
-            () -> diskFull);
+            () -> diskFull,
+            new LimitWarnings(new HealthWarnings()));
     this.expiry = noExpiry();
     this.services =
         new ServiceFactory(
@@ -168,7 +169,7 @@ public final class MemberFixture implements AutoCloseable {
             passwords,
             new CredentialCache(consensus, passwords),
             () -> 1_700_000_000L,
-            () -> false, new LimitWarnings(new HealthWarnings()));
+            () -> false);
     this.wire = new WireFixture(RESOURCES.processors(), this::routes, this::pages);
   }
 

@@ -1,12 +1,12 @@
 package io.mooring.machine.mvcc;
 
-import io.mooring.api.storage.RevisionGaps;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeRequest.SortOrder;
 import io.mooring.api.etcdserverpb.RangeRequest.SortTarget;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
@@ -131,7 +131,9 @@ public record RangeQuery(
     if (requested > currentRevision) {
       return EtcdError.FUTURE_REVISION;
     }
-    return requested > 0 && (requested < compactRevision || gaps.contains(requested)) ? EtcdError.COMPACTED : null;
+    return requested > 0 && (requested < compactRevision || gaps.contains(requested))
+        ? EtcdError.COMPACTED
+        : null;
   }
 
   /**

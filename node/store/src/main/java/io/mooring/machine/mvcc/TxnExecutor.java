@@ -1,6 +1,5 @@
 package io.mooring.machine.mvcc;
 
-import io.mooring.api.storage.RevisionGaps;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
@@ -17,6 +16,7 @@ import io.mooring.api.etcdserverpb.ResponseHeader;
 import io.mooring.api.etcdserverpb.ResponseOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
+import io.mooring.api.storage.RevisionGaps;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
@@ -175,7 +175,10 @@ public final class TxnExecutor {
     if (requested > baseRevision) {
       return EtcdError.FUTURE_REVISION;
     }
-    return requested != 0 && (requested < compactRevision || RevisionGaps.of(reader).contains(requested)) ? EtcdError.COMPACTED : null;
+    return requested != 0
+            && (requested < compactRevision || RevisionGaps.of(reader).contains(requested))
+        ? EtcdError.COMPACTED
+        : null;
   }
 
   private TxnResponse execute(Branch branch, boolean isNested) {

@@ -62,7 +62,12 @@ class EtcdBackupIT {
     for (String engine : TestNode.engines().toList()) {
       Path data = directory.resolve(engine);
       List<String> words =
-          List.of("restore", backup.toString(), "--data-dir=" + data, "--storage-engine=" + engine, "--bump-revision=0");
+          List.of(
+              "restore",
+              backup.toString(),
+              "--data-dir=" + data,
+              "--storage-engine=" + engine,
+              "--bump-revision=0");
       new Terminal().output("snapshot", words);
       try (TestNode node = TestNode.start(data, engine);
           RawClient client = new RawClient(node.clientPort())) {

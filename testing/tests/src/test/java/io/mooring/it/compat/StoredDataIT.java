@@ -224,7 +224,14 @@ class StoredDataIT {
       String endpoint = "--endpoints=" + ServerProcess.url(clientPort);
       run(old, "snapshot", "save", backup, endpoint, "--user=root:" + PASSWORD);
     }
-    run(present, "snapshot", "restore", backup, "--data-dir=" + restored, "--storage-engine=lmdb", "--bump-revision=0");
+    run(
+        present,
+        "snapshot",
+        "restore",
+        backup,
+        "--data-dir=" + restored,
+        "--storage-engine=lmdb",
+        "--bump-revision=0");
 
     for (Path directory : List.of(data, restored)) {
       try (ServerProcess server = start(present, directory, "lmdb");

@@ -3,10 +3,10 @@ package io.mooring.it.dialect;
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.base.HealthWarnings;
-import io.mooring.base.LimitWarnings;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.HealthWarnings;
+import io.mooring.base.LimitWarnings;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.catalogue.Catalogue;
@@ -139,7 +139,14 @@ final class SteppedRegistry implements AutoCloseable {
 
     RegistryAccess.Shared shared =
         new RegistryAccess.Shared(
-            Clock.SYSTEM, consensus, null, catalogue, policy, Dialect.undrainers(), member.readers, new LimitWarnings(new HealthWarnings()));
+            Clock.SYSTEM,
+            consensus,
+            null,
+            catalogue,
+            policy,
+            Dialect.undrainers(),
+            member.readers,
+            new LimitWarnings(new HealthWarnings()));
     StoreAccess store = new StoreAccess(loop, consensus, core.access(), client, core.lease());
     TaskAssignment duties = new TaskAssignment(MemberFixture.INFO.memberId(), consensus::status);
     for (DialectFlags flags : ServiceLoader.load(DialectFlags.class)) {

@@ -109,7 +109,8 @@ class ImportIT {
     String backup = data + ".db";
     List<String> save = List.of("save", backup, "--endpoints", "127.0.0.1:" + port);
     new Terminal().output("snapshot", save);
-    List<String> restore = List.of("restore", backup, "--data-dir", data.toString(), "--bump-revision=0");
+    List<String> restore =
+        List.of("restore", backup, "--data-dir", data.toString(), "--bump-revision=0");
     new Terminal().output("snapshot", restore);
   }
 

@@ -207,8 +207,7 @@ public final class ConsulApi implements WebApi {
     if (error == EtcdError.USER_EMPTY || error.code() == Code.PERMISSION_DENIED) {
       return HttpReply.text(403, "Permission denied");
     }
-    if (error == EtcdError.TOO_MANY_REQUESTS
-        || MooringError.WRITE_RATE_EXCEEDED.is(error)) {
+    if (error == EtcdError.TOO_MANY_REQUESTS || MooringError.WRITE_RATE_EXCEEDED.is(error)) {
       return HttpReply.text(429, error.text());
     }
     if (error.equals(InstanceOwnership.OWNED_BY_APPLICATION)) {

@@ -1,8 +1,8 @@
 package io.mooring.dialect.consul.session;
 
-import io.mooring.base.Budget.Priority;
-import io.mooring.base.Budget;
 import io.mooring.api.error.Code;
+import io.mooring.base.Budget;
+import io.mooring.base.Budget.Priority;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Keys;
@@ -88,8 +88,13 @@ public final class SessionStore {
         .map(found -> {
           long inNamespace = found.count(namespaceCount);
           requireRoom(
-              owner, "namespace", ConsulLimits.NAMESPACE_SESSIONS, inNamespace, found.count(userCount));
-          requireRoom(owner, "cluster", ConsulLimits.SESSIONS, found.count(clusterCount), inNamespace);
+              owner,
+              "namespace",
+              ConsulLimits.NAMESPACE_SESSIONS,
+              inNamespace,
+              found.count(userCount));
+          requireRoom(
+              owner, "cluster", ConsulLimits.SESSIONS, found.count(clusterCount), inNamespace);
           return found;
         });
   }
@@ -104,11 +109,13 @@ public final class SessionStore {
    * @param held the sessions of the caller's user in a namespace, or of its namespace in the
    *     cluster
    */
-  private void requireRoom(ConsulSession.Owner owner, String scope, int limit, long count, long held) {
+  private void requireRoom(
+      ConsulSession.Owner owner, String scope, int limit, long count, long held) {
     long largest = ConsulLimits.NAMESPACE_SESSIONS;
     Budget budget = Budget.of(limit).sharedAbove(limit / ROOM_DIVISOR, largest);
     if (!budget.admits(count, Math.min(held, largest), 1, Priority.ORDINARY)) {
-      String reason = "session limit reached: this " + scope + " already has " + limit + " sessions";
+      String reason =
+          "session limit reached: this " + scope + " already has " + limit + " sessions";
       registry.reportShareReached("Consul namespace " + owner.namespace() + ": " + reason);
       throw Exchange.error(Code.RESOURCE_EXHAUSTED, reason);
     }

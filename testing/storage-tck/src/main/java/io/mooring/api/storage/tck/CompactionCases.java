@@ -66,7 +66,8 @@ abstract class CompactionCases extends ContractCases {
       engine().defragment();
       reopen();
       try (Snapshot snapshot = engine().snapshot();
-          ChangeCursor changes = snapshot.changes(Math.max(before + 1, compactRevision), store.revision())) {
+          ChangeCursor changes =
+              snapshot.changes(Math.max(before + 1, compactRevision), store.revision())) {
         assertThat(snapshot.get(bytes("changed"), resumed, true).payload()).isEqualTo(bytes("1"));
         assertThat(snapshot.get(bytes("deleted"), resumed, false)).isNotNull();
         assertThat(snapshot.get(bytes("deleted"), store.revision(), false)).isNull();
