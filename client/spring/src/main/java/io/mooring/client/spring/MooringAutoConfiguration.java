@@ -82,6 +82,12 @@ public final class MooringAutoConfiguration {
       return beans ->
           environment.getPropertySources().addLast(new MapPropertySource("mooring", defaults));
     }
+
+    @Bean
+    @ConditionalOnClass(name = GatewayLocatorDefaults.LOCATOR_PROPERTIES)
+    static GatewayLocatorDefaults mooringGatewayLocatorDefaults() {
+      return new GatewayLocatorDefaults();
+    }
   }
 
   @Configuration(proxyBeanMethods = false)
